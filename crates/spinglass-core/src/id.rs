@@ -1,8 +1,10 @@
 //! Names of members, topics and streams, and the numbers inside them.
 
+use alloc::vec::Vec;
 use core::fmt;
 
 use crate::security::crypto::{Crypto, Domain, Hash, PublicKey};
+use crate::wire::{Malformed, Put as _, Reader};
 
 /// A member's name: the hash of its public key, so that nobody can take another's.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -52,6 +54,19 @@ pub struct StreamId {
     pub sender: MemberId,
     /// The sender's incarnation.
     pub incarnation: Incarnation,
+}
+
+impl StreamId {
+    pub(crate) fn parse(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (topic, sender) = (TopicId(reader.array()?), MemberId(reader.array()?));
+        Ok(Self { topic, sender, incarnation: Incarnation(reader.u64()?) })
+    }
+
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put(&self.topic.0);
+        buffer.put(&self.sender.0);
+        buffer.put_u64(self.incarnation.0);
+    }
 }
 
 impl MemberId {

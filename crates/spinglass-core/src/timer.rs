@@ -11,7 +11,7 @@ pub(crate) enum Timer {
     Solicit,
     /// The next check for streams that have gone quiet.
     Tail,
-    /// The time from which more may be published.
+    /// The time from which more may be published, or sent on a path.
     Pace,
     /// The table's next round.
     Table,

@@ -22,6 +22,7 @@ mod knocking;
 mod lives;
 mod long_paths;
 mod machines;
+mod narrow_paths;
 mod object_transfers;
 mod objects;
 mod pace;

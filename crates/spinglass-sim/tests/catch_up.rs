@@ -135,9 +135,9 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
     assert_eq!((got.messages[0], got.lost[0]), (own, 0));
 }
 
-/// Six members get 70 MB/s, and one of them stands still for 0.2 s. Returns its packets in gaps,
-/// and the most repairs that another one sent in a round.
-fn stand_still(repair_bytes_per_round: usize) -> (u64, u64) {
+/// Six members get 70 MB/s, and one of them stands still for 0.4 s. Returns its packets in gaps,
+/// the most repairs that another one sent in a round, and those that it refused for its budget.
+fn stand_still(repair_bytes_per_round: usize) -> (u64, u64, u64) {
     let mut config = Config::lan();
     config.link.datagram_bytes = 60_000;
     config.multicast.send_rate = 128 << 20;
@@ -149,7 +149,7 @@ fn stand_still(repair_bytes_per_round: usize) -> (u64, u64) {
     let (mut sent, mut most) = (0, 0);
     for round in 0..40 {
         if round == 10 {
-            world.block(5, Duration::from_millis(200));
+            world.block(5, Duration::from_millis(400));
         }
         for _ in 0..100 {
             if round < 18 {
@@ -160,12 +160,12 @@ fn stand_still(repair_bytes_per_round: usize) -> (u64, u64) {
         let all = world.stats(1).repairs_sent;
         most = most.max(all - std::mem::replace(&mut sent, all));
     }
-    (got.lost[5], most)
+    (got.lost[5], most, world.stats(1).repairs_over_budget)
 }
 
 #[test]
 fn a_small_group_repairs_a_fast_stream_before_its_buffers_release_it() {
-    let (lost, most) = stand_still(Config::lan().multicast.repair_bytes_per_round);
+    let (lost, most, _) = stand_still(Config::lan().multicast.repair_bytes_per_round);
     assert_eq!(lost, 0);
     // A measured round overlaps two of the member's.
     assert!(most * 10_000 <= 2 * (16 << 20) / 6, "{most}");
@@ -173,6 +173,6 @@ fn a_small_group_repairs_a_fast_stream_before_its_buffers_release_it() {
 
 #[test]
 fn a_budget_of_repairs_that_was_set_holds_for_a_fast_stream() {
-    let (lost, most) = stand_still(250 << 10);
-    assert!(lost > 0 && most * 10_000 <= 2 * (250 << 10), "{lost} lost, {most} sent");
+    let (_, most, refused) = stand_still(250 << 10);
+    assert!(refused > 0 && most * 10_000 <= 2 * (250 << 10), "{refused} refused, {most} sent");
 }

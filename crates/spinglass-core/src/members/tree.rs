@@ -19,6 +19,7 @@ use super::subscribers::{Cut, Subscribers};
 use super::view::View;
 use crate::config::TreeShape;
 use crate::event::DESTINATIONS_MAX;
+use crate::table::TableRow;
 
 /// The sender of packets, and their cut.
 pub(super) type Whose<'a> = (&'a MemberRecord, Option<(&'a Subscribers, Cut)>);
@@ -30,6 +31,8 @@ pub(crate) struct Tree {
     heads: Vec<SocketAddr>,
     /// Agents of the region that this agent hands packets to.
     pub(crate) agents: Vec<SocketAddr>,
+    /// For each of these heads and agents, the most members that get packets through it.
+    sizes: Vec<u32>,
     /// Depths of the tables in which this agent is the head of its child zone.
     pub(super) headed: Vec<usize>,
     /// Whether this agent is the head of its region.
@@ -52,6 +55,11 @@ impl Tree {
         self.heads.iter().chain(agents).chain(spares).take(DESTINATIONS_MAX).copied().collect()
     }
 
+    /// The same without spares, each with the most members that get packets through it.
+    pub(crate) fn subtrees(&self) -> impl Iterator<Item = (SocketAddr, u32)> + '_ {
+        self.heads.iter().chain(&self.agents).copied().zip(self.sizes.iter().copied())
+    }
+
     /// Whether this agent hands packets to any other.
     pub(crate) const fn hands_on(&self) -> bool {
         !self.heads.is_empty() || !self.agents.is_empty() || !self.spares.is_empty()
@@ -64,6 +72,7 @@ struct Chain {
     /// The head of the region; `None`: the sender is of the region.
     head: Option<SocketAddr>,
     heads: Vec<SocketAddr>,
+    sizes: Vec<u32>,
     headed: Vec<usize>,
     parents: Vec<SocketAddr>,
 }
@@ -116,6 +125,25 @@ impl Heap {
 
     fn below(&self, node: usize) -> impl Iterator<Item = usize> + '_ {
         let position = self.position(node).unwrap_or(self.nodes.len());
+        self.positions_below(position).filter_map(|position| self.nodes.get(position).copied())
+    }
+
+    /// The children of a node, each with the total `weight` of its subtree.
+    fn subtrees(&self, node: usize, weight: impl Fn(usize) -> usize) -> Vec<(usize, u32)> {
+        let total = |top: usize| {
+            let (mut open, mut sum) = (alloc::vec![top], 0_usize);
+            while let Some(position) = open.pop() {
+                sum = sum.saturating_add(self.nodes.get(position).map_or(0, |node| weight(*node)));
+                open.extend(self.positions_below(position));
+            }
+            Some((*self.nodes.get(top)?, u32::try_from(sum).unwrap_or(u32::MAX)))
+        };
+        self.positions_below(self.position(node).unwrap_or(self.nodes.len()))
+            .filter_map(total)
+            .collect()
+    }
+
+    fn positions_below(&self, position: usize) -> impl Iterator<Item = usize> + use<> {
         let (start, count) = self.level(position);
         let children = if position == 0 { self.first } else { self.arity };
         let (first, apart) = if self.is_dealt {
@@ -124,8 +152,7 @@ impl Heap {
             let before = if position == 0 { 0 } else { self.first + (position - 1) * self.arity };
             (before + 1, 1)
         };
-        let below = self.nodes.get(first..).into_iter().flatten();
-        below.step_by(apart).take(children).copied()
+        (first..self.nodes.len()).step_by(apart).take(children)
     }
 
     /// Nodes other than the root that have others below them, each with the number of its children,
@@ -173,6 +200,7 @@ impl View {
         let chain = self.chain(whose, shape.arity, 0);
         let head = chain.head;
         (tree.heads, tree.headed, tree.parents) = (chain.heads, chain.headed, chain.parents);
+        tree.sizes = chain.sizes;
         let node = match head {
             Some(head) => self.agents().position(|(address, _)| address == head),
             None => self.position(sender.key()).filter(|_| self.is_near(sender)),
@@ -183,7 +211,11 @@ impl View {
         let heap = Heap::new(root, subscribers, shape.arity, cut.as_ref().map(|(_, cut)| cut));
         let above = heap.above(self.own());
         tree.parents.extend(above.and_then(|node| self.at(node)));
-        tree.agents.extend(heap.below(self.own()).filter_map(|node| self.at(node)));
+        let below = heap.subtrees(self.own(), |_| 1).into_iter();
+        for (agent, size) in below.filter_map(|(node, size)| Some((self.at(node)?, size))) {
+            tree.agents.push(agent);
+            tree.sizes.push(size);
+        }
         let crown = core::iter::once(root).chain(heap.below(root));
         let crown = crown.filter(|node| *node != self.own());
         tree.crown.extend(crown.filter_map(|node| self.at(node)));
@@ -229,9 +261,14 @@ impl View {
             if chain.head == self.address() || (chain.head.is_none() && is_sender) {
                 chain.headed.push(depth);
                 let heap = Heap::new(root, self.far_subscribers(cut.as_ref(), depth), arity, None);
-                let heads =
-                    heap.below(own).filter_map(|child| table.deputy(child, sender.id(), turn));
-                chain.heads.extend(heads.filter(|head| Some(*head) != self.address()));
+                let members = |child| table.child(child).map_or(0, TableRow::members);
+                for (child, size) in heap.subtrees(own, members) {
+                    let head = table.deputy(child, sender.id(), turn);
+                    if let Some(head) = head.filter(|head| Some(*head) != self.address()) {
+                        chain.heads.push(head);
+                        chain.sizes.push(size);
+                    }
+                }
                 chain.parents.extend(heap.above(own).and_then(|above| match above == root {
                     true => handed.or_else(|| table.deputy(root, sender.id(), turn)),
                     false => table.deputy(above, sender.id(), turn),

@@ -187,6 +187,21 @@ impl Claims {
         });
     }
 
+    /// Postpones the requests that are due, for streams whose packets are `expected_until` later.
+    pub(super) fn postpone(
+        &mut self,
+        now: Instant,
+        expected_until: impl Fn(&StreamId) -> Option<Instant>,
+    ) {
+        let due = self.schedule.iter().take_while(|(due, _)| *due <= now).take(ASKS_PER_ROUND);
+        let later: Vec<_> = due.filter_map(|(_, id)| Some((*id, expected_until(id)?))).collect();
+        for (stream, until) in later {
+            let Some(claim) = self.claims.get_mut(&stream) else { continue };
+            self.schedule.remove(&(core::mem::replace(&mut claim.due, until), stream));
+            self.schedule.insert((until, stream));
+        }
+    }
+
     /// The requests that are due, and when to check again. `known` returns up to which number a
     /// stream is known: claims below are forgotten. `silent` returns how often a member was asked
     /// in vain: such members are asked last.

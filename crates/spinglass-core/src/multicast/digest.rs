@@ -21,7 +21,7 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use crate::id::{Incarnation, MemberId, StreamId, TopicId};
+use crate::id::{MemberId, StreamId};
 use crate::interest::load::Load;
 use crate::interest::rating::{Rating, Share, Sieve};
 use crate::security::crypto::{Crypto, Domain};
@@ -132,7 +132,7 @@ impl Digest {
 impl Entry {
     /// Appends the entry.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
-        put_stream(&self.stream, buffer);
+        self.stream.encode(buffer);
         buffer.put_varint(self.high);
         buffer.put_varint(self.high - self.low);
         put_ranges(self.high, &self.missing, buffer);
@@ -144,7 +144,7 @@ impl Entry {
     }
 
     fn parse(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let stream = stream(reader)?;
+        let stream = StreamId::parse(reader)?;
         let high = reader.varint()?;
         let low = high.checked_sub(reader.varint()?).ok_or(Malformed)?;
         let missing = ranges(high, reader)?;
@@ -165,7 +165,7 @@ impl Solicit {
     /// Appends the solicitation.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);
-        put_stream(&self.stream, buffer);
+        self.stream.encode(buffer);
         let high = self.wanted.first().map_or(0, |range| range.end);
         buffer.put_varint(high);
         put_ranges(high, &self.wanted, buffer);
@@ -177,7 +177,7 @@ impl Solicit {
     /// The bytes are not a solicitation.
     pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes);
-        let (round, stream) = (reader.u32()?, stream(&mut reader)?);
+        let (round, stream) = (reader.u32()?, StreamId::parse(&mut reader)?);
         let high = reader.varint()?;
         let wanted = ranges(high, &mut reader)?;
         let starts_at_high = wanted.first().map_or(high == 0, |range| range.end == high);
@@ -200,17 +200,6 @@ pub(super) fn ranges_of(falling: impl IntoIterator<Item = u64>) -> Vec<Range<u64
         }
     }
     ranges
-}
-
-pub(super) fn put_stream(stream: &StreamId, buffer: &mut Vec<u8>) {
-    buffer.put(&stream.topic.0);
-    buffer.put(&stream.sender.0);
-    buffer.put_u64(stream.incarnation.0);
-}
-
-pub(super) fn stream(reader: &mut Reader<'_>) -> Result<StreamId, Malformed> {
-    let (topic, sender) = (TopicId(reader.array()?), MemberId(reader.array()?));
-    Ok(StreamId { topic, sender, incarnation: Incarnation(reader.u64()?) })
 }
 
 fn put_ranges(high: u64, ranges: &[Range<u64>], buffer: &mut Vec<u8>) {

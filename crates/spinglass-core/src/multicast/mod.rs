@@ -24,7 +24,7 @@
 //! a few tails for each stream that has gone quiet, its budget of repairs, and each packet to each
 //! member once; nothing is relayed, held or delivered before its sender's signature was verified.
 
-mod backoff;
+mod backpressure;
 mod cap;
 mod catch_up;
 mod claims;
@@ -81,12 +81,11 @@ pub use packet::{
 pub use proof::{VerifiedBursts, sign_burst};
 pub use tally::TopicTally;
 
-use self::backoff::Backoff;
+use self::backpressure::RequestLimit;
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
-use self::held::Held;
-pub(crate) use self::held::UNSHARED_BYTES;
+pub(crate) use self::held::{Held, UNSHARED_BYTES};
 use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
 use self::loss::LossMeter;
@@ -203,7 +202,9 @@ pub(crate) struct Multicast {
     peers: Peers,
     ledger: Ledger,
     catch_up: CatchUp,
-    pub(crate) backoff: Backoff,
+    /// Whether a full path towards this member drops packets.
+    pub(crate) is_overflowed: bool,
+    request_limit: RequestLimit,
     pacer: Pacer,
     pub(crate) pace: Pace,
     tails: Tails,
@@ -272,7 +273,8 @@ impl Multicast {
             peers: Peers::default(),
             ledger,
             catch_up: CatchUp::default(),
-            backoff: Backoff::default(),
+            is_overflowed: false,
+            request_limit: RequestLimit::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),
             tails: Tails::new(),
@@ -307,7 +309,7 @@ impl Multicast {
     pub(crate) fn on_round(&mut self, round: u32, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
-        self.tails.begin_round(self.backoff.pause_rounds() > 0);
+        self.tails.begin_round();
         self.claims.begin_round();
         self.streams.wake_due(round);
         // A member that does not keep up repairs half of what it may.
@@ -327,6 +329,7 @@ impl Multicast {
         self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
         self.loss.end_round();
         self.peers.on_round(round);
+        self.follow_queues(cx);
         self.on_pace_round(cx);
         cx.stats.loss_ppm = self.loss.ppm;
         // A wait that reordering has lengthened shrinks again.
@@ -344,9 +347,6 @@ impl Multicast {
         self.retry_starts(cx);
         self.announce_tails(cx);
         self.rest_streams(cx);
-        if self.backoff.is_quiet(round) {
-            return;
-        }
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };

@@ -30,6 +30,8 @@ const STRETCH_MAX: u32 = 4;
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
 /// The same if messages wait on more topics than this.
 const OVERTAKEN_TOPICS_MAX: usize = 256;
+/// Topics that are examined at once for one that is not blocked.
+const TURNS_TRIED: usize = 16;
 /// Topics of the latest packets that are remembered, to draw the receivers that set the pace.
 const LATEST_TOPICS_MAX: usize = 64;
 
@@ -187,7 +189,8 @@ impl Multicast {
                 return None;
             }
         }
-        let (waiting, topic) = least.filter(|_| has_backlog)?;
+        let (waiting, topic) =
+            least.filter(|(_, topic)| has_backlog && !self.is_blocked(*topic, cx))?;
         let bytes = waiting + LEAF_HEADER_BYTES + proof_bytes(1);
         let wait = self.pacer.overtake(bytes, cx.now);
         if !wait.is_zero() {
@@ -230,7 +233,17 @@ impl Multicast {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);
             return None;
         }
-        self.queue.next_turn()
+        for is_urgent in [true, false] {
+            for _ in 0..self.queue.len().min(TURNS_TRIED) {
+                let Some(topic) = self.queue.next_turn(is_urgent) else { break };
+                if !self.is_blocked(topic, cx) {
+                    return Some(topic);
+                }
+            }
+        }
+        // No timer: the paths' windows wake this member.
+        self.pace.block(cx.now);
+        None
     }
 
     /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
@@ -246,6 +259,7 @@ impl Multicast {
         }
         let available = self.pacer.available(cx.now);
         let next = self.overtaker(cx).or_else(|| self.next_in_turn(all, available, cx));
+        let available = next.map_or(0, |topic| available.min(self.burst_limit(topic, cx)));
         let Some(sender) = next.and_then(|topic| self.senders.get_mut(&topic)) else {
             return false;
         };

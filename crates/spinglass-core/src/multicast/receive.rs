@@ -165,7 +165,14 @@ impl Multicast {
 
     fn note_duplicate(&mut self, candidate: &Candidate<'_>, cx: &mut Cx<'_>) {
         match candidate.via {
-            Via::Spread => cx.stats.spread_surplus += 1,
+            Via::Spread => {
+                cx.stats.spread_surplus += 1;
+                let stream = self.streams.get(&candidate.packet.header.stream);
+                if stream.is_some_and(|stream| stream.upstream.delays(self.round)) {
+                    // A repair has overtaken it.
+                    self.lengthen_gap_wait();
+                }
+            }
             Via::Repair => {
                 cx.stats.repairs_surplus += 1;
                 self.note_answer(candidate.from, cx);
@@ -281,8 +288,7 @@ impl Multicast {
         let Some(hole) = filled else { return arrival };
         if via == Via::Spread {
             if hole.asked.is_some() {
-                // It was only late: wait longer before the next request.
-                self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
+                self.lengthen_gap_wait();
             }
         } else if let Some((whom, Some(asked))) = hole.first
             && cx.members.address_of(from) == Some(whom)
@@ -290,6 +296,11 @@ impl Multicast {
             self.note_round_trip(whom, asked, cx);
         }
         arrival
+    }
+
+    /// Notes that a requested packet was only late: the next request waits longer.
+    fn lengthen_gap_wait(&mut self) {
+        self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
     }
 
     /// Forwards consecutive packets, as many at once as are known to take the same way.

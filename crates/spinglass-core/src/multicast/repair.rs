@@ -227,7 +227,8 @@ impl Multicast {
         }
         // Other members' digests offer the same packets. A congested member needs its budget for
         // the oldest ones.
-        if self.peers.is_silent(address) || self.pace.is_recovering() {
+        let is_delayed = self.streams.get(&id).is_some_and(|it| it.upstream.delays(self.round));
+        if self.peers.is_silent(address) || is_delayed || self.pace.is_recovering() {
             return;
         }
         let Some(stream) = self.streams.peek_mut(&id) else { return };
@@ -259,11 +260,11 @@ impl Multicast {
     /// Asks for the newest packets of streams that have more, as others claim.
     pub(super) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let mut claims = core::mem::take(&mut self.claims);
+        claims.postpone(cx.now, |id| self.expected_until(id, cx));
         let known = |id: &StreamId| self.reach_of(id).0;
         let ttl = self.config.round * self.holding_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (cx.paths.usual() / 4 * 5).max(self.config.solicit_retry);
-        let retry = retry.max(self.config.round * self.backoff.pause_rounds());
         let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
         let waits = Waits { retry, round, ttl, may_repeat };
         let (asks, next) = claims.due(cx.now, waits, known, silent);
@@ -296,13 +297,12 @@ impl Multicast {
 
     /// Sends the digest's sender old packets that it lacks; it will pull the young ones.
     fn push(&mut self, to: &Peer, entry: &Entry, cx: &mut Cx<'_>) {
-        if entry.stream.sender == self.own && self.pace.fills_link() || self.pace.is_clogged() {
-            return;
-        }
         let Some(stream) = self.streams.get(&entry.stream) else { return };
         let (round, idle) = (self.round, u32::from(self.config.idle_rounds));
         // First those above its highest number, then those below: the newest first.
-        let beyond = core::iter::once(entry.high..stream.high()).filter(|range| !range.is_empty());
+        // While packets still reach it, the next ones are on their way.
+        let is_flowing = self.config.solicit_on_arrival && u32::from(entry.quiet) < HINT_ROUNDS;
+        let beyond = core::iter::once(entry.high..stream.high()).filter(|_| !is_flowing);
         let sieve = entry.sieve();
         let old: Vec<u64> = beyond
             .chain(entry.missing.iter().cloned())
@@ -329,6 +329,7 @@ impl Multicast {
         bytes_max: usize,
         members: &mut Members,
         crypto: &mut dyn Crypto,
+        is_waiting: impl Fn(StreamId) -> bool,
     ) -> (Vec<Entry>, Option<StreamId>) {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let mut active: Vec<&Stream> = match only {
@@ -339,6 +340,8 @@ impl Multicast {
                 .filter(|it| (it.active_round >= recent || it.has_holes()) && self.has_part(it))
                 .collect(),
         };
+        // The digest would overtake these streams' packets.
+        active.retain(|stream| !is_waiting(stream.id));
         if only.is_none() {
             let order = |stream: &&Stream| (core::cmp::Reverse(stream.arrived), stream.id);
             if active.len() > EXAMINED_MAX {
@@ -374,7 +377,7 @@ impl Multicast {
             let mut low = stream
                 .low(stream.id.sender == self.own)
                 .max(announced.map_or(0, |range| range.end));
-            if self.pace.is_recovering() {
+            if self.pace.is_recovering() || stream.upstream.delays(self.round) {
                 // Each receiver of this digest would push the missing packets, beyond any budget of
                 // this member.
                 low = missing.drain(..).fold(low, |low, range| low.max(range.end));

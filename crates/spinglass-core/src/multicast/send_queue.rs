@@ -60,9 +60,9 @@ impl SendQueue {
         self.urgent.topics.iter().chain(&self.usual.topics).copied()
     }
 
-    /// The topic of the next burst. Topics take turns.
-    pub(super) fn next_turn(&mut self) -> Option<TopicId> {
-        let lane = if self.urgent.topics.is_empty() { &mut self.usual } else { &mut self.urgent };
+    /// The next topic of a lane. Topics take turns.
+    pub(super) fn next_turn(&mut self, is_urgent: bool) -> Option<TopicId> {
+        let lane = if is_urgent { &mut self.urgent } else { &mut self.usual };
         let mut later = lane.topics.range((Bound::Excluded(lane.last), Bound::Unbounded));
         lane.last = *later.next().or_else(|| lane.topics.first())?;
         Some(lane.last)

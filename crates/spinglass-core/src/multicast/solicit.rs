@@ -28,6 +28,11 @@ const SENDER_ASKED_BY: u64 = 4;
 /// Members that ask a sender in another region for overdue packets, on average, if all lack some.
 const FAR_SENDER_ASKED_BY: u64 = 64;
 
+/// Rounds for which a repair may wait for a full path.
+const QUEUED_ROUNDS: u32 = 4;
+/// Behind a full path, the wait for a late packet is this many times as long: the packets of a
+/// stream come through several parents' queues.
+const QUEUED_WAITS: u32 = 4;
 /// Repeated requests for a packet that go to one member each, if the loss is low.
 const TRIES_ALONE: u16 = 2;
 /// The time between two full requests for packets of a busy stream. The answers to a whole round's
@@ -48,9 +53,14 @@ impl Multicast {
     }
 
     /// How long a member's answer may take: a quarter longer than usual.
-    fn answer_within(&self, address: SocketAddr, cx: &Cx<'_>) -> Duration {
-        let queued = self.config.round * self.pace.answer_rounds().max(self.backoff.pause_rounds());
-        (cx.paths.expected(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
+    fn answer_within(&self, id: &StreamId, address: SocketAddr, cx: &Cx<'_>) -> Duration {
+        let upstream = self.streams.get(id).map(|stream| stream.upstream).unwrap_or_default();
+        let rounds = match upstream.drops(self.round) {
+            true => QUEUED_ROUNDS,
+            false => self.pace.is_recovering().into(),
+        };
+        let queued = self.config.round * rounds;
+        (cx.paths.expected(address) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 
     /// How long an answer is waited for before another member is asked: a little more each time,
@@ -78,6 +88,8 @@ impl Multicast {
             let period = |hole: &Hole| hole.since_round / u32::from(self.config.give_up_rounds_min);
             streams.sort_by_key(|stream| stream.holes().values().next().map(period));
         }
+        // A stream that is too fast for its path must not use up the budget of the others.
+        streams.sort_by_key(|stream| stream.upstream.drops(self.round));
         let ids: Vec<StreamId> = streams.iter().map(|stream| stream.id).collect();
         for id in ids {
             let due = self.solicit_holes(id, cx);
@@ -92,9 +104,12 @@ impl Multicast {
     fn solicit_holes(&mut self, id: StreamId, cx: &mut Cx<'_>) -> Option<Instant> {
         let stream = self.streams.get(&id)?;
         let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
+        let is_delayed = stream.upstream.delays(self.round);
+        let limit = (self.request_limit.left as usize).div_ceil(packet_bytes);
         let capacity = self.ledger.solicit_bytes() / packet_bytes;
+        let capacity = if is_delayed { capacity.min(limit) } else { capacity };
         let (due, mut next) = self.due_holes(stream, capacity, cx.now);
-        let is_recovering = self.pace.is_recovering();
+        let is_recovering = self.is_congested(stream);
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
             let has_slept = hole.slept > 0 && !is_recovering;
@@ -106,9 +121,10 @@ impl Multicast {
         // lacked the packet, too, and both of two may answer.
         let is_patient = self.loss.ppm > 0 && self.loss.is_little();
         let alone = if is_patient { TRIES_ALONE } else { 0 };
-        let is_late = |hole: &Hole| hole.tries > alone && !is_recovering;
+        let is_late = |hole: &Hole| hole.tries > alone && !is_recovering && !is_delayed;
         let again: Vec<_> = young.iter().filter(|(_, hole)| is_late(hole)).copied().collect();
         self.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
+        self.request_limit.spend(if is_delayed { due.len() * packet_bytes } else { 0 });
         // A member sends no more than its budget, which others want some of, too.
         let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
         let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
@@ -147,7 +163,7 @@ impl Multicast {
         most: usize,
         cx: &mut Cx<'_>,
     ) -> Vec<(u64, Option<SocketAddr>)> {
-        let is_recovering = self.pace.is_recovering();
+        let is_recovering = self.streams.get(&id).is_some_and(|it| self.is_congested(it));
         let is_needed = old.last().is_some_and(|(_, hole)| is_recovering || hole.tries > 0);
         if !is_needed || !self.pace.is_polled() {
             return Vec::new();
@@ -186,7 +202,7 @@ impl Multicast {
         overdue.reverse();
         self.solicit_sender(id, &overdue, cx);
         // The region is asked again much sooner than the sender can answer.
-        let due = cx.now + self.answer_within(sender, cx);
+        let due = cx.now + self.answer_within(&id, sender, cx);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         for sequence in overdue {
             stream.hole_mut(sequence).into_iter().for_each(|hole| hole.sender_due = due);
@@ -205,15 +221,17 @@ impl Multicast {
         let mut next: Option<Instant> = None;
         let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
         let is_in_order =
-            self.pace.is_recovering() || is_bulk && self.catch_up.is_in_order(self.round);
+            self.is_congested(stream) || is_bulk && self.catch_up.is_in_order(self.round);
         let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
         let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
         let mut holes = stream.holes().iter();
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
+        let gap_wait =
+            self.gap_wait * if stream.upstream.delays(self.round) { QUEUED_WAITS } else { 1 };
         for (sequence, hole) in holes.take(HOLES_SCANNED) {
             let at = match hole.asked {
-                None => hole.since + self.gap_wait,
+                None => hole.since + gap_wait,
                 // An answer fails for lack of budget, which takes part of a round to return.
                 Some(asked) if is_bulk => asked + self.retry_after(hole).max(self.config.round / 2),
                 Some(asked) => asked + self.retry_after(hole),
@@ -248,7 +266,7 @@ impl Multicast {
         cx: &Cx<'_>,
     ) -> Instant {
         let now = cx.now;
-        let within = whom.map_or(self.config.round, |whom| self.answer_within(whom, cx));
+        let within = whom.map_or(self.config.round, |whom| self.answer_within(&id, whom, cx));
         let stream = self.streams.get_mut(&id);
         let Some(hole) = stream.and_then(|stream| stream.hole_mut(sequence)) else {
             return now + within;

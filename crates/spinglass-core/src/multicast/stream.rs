@@ -17,6 +17,7 @@ use core::time::Duration;
 
 use bytes::Bytes;
 
+use super::backpressure::Upstream;
 use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
@@ -77,6 +78,7 @@ pub(super) struct Stream {
     /// Bytes that may still be delivered in this round.
     pub(super) credit: usize,
     pub(super) tail: Tail,
+    pub(super) upstream: Upstream,
     pub(super) class: Class,
     packet_bytes: usize,
     /// Its load, as its newest packet says.
@@ -138,6 +140,7 @@ impl Stream {
             fetched_round: 0,
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
+            upstream: Upstream::default(),
             class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,

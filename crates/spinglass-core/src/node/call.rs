@@ -134,5 +134,6 @@ calls! {
         8 Unsubscribe { topic: TopicId } => |node, now| node.unsubscribe(now, topic),
         9 ReleaseTopic { topic: TopicId } => |node, _| node.release_topic(topic),
         10 MeasurePath { member: MemberId } => |node, now| node.measure_path(now, member),
+        11 MeasureZones => |node, now| node.measure_zones(now),
     }
 }

@@ -54,6 +54,7 @@ impl Node {
             }
             Frame::Answer(number) => {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
+                self.path_table.on_ack(from.address, number, None, now);
                 self.multicast.on_probe_answer(from, number);
                 self.objects.on_probe_answer(from.address, number, now);
                 let agent = RowKey::of_hash(Hash(from.id.0));

@@ -361,6 +361,11 @@ impl Driver {
         self.make(now, Call::MeasurePath { member });
     }
 
+    /// Probes the paths to other zones: see [`Node::measure_zones`].
+    pub fn measure_zones(&mut self, now: Now) {
+        self.make(now, Call::MeasureZones);
+    }
+
     /// Allows larger datagrams where they pass: see [`Node::allow_jumbo_datagrams`].
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
         self.make(now, Call::AllowJumboDatagrams);

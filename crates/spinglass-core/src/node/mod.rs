@@ -41,7 +41,7 @@ use crate::table::{RowKey, Table, ZonePath};
 use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
-use crate::transport::PathTable;
+use crate::transport::{Ack, PathTable};
 use crate::wire::Reader;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
@@ -88,6 +88,13 @@ macro_rules! table_cx {
     };
 }
 
+/// A node's congestion windows, created if necessary.
+macro_rules! windows {
+    ($node:ident) => {
+        $node.path_table.open_windows($node.config.get().link.datagram_bytes)
+    };
+}
+
 pub(crate) mod call;
 mod clock;
 mod detector;
@@ -112,6 +119,7 @@ mod reply;
 mod table;
 mod topics;
 mod transmit;
+mod transmit_packets;
 mod transport;
 mod trust;
 
@@ -559,6 +567,10 @@ impl Node {
             Frame::Row(row) => self.on_table_row(row, from, now)?,
             Frame::Direct(direct) => self.on_direct(from, &direct)?,
             Frame::Unknown => self.stats.frames_skipped += 1,
+            Frame::AckRequest(request) => {
+                let peer = origin.peer().ok_or(Reject::UnknownSender)?;
+                self.on_ack_request(&peer, &request, candidates, now.monotonic);
+            }
             frame => {
                 // Answers go to the address that the member signed, not to the datagram's source.
                 let from = &origin.peer().ok_or(Reject::UnknownSender)?;
@@ -597,6 +609,9 @@ impl Node {
             Frame::Position(position) => {
                 self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
             }
+            Frame::Ack(Ack { number, received, subtree }) => {
+                self.path_table.on_ack(from.address, number, Some((received, subtree)), at);
+            }
             Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),
             Frame::WhatTopic(topics) => self.on_what_topic(from, &topics),
@@ -634,6 +649,7 @@ impl Node {
             | Frame::PathAnswer(_)
             | Frame::Row(_)
             | Frame::Direct(_)
+            | Frame::AckRequest(_)
             | Frame::Unknown => (),
         }
         Ok(())
@@ -663,7 +679,7 @@ impl Node {
         self.stats.rounds += 1;
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
-        self.path_table.on_round(self.multicast.has_any_part(), now);
+        self.on_transport_round(now);
         self.jumbo.iter_mut().for_each(|paths| paths.on_round(round));
         self.forgery_limiter.on_round();
         if self.link.is_spent_at(self.config.get().link.datagram_bytes) {
@@ -675,7 +691,6 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
-        self.multicast.backoff.on_round(&self.stats, self.detector.probes_time_out());
         self.multicast.on_round(round, &mut cx!(self, now));
         if self.table.is_suspended() {
             self.multicast.poll_senders(&mut cx!(self, now));

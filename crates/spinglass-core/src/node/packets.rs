@@ -18,6 +18,7 @@ impl Node {
     pub(super) fn on_packets(&mut self, candidates: &[Candidate<'_>], now: Now) {
         let bytes = candidates.iter().map(|it| (it.packet.bytes.len() + ENVELOPE_BYTES) as u64);
         self.stats.packet_bytes_received += bytes.sum::<u64>();
+        self.count_received(candidates);
         let mut touched = Touched::new();
         // Packets outside runs are collected, to be hashed side by side.
         let (mut pending, mut singles) = (candidates, 0);

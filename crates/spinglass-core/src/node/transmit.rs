@@ -4,31 +4,30 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use smallvec::SmallVec;
-
 use super::Node;
-use crate::config::{Config, Dissemination};
-use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
+use crate::config::Config;
+use crate::event::{Destinations, Transmit};
 use crate::id::{MemberId, StreamId, TopicId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
-use crate::interest::rating::PacketKey;
-use crate::members::{Introduction, Introductions, MemberRecord, RECORD_BYTES_MAX};
+use crate::members::{Introduction, MemberRecord, RECORD_BYTES_MAX};
 use crate::multicast::{Cx, Digest, PacketCapacity};
 use crate::security::equivocation::PROVEN_BYTES_MAX;
 use crate::table::TableRow;
 use crate::table::object::Intent;
 use crate::time::{Instant, Now};
+use crate::timer::Timer;
+use crate::transport::Due;
 use crate::wire::Put as _;
 use crate::wire::frame::types::Frame;
-use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort, TimeReport};
-use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS, MtuFrame};
+use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
+use crate::wire::jumbo::MtuFrame;
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES, SHORT_HEADER_BYTES};
-use crate::wire::outbox::{Content, Envelope, Route, Run, Way};
+use crate::wire::outbox::{Content, Envelope, Route};
 
 /// Bytes of a control datagram at most, also where packets may be larger: gossip stays small.
 pub(super) const CONTROL_BYTES_MAX: usize = 1200;
 /// Bytes that an introduction adds to a packet's datagram at most: a long header, two records.
-const INTRODUCTION_BYTES: usize =
+pub(super) const INTRODUCTION_BYTES: usize =
     LONG_HEADER_BYTES - SHORT_HEADER_BYTES + 2 * (FRAME_HEADER_BYTES + RECORD_BYTES_MAX);
 /// Bytes that one offloaded send carries at most: what UDP's length field allows, headers aside.
 pub(super) const RUN_BYTES_MAX: usize = 65_000;
@@ -49,6 +48,8 @@ impl Node {
                 self.write_control(envelope, now.monotonic, buffer)
             } else if let Some(run) = self.outbox.first_run() {
                 self.write_run(run, segments_max.max(1), now.monotonic, buffer)
+            } else if let Some(made) = self.write_due(segments_max.max(1), now.monotonic, buffer) {
+                made
             } else if self.multicast.waiting() > 0
                 && self.multicast.make_burst(&mut cx!(self, now.monotonic))
             {
@@ -68,6 +69,32 @@ impl Node {
         }
     }
 
+    /// Does what is due on a path whose data waits. `None`: nothing is, and the timer is set.
+    fn write_due(
+        &mut self,
+        segments_max: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Option<Transmit>> {
+        match self.path_table.windows_mut()?.poll(now) {
+            Due::Send(to, flow, bytes) => {
+                Some(self.write_queued((to, flow, bytes), segments_max, now, buffer))
+            }
+            Due::Request(to) => {
+                let route = Route::to(to);
+                Some(self.write_control(
+                    Envelope { route, content: Content::AckRequest },
+                    now,
+                    buffer,
+                ))
+            }
+            Due::Wait(until) => {
+                until.into_iter().for_each(|until| self.timers.set_earlier(Timer::Pace, until));
+                None
+            }
+        }
+    }
+
     fn count_sent(&mut self, transmit: &Transmit, bytes: usize) {
         let copies = match &transmit.to {
             Destinations::Members(members) => members.len() as u64,
@@ -77,8 +104,6 @@ impl Node {
         self.stats.datagrams_sent += datagrams * copies;
         self.stats.bytes_sent += bytes as u64 * copies;
     }
-
-    // --- control
 
     /// Writes a control message, or what its destination must get before it.
     fn write_control(
@@ -114,6 +139,7 @@ impl Node {
                 route.port = self.reply_ports.of(to, now);
                 self.path_table.on_probe_sent(to, *number, now);
             }
+            Content::AckRequest => route.port = self.reply_ports.of(to, now),
             _ => (),
         }
         // A destination must learn who this member is before anything else. A piece of an object
@@ -139,7 +165,7 @@ impl Node {
             frame::put_record(|buffer| own.encode(buffer), buffer);
         }
         self.write_reply_port(route, &content, buffer);
-        self.write_content(to, route, content, buffer);
+        self.write_content(to, route, content, now, buffer);
         self.link.seal(&begun, buffer, &mut *self.crypto);
         Some(route.transmit(buffer.len()))
     }
@@ -150,9 +176,11 @@ impl Node {
         to: SocketAddr,
         route: Route,
         content: Content,
+        now: Instant,
         buffer: &mut Vec<u8>,
     ) {
         match content {
+            Content::AckRequest => self.write_ack_request(to, now, buffer),
             Content::Frames { bytes, .. } => buffer.put(&bytes),
             Content::Mtu(frame) => frame.encode(buffer),
             Content::Digest => _ = self.write_digest(to, None, buffer),
@@ -256,11 +284,14 @@ impl Node {
         let limit = self.control_bytes_max() - if has_proofs { PROVEN_BYTES_MAX } else { 0 };
         let (round, multicast) = (self.multicast.round(), &self.multicast);
         let (members, crypto) = (&mut self.members, &mut *self.crypto);
+        let windows = self.path_table.windows().filter(|windows| !windows.are_clear());
+        let is_waiting = |stream| windows.is_some_and(|it| it.delays(to, stream).is_some());
         let mut omitted = None;
         frame::put_digest(only.is_some(), buffer, |buffer| {
             let capacity = limit.saturating_sub(buffer.len() + size_of_val(&round));
             let entries;
-            (entries, omitted) = multicast.digest_entries(to, only, capacity, members, crypto);
+            (entries, omitted) =
+                multicast.digest_entries(to, only, capacity, members, crypto, is_waiting);
             Digest { round, entries }.encode(buffer);
         });
         if has_proofs {
@@ -303,199 +334,6 @@ impl Node {
             self.outbox.add_first(route, Content::Rows(rows));
         }
     }
-
-    // --- packets
-
-    /// Writes as much of the first run as fits one send, or what its destinations must get before
-    /// it.
-    fn write_run(
-        &mut self,
-        mut run: Run,
-        segments_max: usize,
-        now: Instant,
-        buffer: &mut Vec<u8>,
-    ) -> Option<Transmit> {
-        self.members.follow_table(&self.table);
-        let first = self.multicast.key(&run.stream, run.from);
-        run.until = self.same_way_until(&run, &first);
-        let Some((mut to, kind)) = self.resolve(&run, &first) else {
-            self.outbox.sent(run.until);
-            return None;
-        };
-        let sender = run.stream.sender;
-        let Introductions { mut unintroduced, just_now } =
-            self.members.introduces(&to, sender, now);
-        if unintroduced.as_ref().is_some_and(|it| self.owe_certificates(it, run.port, sender, now))
-        {
-            return None;
-        }
-        aim(&mut to, run.port);
-        unintroduced.iter_mut().for_each(|unintroduced| aim(unintroduced, run.port));
-        let mut is_stranger = run.port.is_some_and(|port| !port.has_met);
-        if matches!(run.way, Way::Tree { .. } | Way::Crown) {
-            is_stranger |= self.aim_packets(&mut to, now);
-        }
-        if unintroduced.is_some() || just_now || is_stranger {
-            let packet = self.multicast.packets(&run.stream)(run.from);
-            let capacity =
-                self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
-            if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
-                let packet = packet.to_vec();
-                self.outbox.sent(run.from + 1);
-                return Some(self.write_introduction(to, sender, Some((kind, &packet)), buffer));
-            }
-        }
-        if let Some(unintroduced) = unintroduced {
-            return Some(self.write_introduction(unintroduced, sender, None, buffer));
-        }
-        self.write_packets(run, kind, to, segments_max, buffer)
-    }
-
-    /// Writes datagrams of equal size with the first packets of a run.
-    fn write_packets(
-        &mut self,
-        run: Run,
-        kind: PacketKind,
-        to: Destinations,
-        segments_max: usize,
-        buffer: &mut Vec<u8>,
-    ) -> Option<Transmit> {
-        let is_spread = matches!(kind, PacketKind::Spread);
-        let bundle_bytes =
-            if is_spread && self.jumbo_reaches(&to) { JUMBO_DATAGRAM_BYTES } else { 0 };
-        let (mut next, mut segment_bytes, mut segments, mut packets) = (run.from, 0, 0, 0);
-        let held = self.multicast.packets(&run.stream);
-        while next < run.until && segments < segments_max {
-            let Some(first) = held(next) else {
-                // Released meanwhile: not sent.
-                next += 1;
-                continue;
-            };
-            let mut bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + first.len();
-            let mut more = SmallVec::<[_; JUMBO_PACKETS]>::new();
-            for packet in (next + 1..run.until).map_while(&held) {
-                if bytes + FRAME_HEADER_BYTES + packet.len() > bundle_bytes {
-                    break;
-                }
-                bytes += FRAME_HEADER_BYTES + packet.len();
-                more.push(packet);
-            }
-            if segments == 0 {
-                segment_bytes = bytes;
-            } else if bytes > segment_bytes || buffer.len() + bytes > RUN_BYTES_MAX {
-                break;
-            }
-            let link = &mut self.link;
-            let begun =
-                if more.is_empty() { link.begin(false, buffer) } else { link.begin_jumbo(buffer) };
-            for packet in core::iter::once(&first).chain(&more) {
-                frame::put_packet_parts(kind, packet.parts(), buffer);
-                (next, packets) = (next + 1, packets + 1);
-            }
-            link.seal(&begun, buffer, &mut *self.crypto);
-            segments += 1;
-            if bytes < segment_bytes {
-                break;
-            }
-        }
-        drop(held);
-        self.outbox.sent(next);
-        if packets == 0 {
-            return None;
-        }
-        if is_spread {
-            self.count_for_jumbo(&to, packets, run.until - run.from);
-        }
-        let own = run.stream.sender == self.own.id();
-        self.count_packets(kind, own, packets, buffer.len() as u64, &to);
-        Some(Transmit { to, segment_bytes })
-    }
-
-    /// Writes the records that receivers of packets need first: this member's, which seals them,
-    /// and their sender's. Adds a packet if it fits, since a later datagram may overtake this one.
-    fn write_introduction(
-        &mut self,
-        to: Destinations,
-        sender: MemberId,
-        packet: Option<(PacketKind, &[u8])>,
-        buffer: &mut Vec<u8>,
-    ) -> Transmit {
-        let begun = self.link.begin(true, buffer);
-        let own = Arc::clone(&self.own);
-        let of_sender = self.members.find(sender).filter(|record| record.id() != own.id());
-        for record in core::iter::once(&own).chain(of_sender) {
-            frame::put_record(|buffer| record.encode(buffer), buffer);
-        }
-        if let Some((kind, packet)) = packet {
-            frame::put_packet(kind, packet, buffer);
-        }
-        self.link.seal(&begun, buffer, &mut *self.crypto);
-        self.stats.introductions += 1;
-        if let Some((kind, _)) = packet {
-            let is_own = sender == own.id();
-            self.count_packets(kind, is_own, 1, buffer.len() as u64, &to);
-        }
-        Transmit { to, segment_bytes: buffer.len() }
-    }
-
-    fn count_packets(
-        &mut self,
-        kind: PacketKind,
-        own: bool,
-        packets: u64,
-        bytes: u64,
-        to: &Destinations,
-    ) {
-        match (kind, to) {
-            (PacketKind::Repair, _) => {
-                self.stats.repairs_sent += packets;
-                self.stats.repair_bytes_sent += bytes;
-            }
-            (PacketKind::Spread, Destinations::Members(members)) if !own => {
-                self.stats.packets_forwarded += packets * members.len() as u64;
-            }
-            (PacketKind::Spread, _) => (),
-        }
-    }
-
-    /// The end of those of a run's packets that take the same way as its first.
-    fn same_way_until(&mut self, run: &Run, first: &PacketKey) -> u64 {
-        if matches!(run.way, Way::Repair(_) | Way::RepairMulticast) {
-            return run.until;
-        }
-        let arity = self.config.get().multicast.tree_shape().arity;
-        let held = self.multicast.packets(&run.stream);
-        let key = |sequence| match held(sequence) {
-            Some(held) => PacketKey { sequence, load: held.load(), ..*first },
-            None => self.multicast.key(&run.stream, sequence),
-        };
-        let packets = (run.from + 1..run.until).map(key);
-        self.members.first_of_other_cut(first, packets, arity).unwrap_or(run.until)
-    }
-
-    /// The current destinations of a run's first packet; `None` if there are none.
-    fn resolve(&mut self, run: &Run, packet: &PacketKey) -> Option<(Destinations, PacketKind)> {
-        let multicast = &self.config.get().multicast;
-        let (shape, has_trees) =
-            (multicast.tree_shape(), multicast.dissemination != Dissemination::Multicast);
-        let members = &mut self.members;
-        let spread = |mut to: Vec<SocketAddr>| {
-            to.truncate(DESTINATIONS_MAX);
-            (!to.is_empty()).then_some((Destinations::Members(to), PacketKind::Spread))
-        };
-        match run.way {
-            Way::Multicast if members.is_widely_taken(packet) => {
-                Some((Destinations::Multicast, PacketKind::Spread))
-            }
-            // The heads of other regions are served by `Way::Tree`.
-            Way::Multicast if has_trees => spread(members.tree(packet, shape).agents.clone()),
-            Way::Multicast => spread(members.tree(packet, shape).children(false)),
-            Way::RepairMulticast => Some((Destinations::Multicast, PacketKind::Repair)),
-            Way::Crown => spread(members.tree(packet, shape).crown.clone()),
-            Way::Repair(to) => Some((Destinations::Members(alloc::vec![to]), PacketKind::Repair)),
-            Way::Tree { zones_only } => spread(members.tree(packet, shape).children(zones_only)),
-        }
-    }
 }
 
 /// The room that datagrams have for packets.
@@ -509,11 +347,4 @@ pub(super) const fn packet_capacity(config: &Config) -> PacketCapacity {
 /// Bytes of the largest control datagram.
 pub(super) fn control_datagram(config: &Config) -> usize {
     config.link.datagram_bytes.min(CONTROL_BYTES_MAX)
-}
-
-/// Directs packets to the port at which their destinations want them.
-fn aim(to: &mut Destinations, port: Option<ReplyPort>) {
-    if let (Some(port), Destinations::Members(members)) = (port, to) {
-        members.iter_mut().for_each(|member| member.set_port(port.port.get()));
-    }
 }

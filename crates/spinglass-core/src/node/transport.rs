@@ -1,11 +1,18 @@
-//! A node's measurements of its paths, for the timeouts of the layers above it.
+//! A node's part in its paths: acknowledgments, and measurements for the layers above it.
 
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::Node;
 use crate::id::MemberId;
-use crate::time::Now;
-use crate::transport::Rtt;
+use crate::multicast::{Candidate, Cx};
+use crate::node::origin::Peer;
+use crate::table::{TableRow, ZonePath};
+use crate::time::{Instant, Now};
+use crate::transport::{Ack, AckRequest, PathStats, Rtt, cost};
+use crate::wire::frame::types::Frame;
 
 impl Node {
     /// Probes the path to a member, if its address is known and it was not measured in the last
@@ -29,4 +36,92 @@ impl Node {
     pub fn longest_rtt(&self) -> Duration {
         self.path_table.longest()
     }
+
+    /// Probes a representative of each zone in [`zone_paths`](Self::zone_paths), as far as the
+    /// limit of 20 probes a second allows. Those that were measured longest ago come first.
+    pub fn measure_zones(&mut self, now: Now) {
+        self.input(now, |node| {
+            let contacts = node.other_zones().filter_map(|row| row.contacts().first().copied());
+            let mut contacts: Vec<_> = contacts.collect();
+            contacts.sort_by_key(|to| node.path_table.last_used(*to));
+            for to in contacts {
+                node.path_table.measure(to, now.monotonic, &mut node.outbox.post(None));
+            }
+        });
+    }
+
+    /// The paths to the other zones in this member's tables: the other regions beside its own, and
+    /// beyond these the zones that contain the rest.
+    #[must_use]
+    pub fn zone_paths(&self, now: Now) -> Vec<(ZonePath, PathStats)> {
+        let path = |row: Arc<TableRow>| {
+            let stats = self.path_table.stats(row.contacts(), now.monotonic);
+            Some((row.zone().child(row.name()).ok()?, stats))
+        };
+        self.other_zones().filter_map(path).collect()
+    }
+
+    fn other_zones(&self) -> impl Iterator<Item = Arc<TableRow>> {
+        let tables = self.table.zones_above();
+        tables.flat_map(|(children, own)| children.filter(move |row| row.key() != own))
+    }
+
+    /// Begins a round of the paths.
+    pub(super) fn on_transport_round(&mut self, now: Instant) {
+        let dropped = self.path_table.windows_mut().map_or(0, |windows| windows.take_dropped());
+        if dropped > 0 {
+            self.multicast.limit_stats_mut().packets_dropped += dropped;
+        }
+        self.path_table.on_round(self.multicast.has_any_part(), now);
+    }
+
+    /// Whether packets that this member has published still wait for the window of a path.
+    #[must_use]
+    pub fn has_queued_packets(&self) -> bool {
+        let windows = self.path_table.windows();
+        windows.is_some_and(|it| it.waiting_streams().any(|stream| stream.sender == self.id()))
+    }
+
+    pub(super) fn write_ack_request(&mut self, to: SocketAddr, now: Instant, buffer: &mut Vec<u8>) {
+        let request = windows!(self).on_request(to, now);
+        let cx = &cx!(self, now);
+        let stream = request.stream.map(|id| (id, self.multicast.delay(id, to, cx)));
+        Frame::AckRequest(AckRequest { number: request.number, stream }).encode(buffer);
+        if request.needs_probe {
+            Frame::Probe(request.number).encode(buffer);
+        }
+    }
+
+    /// Answers a request. `pending`: the packets that came before it, and are not counted yet.
+    pub(super) fn on_ack_request(
+        &mut self,
+        from: &Peer,
+        request: &AckRequest,
+        pending: &[Candidate<'_>],
+        now: Instant,
+    ) {
+        let pending = pending.iter().filter(|candidate| candidate.from == from.id);
+        let received = windows!(self).received(from.id, now) + total_cost(pending);
+        let cx = &mut cx!(self, now, Some(from));
+        let subtree = request.stream.map(|(id, delay)| {
+            self.multicast.on_delay(id, delay);
+            self.multicast.subtree(id, cx)
+        });
+        let ack = Ack { number: request.number, received, subtree: subtree.unwrap_or_default() };
+        cx.outbox.send(from.address, &[Frame::Ack(ack)]);
+    }
+
+    /// Counts a batch of packets for their senders' windows.
+    pub(super) fn count_received(&mut self, candidates: &[Candidate<'_>]) {
+        let Some(windows) = self.path_table.windows_mut() else { return };
+        for run in candidates.chunk_by(|a, b| a.from == b.from) {
+            run.first()
+                .into_iter()
+                .for_each(|it| windows.on_received(it.from, total_cost(run.iter())));
+        }
+    }
+}
+
+fn total_cost<'a>(candidates: impl Iterator<Item = &'a Candidate<'a>>) -> u64 {
+    candidates.map(|candidate| cost(candidate.packet.bytes.len())).sum()
 }

@@ -1,8 +1,21 @@
-//! What a member knows of its network paths to other members. Every wait for a peer derives from it.
+//! A member's network paths to other members: their round trips, from which every wait for a peer
+//! derives, and their congestion windows, which limit all data that is sent.
 
+mod bbr;
+mod flight;
+mod frames;
 mod path_table;
+mod queue;
 mod rtt;
+mod window;
+mod windows;
 
+pub(crate) use bbr::WINDOW_INITIAL;
+pub(crate) use frames::{Ack, AckRequest, Delay, Subtree};
+pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;
+pub(crate) use queue::{FlowId, Queued, cost};
 pub(crate) use rtt::RTT_INITIAL;
 pub use rtt::{RTT_MAX, Rtt};
+pub(crate) use window::Sent;
+pub(crate) use windows::Due;

@@ -1,4 +1,5 @@
-//! One record for each path in use, fed by all probes and by the answers to repair requests.
+//! One record for each path in use, fed by all probes, acknowledgments and answers to repair
+//! requests.
 //!
 //! A round trip includes the time for which either member was not running. So, unlike in RFC 9002,
 //! a sample beyond the timeout counts only as far as a later one confirms it: a pause ends, and a
@@ -13,7 +14,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::frames::Subtree;
 use super::rtt::{RTT_MAX, Rtt};
+use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
 use crate::wire::outbox::{Content, Post};
@@ -30,6 +33,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 const PROBE_SPACING: Duration = Duration::from_millis(50);
 /// Samples after which the first one's assumed variation has decayed to a quarter of a round trip.
 const SETTLED_SAMPLES: u8 = 8;
+/// The probes over which their loss is averaged.
+const LOSS_PROBES: u32 = 32;
 /// Round trips differ by this much because of the scheduler alone.
 const NOISE: Duration = Duration::from_millis(5);
 
@@ -49,6 +54,7 @@ struct Paths {
     longest: Duration,
     /// The number of requested probes so far.
     requested: u64,
+    windows: Option<Box<Windows>>,
 }
 
 #[derive(Debug, Default)]
@@ -63,6 +69,25 @@ struct Record {
     outlier: Option<(Duration, Instant)>,
     /// When it last got a sample, or a requested probe was sent.
     used: Option<Instant>,
+    /// The share of recent probes that got no answer, in parts per million.
+    probe_loss_ppm: u32,
+}
+
+/// What is known of the paths to a zone: see [`Node::zone_paths`](crate::Node::zone_paths).
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PathStats {
+    /// The round-trip time, if it has been measured.
+    pub rtt: Option<Rtt>,
+    /// The share of data that was lost lately, in parts per million. On a path that carries little
+    /// data, the share of probes that got no answer.
+    pub loss_ppm: u32,
+    /// The highest delivery rate of late, in bytes per second, if data was sent in the last minute.
+    pub delivery_rate: Option<u64>,
+    /// Whether the path has limited that rate lately. If not, it may carry more.
+    pub is_limiting: bool,
+    /// Bytes that wait for the path.
+    pub queued_bytes: u64,
 }
 
 #[derive(Debug)]
@@ -76,6 +101,11 @@ impl PathTable {
     /// The round-trip time to an address, if it has been measured.
     pub(crate) fn rtt(&self, to: SocketAddr) -> Option<Rtt> {
         self.0.as_ref()?.records.get(&to)?.rtt
+    }
+
+    /// When a path was last measured or probed.
+    pub(crate) fn last_used(&self, to: SocketAddr) -> Option<Instant> {
+        self.0.as_ref()?.records.get(&to)?.used
     }
 
     /// The time that an answer probably takes, or else the [usual](Self::usual) one.
@@ -93,15 +123,68 @@ impl PathTable {
         self.0.as_ref().map_or(Duration::ZERO, |paths| paths.longest)
     }
 
+    /// The figures of the paths to some addresses: those of the one that carries most, or else of
+    /// the one that was used last, and the sum of their queues.
+    pub(crate) fn stats(&self, addresses: &[SocketAddr], now: Instant) -> PathStats {
+        let record = |to| self.0.as_ref()?.records.get(to).filter(|record| record.rtt.is_some());
+        let windows = || addresses.iter().filter_map(|to| Some((to, self.windows()?.get(*to)?)));
+        let busiest = windows().map(|(to, window)| (to, window.controller()));
+        let busiest =
+            busiest.filter(|(_, it)| it.bandwidth() > 0).max_by_key(|(_, it)| it.bandwidth());
+        let latest = || addresses.iter().filter_map(record).max_by_key(|record| record.used);
+        let record = busiest.and_then(|(to, _)| record(to)).or_else(latest);
+        let loss = busiest.and_then(|(_, controller)| controller.loss_ppm());
+        PathStats {
+            rtt: record.and_then(|record| record.rtt),
+            loss_ppm: loss.or_else(|| Some(record?.probe_loss_ppm)).unwrap_or(0),
+            delivery_rate: busiest.map(|(_, controller)| controller.bandwidth()),
+            is_limiting: busiest.is_some_and(|(_, controller)| controller.is_limiting(now)),
+            queued_bytes: windows().map(|(_, window)| window.queue.bytes()).sum(),
+        }
+    }
+
+    /// The congestion windows, if any data was sent or acknowledged lately.
+    pub(crate) fn windows(&self) -> Option<&Windows> {
+        self.0.as_ref()?.windows.as_deref()
+    }
+
+    pub(crate) fn windows_mut(&mut self) -> Option<&mut Windows> {
+        self.0.as_mut()?.windows.as_deref_mut()
+    }
+
+    /// The same, created if necessary.
+    pub(crate) fn open_windows(&mut self, datagram_bytes: usize) -> &mut Windows {
+        let windows = &mut self.0.get_or_insert_default().windows;
+        windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
+    }
+
+    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent.
+    pub(crate) fn on_ack(
+        &mut self,
+        from: SocketAddr,
+        number: u64,
+        counts: Option<(u64, Subtree)>,
+        now: Instant,
+    ) {
+        let Some(paths) = &mut self.0 else { return };
+        let sent = paths.windows.as_mut().and_then(|it| it.on_ack(from, number, counts, now));
+        if let Some(sent) = sent.filter(|sent| now.since(*sent) <= RTT_MAX) {
+            paths.record(from).add(sent, now);
+        }
+    }
+
     /// Begins a round. `is_in_use`: whether this member takes part in any topic.
     pub(crate) fn on_round(&mut self, is_in_use: bool, now: Instant) {
-        self.0.take_if(|paths| !is_in_use && paths.records.is_empty());
+        self.0.take_if(|paths| !is_in_use && paths.records.is_empty() && paths.windows.is_none());
         if !is_in_use && self.0.is_none() {
             return;
         }
         let paths = self.0.get_or_insert_default();
         paths.is_in_use = is_in_use;
-        paths.probes.retain(|probe| now.since(probe.sent) <= RTT_MAX);
+        paths.windows.take_if(|windows| !windows.on_round(now));
+        while let Some(lost) = paths.probes.pop_front_if(|probe| now.since(probe.sent) > RTT_MAX) {
+            paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));
+        }
         paths.records.retain(|_, it| it.used.is_some_and(|used| now.since(used) < RECORD_TTL));
         let known = paths.records.values().filter_map(|record| record.rtt);
         let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
@@ -163,6 +246,7 @@ impl PathTable {
         };
         let longest = paths.longest;
         let record = paths.record(from);
+        record.count_probe(false);
         let had_outlier = record.outlier.is_some();
         record.add(sent, now);
         let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
@@ -211,6 +295,11 @@ impl Paths {
 }
 
 impl Record {
+    const fn count_probe(&mut self, is_lost: bool) {
+        let sample = if is_lost { 1_000_000 } else { 0 };
+        self.probe_loss_ppm = (self.probe_loss_ppm * (LOSS_PROBES - 1) + sample) / LOSS_PROBES;
+    }
+
     /// Whether a sample shows that all earlier ones were delayed, or that the route has changed.
     fn is_much_shorter(&self, sample: Duration) -> bool {
         self.rtt.is_some_and(|rtt| sample * 2 + NOISE < rtt.min())

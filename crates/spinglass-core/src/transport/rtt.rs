@@ -8,7 +8,7 @@ pub const RTT_MAX: Duration = Duration::from_secs(4);
 /// The round trip that is assumed of a path to another region until it is measured.
 pub(crate) const RTT_INITIAL: Duration = Duration::from_millis(333);
 /// The precision of timers.
-const GRANULARITY: Duration = Duration::from_millis(1);
+pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
 
 /// The round-trip time of a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -51,6 +51,11 @@ pub(crate) struct Route {
 }
 
 impl Route {
+    /// The usual way to a member.
+    pub(crate) const fn to(address: SocketAddr) -> Self {
+        Self { to: Some(address), port: None, epoch: None }
+    }
+
     /// A datagram of this length that travels this way.
     pub(crate) fn transmit(&self, bytes: usize) -> Transmit {
         let to = self.to.map_or(Destinations::Multicast, |mut to| {
@@ -84,6 +89,8 @@ pub(crate) enum Content {
     Probe(u64),
     /// The answer to it, with the time.
     Answer(u64),
+    /// The question how much data has arrived. It is timed, too.
+    AckRequest,
     /// A member's certificates, and its record if there is room.
     Certificate(MemberId),
     /// A datagram that is not sealed: to a stranger, or as one.
@@ -120,9 +127,12 @@ impl Content {
     pub(crate) const fn asks(&self) -> bool {
         match self {
             Self::Frames { asks, .. } => *asks,
-            Self::Digest | Self::Tail(_) | Self::TableDigest | Self::Probe(_) | Self::ReplyPort => {
-                true
-            }
+            Self::Digest
+            | Self::Tail(_)
+            | Self::TableDigest
+            | Self::Probe(_)
+            | Self::AckRequest
+            | Self::ReplyPort => true,
             _ => false,
         }
     }

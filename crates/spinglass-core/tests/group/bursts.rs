@@ -98,8 +98,9 @@ fn runs_have_the_same_effect_as_their_packets_one_by_one() {
 #[test]
 fn messages_that_span_the_packets_of_a_run_are_not_copied() {
     let mut stream = Stream::new(2, 64);
-    stream.bursts(1, 40);
-    let messages = stream.group.messages(1).split_off(20);
+    // The first burst opens the path's window.
+    stream.bursts(2, 40);
+    let messages = stream.group.messages(1).split_off(60);
     let distances =
         messages.windows(2).map(|it| it[1].as_ptr().addr().abs_diff(it[0].as_ptr().addr()));
     // A length of two bytes lies between them.
@@ -118,7 +119,8 @@ fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
             let before = stream.stats(1);
             stream.publish(10_500);
             stream.group.drain(0);
-            let mut packets = stream.group.flying.iter_mut().rev().take(11);
+            let flying = stream.group.flying.iter_mut().rev();
+            let mut packets = flying.filter(|(.., bytes)| bytes.len() > 200).take(11);
             let (header, rest) = packets.nth(victim).unwrap().2.split_at_mut(SHORT_HEADER_BYTES);
             let (frames, tag) = rest.split_last_chunk_mut().unwrap();
             frames[frames.len() - from_end] ^= 1;
@@ -150,7 +152,9 @@ fn fast_streams_take_long_turns_only_if_all_announce_them() {
         let before: Vec<_> = (1..12).map(|it| stream.stats(it).packets_forwarded).collect();
         stream.bursts(1, 100);
         stream.assert_complete(1);
-        assert!((1..12).all(|it| stream.stats(it).repairs_received == 0), "all agree on the trees");
+        // A few repairs overtake packets that wait for the window of a new path.
+        let repairs: u64 = (1..12).map(|it| stream.stats(it).repairs_received).sum();
+        assert!(repairs < 16, "all agree on the trees: {repairs}");
         (1..12).zip(before).filter(|(it, was)| stream.stats(*it).packets_forwarded > *was).count()
     };
     assert_eq!(parents(false), 11);

@@ -33,10 +33,12 @@ impl Linger {
         self.until
     }
 
-    /// Whether the member may leave. It stays while it repairs, or is still meeting its region.
+    /// Whether the member may leave. It stays while it sends or repairs packets, or is still
+    /// meeting its region.
     pub(crate) fn is_over(&mut self, node: &Node, now: Instant) -> bool {
         let repairs = node.stats().repairs_sent;
-        if std::mem::replace(&mut self.repairs, repairs) != repairs || is_synchronizing(node) {
+        let has_repaired = std::mem::replace(&mut self.repairs, repairs) != repairs;
+        if has_repaired || node.has_queued_packets() || is_synchronizing(node) {
             self.until = self.limit.min(now + quiet_time(node));
         }
         now >= self.until

@@ -5,9 +5,6 @@
 //! overloaded at a rate that it can otherwise take. So it asks for a fraction of what it takes in,
 //! waits longer for answers, and does not give packets up meanwhile.
 //!
-//! The queue of a slow link has the same effect. The member cannot see it, but gets most repairs
-//! more than once, or stays behind although repairs keep arriving.
-//!
 //! A member that forwards for several senders has more work than the majority, which sets their
 //! rates. If it stays overloaded, it stops forwarding until it has caught up. Its children then get
 //! those packets as repairs, from all other members.
@@ -35,20 +32,6 @@ const PART_BYTES_MIN: u64 = 12 << 10;
 /// With more datagrams per packet than this, the overload is a flood. Repairs then arrive at
 /// another port, and may be the only way to get packets.
 const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
-/// Duplicates clog a link if a round brings this many, and one for every so many new packets,
-/// while a packet has been missing for so many rounds.
-const DUPLICATES_MIN: u64 = 8;
-const PACKETS_PER_DUPLICATE_MAX: u64 = 4;
-const CLOGGED_BEHIND_ROUNDS: u32 = 3;
-/// The same for useful repairs, while senders compete: their first bursts leave a backlog.
-const REPAIRS_MIN: u64 = 4;
-const PACKETS_PER_REPAIR_MAX: u64 = 4;
-const BACKLOG_ROUNDS: u32 = 8;
-/// A link that brings more packets in a round is not slow.
-const SLOW_LINK_PACKETS: u64 = 1000;
-/// Rounds to wait for an answer that queues in the socket, and for one that queues at a link.
-const SOCKET_ANSWER_ROUNDS: u32 = 1;
-const LINK_ANSWER_ROUNDS: u32 = 4;
 
 /// One member's recovery.
 #[derive(Debug, Default)]
@@ -60,10 +43,6 @@ pub(super) struct Congestion {
     lags: bool,
     /// The start of the last round, and the datagrams and packets received until then.
     last: (Instant, u64, u64),
-    /// New packets, useful repairs and duplicate repairs until then.
-    repairs: [u64; 3],
-    /// Whether repairs have clogged the link during this recovery.
-    pub(super) was_clogged: bool,
 }
 
 impl Congestion {
@@ -78,53 +57,10 @@ impl Congestion {
         overload.is_unread_since(began) && !is_flood
     }
 
-    /// Whether repairs have clogged a slow link since the last call. `behind` is the age of the
-    /// oldest missing packet, unless it has another explanation.
-    pub(super) fn measure_link(
-        &mut self,
-        stats: &Stats,
-        behind: Option<u32>,
-        senders_compete: bool,
-    ) -> bool {
-        let now = [stats.packets_received, stats.repairs_received, stats.repairs_surplus];
-        let before = core::mem::replace(&mut self.repairs, now);
-        let (new, useful, duplicates) =
-            (now[0] - before[0], now[1] - before[1], now[2] - before[2]);
-        let has_duplicates = behind >= Some(CLOGGED_BEHIND_ROUNDS)
-            && duplicates >= DUPLICATES_MIN.max(useful).max(new / PACKETS_PER_DUPLICATE_MAX);
-        let has_backlog = senders_compete
-            && behind >= Some(BACKLOG_ROUNDS)
-            && useful >= REPAIRS_MIN.max(new / PACKETS_PER_REPAIR_MAX)
-            && !self.is_recovering();
-        // After an overrun of the socket, competing senders cause both on any link.
-        let is_explained = self.lags;
-        let is_clogged = (has_duplicates || has_backlog)
-            && !is_explained
-            && new + duplicates <= SLOW_LINK_PACKETS;
-        self.was_clogged = is_clogged || self.was_clogged && self.is_recovering();
-        is_clogged
-    }
-
-    /// Rounds for which an answer may queue behind other packets.
-    pub(super) const fn answer_rounds(&self) -> u32 {
-        match self.calm_rounds {
-            None => 0,
-            Some(_) if self.was_clogged => LINK_ANSWER_ROUNDS,
-            Some(_) => SOCKET_ANSWER_ROUNDS,
-        }
-    }
-
     /// Begins a round. `behind` is the age of the oldest missing packet, in rounds.
-    pub(super) fn on_round(
-        &mut self,
-        is_overrun: bool,
-        is_clogged: bool,
-        behind: u32,
-        senders_compete: bool,
-    ) {
+    pub(super) fn on_round(&mut self, is_overrun: bool, behind: u32, senders_compete: bool) {
         let is_behind = behind >= BEHIND_ROUNDS;
-        self.was_clogged &= !(is_overrun && senders_compete);
-        if is_overrun || is_clogged {
+        if is_overrun {
             self.calm_rounds = Some(0);
             self.pressure = (self.pressure + PRESSURE_STEP).min(PRESSURE_MAX);
         } else {
@@ -134,9 +70,8 @@ impl Congestion {
         }
         self.sheds |= self.pressure == PRESSURE_MAX && senders_compete;
         self.sheds &= is_behind && self.pressure > 0;
-        self.lags = senders_compete
-            && !self.was_clogged
-            && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
+        self.lags =
+            senders_compete && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
     }
 
     /// Whether this member reports an overload although its socket may be empty. Otherwise senders

@@ -76,8 +76,8 @@ const SHARED_RECOVERY_PERCENT: u64 = 75;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const CREEP_GROWTH_PERCENT: u64 = 15;
-/// The most that it grows to, in millionths, while members that forward packets are busy or a link
-/// is slow, and the rate is below twice the limit: if it is too much, most members need repairs.
+/// The most that it grows to, in millionths, while members that forward packets are busy,
+/// and the rate is below twice the limit: if it is too much, most members need repairs.
 const CREEP_MAX: u64 = 40_000;
 /// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
 /// round. For `EVEN_ROUNDS` after a fall, none grows beyond `UNEVEN.1` per cent.
@@ -103,13 +103,6 @@ const BEHIND_EVERY: u32 = 10;
 
 /// The most receivers that count as few.
 const FEW_RECEIVERS: usize = 8;
-/// A repair is late after this many rounds, and this many round trips more.
-const REPAIR_ROUNDS: u64 = 3;
-const REPAIR_TRIPS: u64 = 4;
-/// The least share of the rate, in 255ths, that a link is estimated to carry.
-const PASSED_MIN: u64 = 8;
-/// A share of packets, in 255ths, that no usable link loses at random.
-pub(super) const LOST_MOST: u8 = 160;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
 pub(super) const FAST: u64 = 20 << 20;
@@ -138,8 +131,6 @@ pub(super) struct Controller {
     creep: u64,
     /// Rounds of late in which half of the members that forward the packets did not keep up.
     suspicions: u32,
-    /// Whether the queue of a slow link has set a limit. Its answers come late.
-    pub(super) has_slow_link: bool,
 }
 
 /// The state of the sender in a round.
@@ -163,7 +154,6 @@ impl Controller {
             slips: 0,
             creep: CREEP,
             suspicions: 0,
-            has_slow_link: false,
         }
     }
 
@@ -270,15 +260,6 @@ impl Controller {
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
 
-    /// Halves the rate, to leave a link to the repairs. Unless it is already far below the known
-    /// limit, that is estimated anew from the share of packets that were `lost`, in 255ths.
-    pub(super) fn yield_to_repairs(&mut self, lost: u8, round: u32) {
-        if self.known.is_none_or(|known| self.rate >= known / 2) {
-            self.fall_below(self.rate / 255 * u64::from(255 - lost).max(PASSED_MIN), round);
-        }
-        self.fall_by(50, round);
-    }
-
     /// Lowers the rate below the votes' level, so far that the queues which stand there run dry.
     fn fall(&mut self, votes: &Votes, round: u32) {
         let level = votes.level;
@@ -350,8 +331,7 @@ impl Controller {
             return self.set(near);
         }
         let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
-            let is_safe = !self.has_slow_link && (votes.fed.0 == 0 || votes.are_idle())
-                || self.rate / 2 >= known;
+            let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
             let most = if is_safe { SEARCH } else { CREEP_MAX };
             self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
             part(self.rate, self.creep)
@@ -374,17 +354,6 @@ impl Votes {
     /// Whether the sender itself feeds a few receivers. Only it can repair what most of them lack.
     pub(super) const fn are_direct(&self) -> bool {
         self.fed.0 == 0 && self.sample_size <= FEW_RECEIVERS
-    }
-
-    /// Whether most receivers lose packets faster than these are repaired, as behind a slow link.
-    /// Answers take `echo` rounds to show an effect.
-    pub(super) fn are_outrun(&self, echo: u64) -> bool {
-        let (behind, voters_min) = match self.are_direct() {
-            true => (self.behind, self.sample_size),
-            false => (self.behind_links, VOTES_MIN.min(self.sample_size)),
-        };
-        let is_late = u64::from(behind) > REPAIR_ROUNDS + REPAIR_TRIPS * (echo - ECHO_ROUNDS);
-        self.received >= voters_min && (is_late || self.lost >= LOST_MOST && behind > 0)
     }
 
     const fn agree(&self) -> bool {

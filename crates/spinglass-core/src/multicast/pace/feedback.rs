@@ -150,9 +150,6 @@ pub(super) struct Votes {
     pub(super) lost: u8,
     /// The median age of the oldest missing packet, in rounds.
     pub(super) behind: u8,
-    /// The same age if overloaded members count as lacking nothing, and at most that of most
-    /// members that forward packets. A member that is slow or asleep does not raise it.
-    pub(super) behind_links: u8,
     /// The members that forward the packets: how many others they feed, by those that were heard
     /// and by those that do not keep up. The first one is all that they feed.
     pub(super) fed: (usize, usize, usize),
@@ -198,25 +195,6 @@ impl Feedback {
     /// Whether an open question is no older than this time.
     pub(super) fn was_asked_since(&self, mark: u64, time: Instant) -> bool {
         self.questions.iter().any(|it| it.mark == mark && it.at >= time)
-    }
-
-    /// Whether a question from before this time is still open.
-    pub(super) fn has_open_question(&self, before: Instant) -> bool {
-        self.questions.front().is_some_and(|it| it.at < before)
-    }
-
-    /// When an open question was asked.
-    pub(super) fn asked_at(&self, to: SocketAddr, mark: u64) -> Option<Instant> {
-        self.questions.iter().find(|it| (it.mark, it.to) == (mark, to)).map(|it| it.at)
-    }
-
-    /// The median queueing delay, if overloaded members count as having none. So do members of a
-    /// tree that hear competing senders, since their answers wait behind what they forward.
-    pub(super) fn link_delay(&self) -> Duration {
-        let counts =
-            |vote: &Vote| vote.level == u64::MAX && (vote.mean == 0 || self.feeders.is_empty());
-        let delay = |vote: &Vote| if counts(vote) { vote.queued } else { Duration::ZERO };
-        lower_median(self.votes.values().map(delay))
     }
 
     /// The loss in a member's last vote, in 255ths.
@@ -403,13 +381,7 @@ impl Feedback {
         // They are few, and may lie: one fall follows them by a quarter at most.
         let of_feeders = upper_median(received.iter().map(|(_, vote)| vote.level));
         let calm = || votes.iter().filter(|vote| !is_overloaded(vote));
-        let link_lag = |vote: &Vote| if is_overloaded(vote) { 0 } else { vote.behind };
-        let feeder_lag = match self.feeders.is_empty() {
-            true => u8::MAX,
-            false => lower_median(received.iter().map(|(_, vote)| link_lag(vote))),
-        };
         Votes {
-            behind_links: lower_median(votes.iter().copied().map(link_lag)).min(feeder_lag),
             received: votes.len(),
             overloaded: votes.len() - calm().count(),
             prompt: calm().filter(|vote| vote.is_prompt).count(),

@@ -3,9 +3,8 @@
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, LOST_MOST, Round, START};
+use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, Round, START};
 use super::feedback::{Asked, Feedback, Votes};
-use super::link::{LinkCheck, LinkQueue};
 use super::losses::{Losses, repairable};
 use super::messages::PaceReport;
 use super::overload::UNREAD;
@@ -39,13 +38,6 @@ const HELD_ROUNDS: u32 = 10;
 const LAG_ROUNDS: u32 = 5;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
-/// The first estimate of a link that has failed its check, in bytes per second.
-const SLOW_LINK: u64 = 2 << 20;
-/// Receivers that are so many rounds behind slow down any sender of so many bytes per second.
-const STALLED_ROUNDS: u8 = 10;
-const STEADY_BYTES: u64 = 256 << 10;
-/// The number of senders that is assumed on a shared slow link.
-const LINK_SHARERS: u64 = 16;
 
 /// A sender's controller, its feedback, and what it published.
 #[derive(Debug)]
@@ -54,10 +46,6 @@ pub(super) struct Finder {
     pub(super) feedback: Feedback,
     losses: Losses,
     tracker: Tracker,
-    link_check: LinkCheck,
-    link_queue: LinkQueue,
-    /// Whether this sender has overrun a slow link together with others, which it may not hear.
-    shares_link: bool,
     polls: Polls,
     /// The votes of the last round, and the rate after it.
     last: (Votes, u64),
@@ -78,6 +66,8 @@ pub(super) struct Finder {
     is_held: bool,
     /// Rounds for which that still counts as recent.
     held_rounds: u32,
+    /// The same for a wait for full paths.
+    blocked_rounds: u32,
     /// Rounds for which most receivers still count as lagging.
     lag_rounds: u32,
     /// The most bytes published in a round since the last check, and checks without any.
@@ -145,9 +135,6 @@ impl Finder {
             last: (Votes::default(), controller.rate()),
             controller,
             tracker: Tracker::default(),
-            link_check: LinkCheck::Unchecked,
-            link_queue: LinkQueue::default(),
-            shares_link: false,
             polls: Polls::default(),
             feedback: Feedback::new(rng),
             losses: Losses::default(),
@@ -160,6 +147,7 @@ impl Finder {
             waited: Duration::ZERO,
             is_held: false,
             held_rounds: 0,
+            blocked_rounds: 0,
             lag_rounds: 0,
             most: 0,
             idle_checks: 0,
@@ -188,6 +176,16 @@ impl Finder {
         self.count_wait(now, waits);
     }
 
+    /// Notes that messages wait for full paths instead.
+    pub(super) fn block(&mut self, now: Instant) {
+        self.count_wait(now, false);
+        self.blocked_rounds = HELD_ROUNDS;
+    }
+
+    pub(super) const fn was_blocked(&self) -> bool {
+        self.blocked_rounds > 0
+    }
+
     fn count_wait(&mut self, now: Instant, waits: bool) {
         self.waited += self.waits.map_or(Duration::ZERO, |since| now.since(since));
         self.waits = waits.then_some(now);
@@ -208,14 +206,8 @@ impl Finder {
         self.lag_rounds > 0 && self.last.0.are_direct()
     }
 
-    pub(super) const fn fills_link(&self) -> bool {
-        let is_slow =
-            self.controller.has_slow_link || self.link_check.is_doubtful() || self.shares_link;
-        is_slow && self.was_held_lately() && self.rate() <= SLOW_LINK
-    }
-
     pub(super) const fn was_held_lately(&self) -> bool {
-        self.held_rounds > 0
+        self.held_rounds > 0 || self.was_blocked()
     }
 
     /// Whether the rate is still near the initial one, which no receiver has confirmed.
@@ -225,11 +217,7 @@ impl Finder {
 
     /// Notes how many `senders` are busy. Returns whether they share the initial rate.
     pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
-        self.controller.share_floor(if self.shares_link {
-            senders.max(LINK_SHARERS)
-        } else {
-            senders
-        });
+        self.controller.share_floor(senders);
         let shares = is_backed_up && senders > FEW_SENDERS && self.is_starting();
         if shares {
             self.controller.set(self.rate().min(2 * START / senders));
@@ -289,70 +277,6 @@ impl Finder {
         }
     }
 
-    /// Suspends the unguided rate if the link to the only receiver is due for its check. Returns
-    /// whether it did.
-    pub(super) fn check_link(&mut self, now: Instant) -> bool {
-        let begins = self.is_free
-            && self.feedback.subscribers() == Some(1)
-            && !self.feedback.is_mostly_old()
-            && self.link_check.begin(self.published, now);
-        if begins {
-            self.controller.set(START);
-            (self.is_free, self.held_rounds) = (false, HELD_ROUNDS);
-        }
-        begins
-    }
-
-    /// Takes an answer for that check. Returns whether the unguided rate is restored.
-    pub(super) fn on_link_answer(
-        &mut self,
-        from: SocketAddr,
-        report: &PaceReport,
-        now: Instant,
-    ) -> bool {
-        if self.feedback.subscribers() != Some(1) || self.controller.has_fallen() {
-            return false;
-        }
-        let Some(asked) = self.feedback.asked_at(from, report.mark) else { return false };
-        let was_doubtful = self.link_check.is_doubtful();
-        self.link_check.on_answer(report, self.published, asked, now);
-        let is_restored = was_doubtful && !self.link_check.is_doubtful();
-        if is_restored {
-            self.controller.set(self.unguided);
-            self.is_free = true;
-        }
-        is_restored
-    }
-
-    /// Lowers the rate if a slow link queues or drops the packets. Returns whether it did.
-    fn yield_to_link(&mut self, votes: &Votes, echo: u64, pulse: Pulse) -> bool {
-        let is_measured = pulse.is_calm && self.rate() <= FAST && !self.is_free && votes.are_calm();
-        self.link_queue.on_round(if is_measured {
-            self.feedback.link_delay()
-        } else {
-            Duration::ZERO
-        });
-        let is_queued = self.link_queue.stands();
-        // A steady sender can overrun a link without ever reaching its own limit.
-        let is_stalled =
-            self.lately >= STEADY_BYTES && votes.are_direct() && votes.behind >= STALLED_ROUNDS;
-        if !self.was_held_lately() && !is_stalled || !is_queued && !votes.are_outrun(echo) {
-            return false;
-        }
-        if self.link_check.is_doubtful() && !self.controller.has_fallen() && self.rate() < SLOW_LINK
-        {
-            // The first burst is the cause, so the present rate says nothing about the link.
-            self.controller.fall_below(SLOW_LINK, pulse.round);
-            self.controller.set(START);
-        }
-        self.controller.has_slow_link |= is_queued;
-        self.shares_link = votes.mean > 0 && votes.are_direct();
-        let excess = if is_queued { votes.lost.max(self.link_queue.excess()) } else { votes.lost };
-        self.controller.yield_to_repairs(excess, pulse.round);
-        self.is_free = false;
-        true
-    }
-
     /// Takes an answer. Returns whether it was asked for. Members send `repair_bytes` per second.
     pub(super) fn on_report(
         &mut self,
@@ -385,17 +309,6 @@ impl Finder {
         true
     }
 
-    /// Ends the unguided rate as soon as the only receiver has `lost` most packets: a slow link
-    /// would need many seconds to repair a whole round of it. Returns whether it did.
-    pub(super) fn on_loss(&mut self, lost: u8, round: u32) -> bool {
-        let ends = self.is_free && lost >= LOST_MOST && self.feedback.subscribers() == Some(1);
-        if ends {
-            self.controller.yield_to_repairs(lost, round);
-            (self.is_free, self.held_rounds) = (false, HELD_ROUNDS);
-        }
-        ends
-    }
-
     /// Updates the rate by the answers that have come.
     pub(super) fn on_round(&mut self, pulse: Pulse) -> Outcome {
         let before = self.rate();
@@ -418,6 +331,7 @@ impl Finder {
         self.is_held = core::mem::take(&mut self.waited) >= interval / 2;
         self.held_rounds =
             if self.is_held { HELD_ROUNDS } else { self.held_rounds.saturating_sub(1) };
+        self.blocked_rounds = self.blocked_rounds.saturating_sub(1);
         self.lately = self.lately / 10 * 9 + self.published;
         self.most = self.most.max(self.published);
         self.published = 0;
@@ -427,15 +341,7 @@ impl Finder {
         votes.queued /= pulse.stretch;
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
-        // A busy sender has measured the path already, so it need not guess that it is fast.
-        let is_fast = votes.received > 0
-            && votes.are_idle()
-            && !self.feedback.has_open_question(now - MILD_DELAY);
-        let is_unmeasured = self.lately < BUSY_BYTES || self.feedback.subscribers() == Some(0);
-        let is_alone = is_alone
-            && (self.is_free || is_unmeasured || is_fast && self.rate() > SLOW_LINK)
-            && !self.controller.has_fallen()
-            && !self.link_check.is_doubtful();
+        let is_alone = is_alone && !self.controller.has_fallen();
         let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
         if is_free {
             if !core::mem::replace(&mut self.is_free, true) {
@@ -451,9 +357,6 @@ impl Finder {
         let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
         let is_held = self.is_held && has_capacity && !self.losses.is_trying();
         let before = self.controller.rate();
-        if self.yield_to_link(&votes, echo, pulse) {
-            return Outcome { votes, fell: true, is_new: false };
-        }
         let is_tracked = self.polls.count > 0 && (before > FAST || before > self.last.1 / 5 * 6);
         if is_tracked {
             votes.queued = Duration::ZERO;

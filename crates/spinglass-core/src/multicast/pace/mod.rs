@@ -9,7 +9,7 @@
 //! The sender draws whom to ask and counts their votes (`feedback.rs`), and sets its rate by them
 //! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
 //! Between rounds, a starting or fast sender follows the delay of the answers (`tracker.rs`).
-//! Longer delays at members that keep up show a slow link (`link.rs`).
+//! Slow links are left to the paths' windows, and to `backpressure.rs`.
 //! A member that senders have overrun limits its requests for repairs (`congestion.rs`).
 //!
 //! Invariants: a sender asks at most 16 members per round, and a member answers at most 64
@@ -22,7 +22,6 @@ mod delays;
 mod feedback;
 mod finder;
 mod intake;
-mod link;
 mod losses;
 pub(crate) mod messages;
 pub(crate) mod overload;
@@ -104,6 +103,15 @@ impl Pace {
         Self { is_fixed, ..Self::default() }
     }
 
+    pub(super) const fn is_fixed(&self) -> bool {
+        self.is_fixed
+    }
+
+    /// Notes that messages wait for full paths, and not for the pace.
+    pub(super) fn block(&mut self, now: Instant) {
+        self.finder.iter_mut().for_each(|finder| finder.block(now));
+    }
+
     /// Counts bytes published.
     pub(super) fn published(&mut self, bytes: usize) {
         self.finder.iter_mut().for_each(|finder| finder.publish(bytes));
@@ -114,9 +122,9 @@ impl Pace {
         self.finder.iter_mut().for_each(|finder| finder.hold(now, waits));
     }
 
-    /// Whether messages waited for the pace in half of the last round.
+    /// Whether messages waited for the pace in half of the last round, or for full paths.
     pub(crate) fn is_held_back(&self) -> bool {
-        self.finder.as_ref().is_some_and(|finder| finder.is_held())
+        self.finder.as_ref().is_some_and(|finder| finder.is_held() || finder.was_blocked())
     }
 
     /// Whether senders that search for their rate have asked this member lately.
@@ -127,21 +135,6 @@ impl Pace {
     /// Whether they have overrun it lately.
     pub(super) fn is_recovering(&self) -> bool {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
-    }
-
-    /// Rounds for which the answer to a request may queue behind other packets.
-    pub(super) fn answer_rounds(&self) -> u32 {
-        self.intake.as_ref().map_or(0, |intake| intake.congestion.answer_rounds())
-    }
-
-    /// Whether old packets of this sender may still wait in the queue of a slow link.
-    pub(super) fn fills_link(&self) -> bool {
-        self.finder.as_ref().is_some_and(|finder| finder.fills_link())
-    }
-
-    /// Whether this member's own link is congested. Those of other receivers probably are, too.
-    pub(super) fn is_clogged(&self) -> bool {
-        self.intake.as_ref().is_some_and(|intake| intake.congestion.was_clogged)
     }
 
     /// The reasons why this member does not keep up, as bits; 0: it does.
@@ -194,14 +187,9 @@ impl Multicast {
     pub(crate) fn on_pace_report(&mut self, from: &Peer, report: &PaceReport, cx: &mut Cx<'_>) {
         let Some(finder) = &mut self.pace.finder else { return };
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, self.config.round);
-        let is_restored = finder.on_link_answer(from.address, report, cx.now);
         if finder.on_report(from.address, report, repair_bytes, cx.now) {
             for (count, reason) in cx.stats.pace_strains.iter_mut().zip([UNREAD, UNSENT, SHORT]) {
                 *count += u64::from(report.strains & reason != 0);
-            }
-            if finder.on_loss(report.lost, self.round) || is_restored {
-                let rate = finder.rate();
-                self.set_rate(rate, cx.now);
             }
         }
     }
@@ -232,7 +220,9 @@ impl Multicast {
     /// Bytes of messages for all subscribers that may wait beyond that: they must not wait for
     /// others.
     pub(crate) fn urgent_bytes_max(&self) -> usize {
-        self.queue_bytes_max() / URGENT_PART
+        let most = self.queue_bytes_max();
+        // One large message may exceed the limit, and take minutes to leave.
+        most / URGENT_PART + (self.waiting() - self.queue.urgent_bytes()).saturating_sub(most)
     }
 
     /// Prepares to publish. `members`: how many the group has.
@@ -270,9 +260,6 @@ impl Multicast {
     /// the question waits only behind earlier bursts. Returns whether it was due.
     pub(super) fn poll_receiver(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(mut finder) = self.pace.finder.take() else { return false };
-        if finder.check_link(cx.now) {
-            self.set_rate(finder.rate(), cx.now);
-        }
         let is_due = finder.is_poll_due(cx.now);
         if is_due {
             if finder.is_starting() {
@@ -331,13 +318,7 @@ impl Multicast {
                 intake.congestion.measure(&self.pace.overload, cx.stats, cx.now) && !is_waking;
             let holes = self.streams.active().filter_map(|it| it.holes().values().next());
             let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
-            let is_explained = is_overrun || self.catch_up.is_in_order(round);
-            let is_clogged = intake.congestion.measure_link(
-                cx.stats,
-                (!is_explained).then_some(behind),
-                senders_compete,
-            );
-            intake.congestion.on_round(is_overrun, is_clogged, behind, senders_compete);
+            intake.congestion.on_round(is_overrun, behind, senders_compete);
             if let Some(bytes) = intake.solicit_bytes() {
                 self.recover(bytes, cx);
             }

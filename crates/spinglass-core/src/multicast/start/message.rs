@@ -4,7 +4,6 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::id::StreamId;
-use crate::multicast::digest::{put_stream, stream};
 use crate::wire::frame::put;
 use crate::wire::frame::types::{POSITION_REQUEST, POSITION_RESPONSE};
 use crate::wire::outbox::Content;
@@ -23,7 +22,7 @@ impl Position {
     /// Reads the body of a frame that has one of the two types.
     pub(crate) fn parse(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
         let mut body = Reader::new(body);
-        let (stream, value) = (stream(&mut body)?, body.u64()?);
+        let (stream, value) = (StreamId::parse(&mut body)?, body.u64()?);
         match kind {
             _ if !body.is_empty() => Err(Malformed),
             POSITION_RESPONSE => Ok(Self::Response { stream, next: value }),
@@ -39,7 +38,7 @@ impl Position {
             Self::Response { stream, next } => (POSITION_RESPONSE, stream, next),
         };
         put(kind, buffer, |body| {
-            put_stream(&stream, body);
+            stream.encode(body);
             body.put_u64(value);
         });
     }

@@ -17,6 +17,7 @@ use crate::security::identity::Chain;
 use crate::table::object::{self, Ask, ObjectName, PieceRef};
 use crate::table::query::{self, Message};
 use crate::table::{Cursor, Inventory, Page, RowKey, TableDigest, UnverifiedRow, Want};
+use crate::transport::{Ack, AckRequest};
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::{Malformed, Put, Reader, are_disjoint};
 
@@ -136,6 +137,10 @@ frames! {
         LIST = 50: List(Cursor),
         /// The keys of the rows that answer it.
         PAGE = 51: Page(Page),
+        /// Asks how much data has arrived.
+        ACK_REQUEST = 52: AckRequest(AckRequest),
+        /// The answer.
+        ACK = 53: Ack(Ack),
     }
     others {
         /// A message about a query.

@@ -1,0 +1,399 @@
+//! Packets become datagrams. They are sealed once for all destinations whose windows are open, and
+//! wait in the queues of the other paths.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use smallvec::SmallVec;
+
+use super::Node;
+use super::transmit::{INTRODUCTION_BYTES, RUN_BYTES_MAX};
+use crate::config::Dissemination;
+use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
+use crate::id::MemberId;
+use crate::interest::rating::PacketKey;
+use crate::members::Introductions;
+use crate::multicast::{Cx, Held};
+use crate::security::crypto::Crypto;
+use crate::time::Instant;
+use crate::transport::{FlowId, Queued, Sent, cost};
+use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort};
+use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
+use crate::wire::link::{Link, OVERHEAD_BYTES};
+use crate::wire::outbox::{Content, Route, Run, Way};
+
+/// Packets from which a run may fill a queue.
+const BURST_PACKETS: u64 = 4;
+
+/// Packets that are about to be sent.
+#[derive(Debug, Clone, Copy)]
+struct Batch {
+    flow: FlowId,
+    /// The port at which their one destination wants them, if not the usual one.
+    port: Option<ReplyPort>,
+    /// Whether they go down a tree.
+    is_forwarded: bool,
+    source: Source,
+    segments_max: usize,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Source {
+    /// These numbers of the stream, as far as they are held.
+    Stream(u64, u64),
+    /// The queue of a path, up to the packet that exceeds these bytes.
+    Queue(SocketAddr, u64),
+}
+
+/// What a send has taken of its source.
+#[derive(Debug, Clone, Copy, Default)]
+struct Taken {
+    packets: u64,
+    bytes: u64,
+}
+
+impl Node {
+    /// Writes as much of the first run as fits one send, or what its destinations must get before
+    /// it.
+    pub(super) fn write_run(
+        &mut self,
+        mut run: Run,
+        segments_max: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        self.members.follow_table(&self.table);
+        let held = self.multicast.packets(&run.stream);
+        // Packets that were released meanwhile are not sent.
+        let first = (run.from..run.until).find_map(|it| Some((it, cost(held(it)?.len()))));
+        drop(held);
+        let Some((from, packet_bytes)) = first else {
+            self.outbox.sent(run.until);
+            return None;
+        };
+        run.from = from;
+        let first = self.multicast.key(&run.stream, from);
+        run.until = self.same_way_until(&run, &first);
+        let Some((mut to, kind)) = self.resolve(&run, &first) else {
+            self.outbox.sent(run.until);
+            return None;
+        };
+        let bundled = if self.jumbo_reaches(&to) { JUMBO_PACKETS } else { 1 };
+        let most = ((segments_max * bundled) as u64).min(RUN_BYTES_MAX as u64 / packet_bytes);
+        let mut packets = (run.until - from).min(most.max(1));
+        if run.until - from >= BURST_PACKETS && self.measure_new_paths(&to) {
+            return None;
+        }
+        let (mut open, mut full) = (Vec::new(), Vec::new());
+        if let Destinations::Members(members) = &mut to {
+            let (windows, before) = (windows!(self), (packets - 1) * packet_bytes);
+            full.extend(members.extract_if(.., |to| !windows.admits(*to, before, now)));
+            open.clone_from(members);
+        }
+        let (flow, port) = (FlowId::new(run.stream, kind), run.port);
+        let mut transmit = None;
+        if !open.is_empty() || full.is_empty() {
+            let is_forwarded = matches!(run.way, Way::Tree { .. } | Way::Crown);
+            let source = Source::Stream(from, run.until);
+            let batch = Batch { flow, port, is_forwarded, source, segments_max };
+            let taken;
+            (transmit, taken) = self.write_batch(batch, to, now, buffer);
+            open.into_iter().for_each(|to| self.count_data(to, batch, taken, now));
+            packets = taken.packets;
+        }
+        self.enqueue(&full, flow, port, from..from + packets, now);
+        self.outbox.sent(from + packets);
+        transmit
+    }
+
+    /// Asks for acknowledgments on paths that have never had one, so that their round trips are
+    /// measured without the queue that a burst makes. Returns whether there are any.
+    fn measure_new_paths(&mut self, to: &Destinations) -> bool {
+        let Destinations::Members(members) = to else { return false };
+        let mut are_new = false;
+        for to in members.iter().filter(|to| windows!(self).is_new(**to)) {
+            self.outbox.add(Route::to(*to), Content::AckRequest);
+            are_new = true;
+        }
+        are_new
+    }
+
+    fn enqueue(
+        &mut self,
+        paths: &[SocketAddr],
+        flow: FlowId,
+        port: Option<ReplyPort>,
+        sequences: core::ops::Range<u64>,
+        now: Instant,
+    ) {
+        let is_own = flow.stream.sender == self.own.id();
+        let rtt = if is_own { core::time::Duration::ZERO } else { self.path_table.longest() };
+        for to in paths {
+            let held = self.multicast.packets(&flow.stream);
+            let queued = |sequence| Some(Queued::new(sequence, held(sequence)?.clone(), now));
+            windows!(self).enqueue(
+                (*to, port),
+                flow,
+                sequences.clone().filter_map(queued),
+                rtt,
+                now,
+            );
+        }
+    }
+
+    /// Writes about so many bytes of the packets that wait for a path.
+    pub(super) fn write_queued(
+        &mut self,
+        (to, flow, bytes): (SocketAddr, FlowId, u64),
+        segments_max: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        let port = windows!(self).flow(to, &flow)?.port;
+        let (is_forwarded, source) = (flow.kind() == PacketKind::Spread, Source::Queue(to, bytes));
+        let batch = Batch { flow, port, is_forwarded, source, segments_max };
+        let destinations = Destinations::Members(alloc::vec![to]);
+        let (transmit, taken) = self.write_batch(batch, destinations, now, buffer);
+        windows!(self).pop(to, flow, taken.packets as usize);
+        self.count_data(to, batch, taken, now);
+        if is_forwarded && windows!(self).flow(to, &flow).is_none() {
+            // The stream's announcements have left this member out.
+            self.multicast.watch_tail(flow.stream, &mut cx!(self, now));
+        }
+        transmit
+    }
+
+    /// Counts packets for a path's window, and asks for an acknowledgment if one is due.
+    fn count_data(&mut self, to: SocketAddr, batch: Batch, taken: Taken, now: Instant) {
+        let stream = batch.is_forwarded.then_some(batch.flow.stream);
+        let has_waited = matches!(batch.source, Source::Queue(..));
+        let sent = Sent { bytes: taken.bytes, stream, has_waited };
+        if taken.bytes > 0 && windows!(self).on_sent(to, sent, now) {
+            self.outbox.add(Route::to(to), Content::AckRequest);
+        }
+    }
+
+    /// Writes the first packets of a batch, or what its destinations must get before them.
+    fn write_batch(
+        &mut self,
+        batch: Batch,
+        mut to: Destinations,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> (Option<Transmit>, Taken) {
+        let (Batch { flow, port, .. }, nothing) = (batch, Taken::default());
+        let sender = flow.stream.sender;
+        let Introductions { mut unintroduced, just_now } =
+            self.members.introduces(&to, sender, now);
+        if unintroduced.as_ref().is_some_and(|it| self.owe_certificates(it, port, sender, now)) {
+            return (None, nothing);
+        }
+        aim(&mut to, port);
+        unintroduced.iter_mut().for_each(|unintroduced| aim(unintroduced, port));
+        let mut is_stranger = port.is_some_and(|port| !port.has_met);
+        if batch.is_forwarded {
+            is_stranger |= self.aim_packets(&mut to, now);
+        }
+        if unintroduced.is_some() || just_now || is_stranger {
+            let capacity =
+                self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
+            let packet = self.first_packet(batch);
+            if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
+                let (packet, kind) = (packet.to_vec(), flow.kind());
+                let transmit = self.write_introduction(to, sender, Some((kind, &packet)), buffer);
+                return (Some(transmit), Taken { packets: 1, bytes: cost(packet.len()) });
+            }
+        }
+        if let Some(unintroduced) = unintroduced {
+            return (Some(self.write_introduction(unintroduced, sender, None, buffer)), nothing);
+        }
+        self.write_packets(batch, to, buffer)
+    }
+
+    fn first_packet(&self, Batch { flow, source, .. }: Batch) -> Option<&Held> {
+        match source {
+            Source::Stream(from, _) => self.multicast.packets(&flow.stream)(from),
+            Source::Queue(to, _) => {
+                Some(&self.path_table.windows()?.flow(to, &flow)?.packets.front()?.packet)
+            }
+        }
+    }
+
+    /// Writes datagrams of equal size with the first packets of a batch.
+    fn write_packets(
+        &mut self,
+        Batch { flow, source, segments_max, .. }: Batch,
+        to: Destinations,
+        buffer: &mut Vec<u8>,
+    ) -> (Option<Transmit>, Taken) {
+        let kind = flow.kind();
+        let is_spread = kind == PacketKind::Spread;
+        let bundle_bytes =
+            if is_spread && self.jumbo_reaches(&to) { JUMBO_DATAGRAM_BYTES } else { 0 };
+        let (link, crypto) = (&mut self.link, &mut *self.crypto);
+        let mut sealer = Sealer { link, crypto, kind, bundle_bytes, segments_max };
+        let ((segment_bytes, taken), waiting) = match source {
+            Source::Stream(from, until) => {
+                let packets = (from..until).map_while(self.multicast.packets(&flow.stream));
+                (sealer.seal(packets, u64::MAX, buffer), until - from)
+            }
+            Source::Queue(to, bytes) => {
+                let flow = self.path_table.windows().and_then(|windows| windows.flow(to, &flow));
+                let packets = flow.into_iter().flat_map(|flow| &flow.packets).map(|it| &it.packet);
+                let sealed = sealer.seal(packets, bytes, buffer);
+                (sealed, sealed.1.packets)
+            }
+        };
+        if is_spread {
+            self.count_for_jumbo(&to, taken.packets, waiting);
+        }
+        let own = flow.stream.sender == self.own.id();
+        self.count_packets(kind, own, taken.packets, buffer.len() as u64, &to);
+        (Some(Transmit { to, segment_bytes }), taken)
+    }
+
+    /// Writes the records that receivers of packets need first: this member's, which seals them,
+    /// and their sender's. Adds a packet if it fits, since a later datagram may overtake this one.
+    fn write_introduction(
+        &mut self,
+        to: Destinations,
+        sender: MemberId,
+        packet: Option<(PacketKind, &[u8])>,
+        buffer: &mut Vec<u8>,
+    ) -> Transmit {
+        let begun = self.link.begin(true, buffer);
+        let own = Arc::clone(&self.own);
+        let of_sender = self.members.find(sender).filter(|record| record.id() != own.id());
+        for record in core::iter::once(&own).chain(of_sender) {
+            frame::put_record(|buffer| record.encode(buffer), buffer);
+        }
+        if let Some((kind, packet)) = packet {
+            frame::put_packet(kind, packet, buffer);
+        }
+        self.link.seal(&begun, buffer, &mut *self.crypto);
+        self.stats.introductions += 1;
+        if let Some((kind, _)) = packet {
+            let is_own = sender == own.id();
+            self.count_packets(kind, is_own, 1, buffer.len() as u64, &to);
+        }
+        Transmit { to, segment_bytes: buffer.len() }
+    }
+
+    fn count_packets(
+        &mut self,
+        kind: PacketKind,
+        own: bool,
+        packets: u64,
+        bytes: u64,
+        to: &Destinations,
+    ) {
+        match (kind, to) {
+            (PacketKind::Repair, _) => {
+                self.stats.repairs_sent += packets;
+                self.stats.repair_bytes_sent += bytes;
+            }
+            (PacketKind::Spread, Destinations::Members(members)) if !own => {
+                self.stats.packets_forwarded += packets * members.len() as u64;
+            }
+            (PacketKind::Spread, _) => (),
+        }
+    }
+
+    /// The end of those of a run's packets that take the same way as its first.
+    fn same_way_until(&mut self, run: &Run, first: &PacketKey) -> u64 {
+        if matches!(run.way, Way::Repair(_) | Way::RepairMulticast) {
+            return run.until;
+        }
+        let arity = self.config.get().multicast.tree_shape().arity;
+        let held = self.multicast.packets(&run.stream);
+        let key = |sequence| match held(sequence) {
+            Some(held) => PacketKey { sequence, load: held.load(), ..*first },
+            None => self.multicast.key(&run.stream, sequence),
+        };
+        let packets = (run.from + 1..run.until).map(key);
+        self.members.first_of_other_cut(first, packets, arity).unwrap_or(run.until)
+    }
+
+    /// The current destinations of a run's first packet; `None` if there are none.
+    fn resolve(&mut self, run: &Run, packet: &PacketKey) -> Option<(Destinations, PacketKind)> {
+        let multicast = &self.config.get().multicast;
+        let (shape, has_trees) =
+            (multicast.tree_shape(), multicast.dissemination != Dissemination::Multicast);
+        let members = &mut self.members;
+        let spread = |mut to: Vec<SocketAddr>| {
+            to.truncate(DESTINATIONS_MAX);
+            (!to.is_empty()).then_some((Destinations::Members(to), PacketKind::Spread))
+        };
+        match run.way {
+            Way::Multicast if members.is_widely_taken(packet) => {
+                Some((Destinations::Multicast, PacketKind::Spread))
+            }
+            // The heads of other regions are served by `Way::Tree`.
+            Way::Multicast if has_trees => spread(members.tree(packet, shape).agents.clone()),
+            Way::Multicast => spread(members.tree(packet, shape).children(false)),
+            Way::RepairMulticast => Some((Destinations::Multicast, PacketKind::Repair)),
+            Way::Crown => spread(members.tree(packet, shape).crown.clone()),
+            Way::Repair(to) => Some((Destinations::Members(alloc::vec![to]), PacketKind::Repair)),
+            Way::Tree { zones_only } => spread(members.tree(packet, shape).children(zones_only)),
+        }
+    }
+}
+
+/// Seals packets into the datagrams of one send.
+struct Sealer<'a> {
+    link: &'a mut Link,
+    crypto: &'a mut dyn Crypto,
+    kind: PacketKind,
+    /// The size up to which a datagram takes further packets.
+    bundle_bytes: usize,
+    segments_max: usize,
+}
+
+impl Sealer<'_> {
+    /// Seals packets until `bytes_max` is reached, and at least one. Returns the datagrams' size.
+    fn seal<'p>(
+        &mut self,
+        packets: impl Iterator<Item = &'p Held>,
+        bytes_max: u64,
+        buffer: &mut Vec<u8>,
+    ) -> (usize, Taken) {
+        let (mut packets, mut taken, mut segment_bytes) = (packets.peekable(), Taken::default(), 0);
+        for segment in 0..self.segments_max {
+            let Some(first) = packets.next() else { break };
+            let mut bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + first.len();
+            let mut more = SmallVec::<[_; JUMBO_PACKETS]>::new();
+            while let Some(packet) =
+                packets.next_if(|it| bytes + FRAME_HEADER_BYTES + it.len() <= self.bundle_bytes)
+            {
+                bytes += FRAME_HEADER_BYTES + packet.len();
+                more.push(packet);
+            }
+            if segment == 0 {
+                segment_bytes = bytes;
+            } else if bytes > segment_bytes || buffer.len() + bytes > RUN_BYTES_MAX {
+                break;
+            }
+            let link = &mut *self.link;
+            let begun =
+                if more.is_empty() { link.begin(false, buffer) } else { link.begin_jumbo(buffer) };
+            for packet in core::iter::once(&first).chain(&more) {
+                frame::put_packet_parts(self.kind, packet.parts(), buffer);
+                (taken.packets, taken.bytes) =
+                    (taken.packets + 1, taken.bytes + cost(packet.len()));
+            }
+            link.seal(&begun, buffer, self.crypto);
+            if bytes < segment_bytes || taken.bytes >= bytes_max {
+                break;
+            }
+        }
+        (segment_bytes, taken)
+    }
+}
+
+/// Directs packets to the port at which their destinations want them.
+fn aim(to: &mut Destinations, port: Option<ReplyPort>) {
+    if let (Some(port), Destinations::Members(members)) = (port, to) {
+        members.iter_mut().for_each(|member| member.set_port(port.port.get()));
+    }
+}

@@ -1,0 +1,347 @@
+//! The congestion controller of one path: BBR (Cardwell and others, ACM Queue 14(5), 2016, and
+//! draft-ietf-ccwg-bbr).
+//!
+//! It sends at the highest delivery rate of the last few round trips, probes for more in one round
+//! trip of eight, and keeps about two bandwidth-delay products in flight at most. Random loss does
+//! not lower the rate.
+//!
+//! Departures from the draft:
+//! - Loss means congestion from 25 % on, not from 2 %: radio links lose more than that at any rate.
+//! - A queue that is longer than the window explains is drained at once, not after ten seconds. If
+//!   it stays, it is other traffic, and the path starts up again at the longer round trip.
+//! - A path that has not been the limit for a while starts up again.
+
+use core::time::Duration;
+
+use super::flight::Sample;
+use super::rtt::GRANULARITY;
+use crate::time::Instant;
+
+/// The first window and the smallest one, in datagrams.
+pub(crate) const WINDOW_INITIAL: u64 = 12;
+const WINDOW_MIN: u64 = 2;
+/// Pacing gains, in per cent.
+const STARTUP_GAIN: u64 = 277;
+const UP_GAIN: u64 = 125;
+const DOWN_GAIN: u64 = 75;
+/// Round trips without growth that end the startup.
+const PLATEAU_ROUNDS: u8 = 3;
+/// Round trips between two probes, and the most that drain a probe's queue.
+const CRUISE_ROUNDS: u8 = 6;
+const DOWN_ROUNDS_MAX: u8 = 6;
+/// The shortest round: less says more about the hosts' schedulers than about the path.
+const ROUND_MIN: Duration = Duration::from_millis(10);
+/// The window also covers this time, for which a busy receiver may not run.
+const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
+/// The most bytes that it adds: half of what a socket holds.
+const ALLOWANCE_BYTES_MAX: u64 = 2 << 20;
+/// The time after which the shortest round trip is measured again, and for how long.
+const MIN_RTT_TTL: Duration = Duration::from_secs(10);
+const PROBE_RTT_TIME: Duration = Duration::from_millis(200);
+/// The time without a limit or congestion after which the path starts up again.
+const RESTART_AFTER: Duration = Duration::from_secs(10);
+/// One part in so many may be lost at random, and this many datagrams more in a sample.
+const RANDOM_LOSS_ONE_IN: u64 = 4;
+const LOSS_MARGIN: u64 = 4;
+/// The datagrams from which a loss rate is computed.
+const LOSS_SAMPLE: u64 = 16;
+/// The lowest rate is a datagram in this many round trips.
+const FLOOR_ROUND_TRIPS: u32 = 16;
+const MILLION: u64 = 1_000_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    Startup,
+    Down,
+    Cruise,
+    Up,
+    /// With the shortest round trip so far, and the end once the queue has had time to drain.
+    ProbeRtt(Duration, Option<Instant>),
+}
+
+/// What was observed in one round trip.
+#[derive(Debug)]
+struct Round {
+    start: Instant,
+    /// The highest delivery rate over a whole round trip of sending.
+    rate: u64,
+    min_rtt: Duration,
+    is_path_limited: bool,
+    is_window_full: bool,
+    /// Whether it began when the receiver answered after a stall. What its socket has lost in the
+    /// meantime says nothing about the path.
+    follows_stall: bool,
+}
+
+impl Round {
+    const fn new(start: Instant) -> Self {
+        let min_rtt = Duration::MAX;
+        Self {
+            start,
+            rate: 0,
+            min_rtt,
+            is_path_limited: false,
+            is_window_full: false,
+            follows_stall: false,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Bbr {
+    datagram: u64,
+    phase: Phase,
+    rounds_in_phase: u8,
+    round: Round,
+    /// The highest delivery rates of this probing cycle and of the one before, in bytes per second.
+    rates: [u64; 2],
+    /// The estimate when it last grew during the startup, or when the last probe began.
+    rate_before: u64,
+    min_rtt: Option<Duration>,
+    min_rtt_seen: Instant,
+    smoothed_rtt: Duration,
+    window: u64,
+    /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
+    loss_sample: (u64, u64),
+    loss_ppm: Option<u64>,
+    had_long_queue: bool,
+    /// When the path was last the limit or congested, and when the last cycle began.
+    limited: Instant,
+    cycle_start: Instant,
+}
+
+impl Bbr {
+    pub(super) const fn new(datagram: u64, now: Instant) -> Self {
+        Self {
+            datagram,
+            phase: Phase::Startup,
+            rounds_in_phase: 0,
+            round: Round::new(now),
+            rates: [0; 2],
+            rate_before: 0,
+            min_rtt: None,
+            min_rtt_seen: now,
+            smoothed_rtt: Duration::ZERO,
+            window: WINDOW_INITIAL * datagram,
+            loss_sample: (0, 0),
+            loss_ppm: None,
+            had_long_queue: false,
+            limited: now,
+            cycle_start: now,
+        }
+    }
+
+    /// The estimate of the path's capacity, in bytes per second; 0 before the first sample.
+    pub(super) fn bandwidth(&self) -> u64 {
+        self.rates[0].max(self.rates[1])
+    }
+
+    /// The share of bytes that were lost lately, in parts per million.
+    pub(super) fn loss_ppm(&self) -> Option<u32> {
+        self.loss_ppm.and_then(|ppm| u32::try_from(ppm).ok())
+    }
+
+    /// Whether the estimate is the path's capacity, and not only what was offered to it.
+    pub(super) fn is_limiting(&self, now: Instant) -> bool {
+        self.phase != Phase::Startup && now.since(self.limited) <= RESTART_AFTER
+    }
+
+    pub(super) fn smoothed_rtt(&self) -> Option<Duration> {
+        self.min_rtt.map(|_| self.smoothed_rtt)
+    }
+
+    /// Bytes that may be in flight.
+    pub(super) fn window(&self) -> u64 {
+        match self.phase {
+            Phase::ProbeRtt(..) => (self.product() / 2).max(WINDOW_MIN * self.datagram),
+            _ => self.window,
+        }
+    }
+
+    /// The pacing rate in bytes per second; `None` before the first sample.
+    pub(super) fn pacing_rate(&self) -> Option<u64> {
+        self.min_rtt?;
+        let random_loss = self.loss_ppm.unwrap_or(0).min(MILLION / RANDOM_LOSS_ONE_IN);
+        let (gain, floor) = match self.phase {
+            Phase::Startup => (STARTUP_GAIN, WINDOW_INITIAL * u64::from(FLOOR_ROUND_TRIPS)),
+            Phase::Up => (UP_GAIN * MILLION / (MILLION - random_loss), 1),
+            Phase::Down => (DOWN_GAIN, 1),
+            Phase::Cruise | Phase::ProbeRtt(..) => (100, 1),
+        };
+        let rtt = self.smoothed_rtt.max(GRANULARITY);
+        let floor = rate_of(floor * self.datagram, rtt * FLOOR_ROUND_TRIPS);
+        Some((self.bandwidth().saturating_mul(gain) / 100).max(floor).max(1))
+    }
+
+    /// The bandwidth-delay product.
+    fn product(&self) -> u64 {
+        bytes_in(self.min_rtt.unwrap_or_default(), self.bandwidth())
+    }
+
+    /// Notes that data waits although the pacing rate would let it leave.
+    pub(super) const fn on_window_full(&mut self) {
+        self.round.is_window_full = true;
+    }
+
+    pub(super) fn on_sample(&mut self, sample: &Sample, now: Instant) {
+        let usual = self.smoothed_rtt().map(|rtt| 2 * rtt + ACK_ALLOWANCE);
+        if usual.is_some_and(|usual| sample.stall > usual) && !self.round.follows_stall {
+            self.round = Round { follows_stall: true, ..Round::new(now) };
+        }
+        self.rates[0] = self.rates[0].max(sample.rate);
+        if !self.round.follows_stall || sample.sent_at >= self.round.start {
+            self.note_rtt(sample.rtt, now);
+        }
+        if !sample.is_after_pause {
+            self.round.rate = self.round.rate.max(sample.rate);
+        }
+        self.round.is_path_limited |= sample.is_path_limited;
+        self.loss_sample.0 += sample.acknowledged;
+        self.loss_sample.1 += sample.lost;
+        let is_over =
+            sample.sent_at >= self.round.start && now.since(self.round.start) >= ROUND_MIN;
+        // A short path could double its rate several times in a round.
+        let is_starting = self.phase == Phase::Startup && !self.round.follows_stall;
+        if is_over || is_starting && self.has_congestion_loss() {
+            let round = core::mem::replace(&mut self.round, Round::new(now));
+            self.on_round(&round, now);
+        }
+        self.follow_flight(sample, now);
+        let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
+        let allowance = bytes_in(ACK_ALLOWANCE, self.bandwidth()).min(ALLOWANCE_BYTES_MAX);
+        let target = 2 * self.product() + allowance;
+        self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
+    }
+
+    fn note_rtt(&mut self, rtt: Duration, now: Instant) {
+        let is_first = self.min_rtt.is_none();
+        self.smoothed_rtt = if is_first { rtt } else { (self.smoothed_rtt * 7 + rtt) / 8 };
+        let min_rtt = *self.min_rtt.insert(self.min_rtt.map_or(rtt, |min| min.min(rtt)));
+        if rtt <= min_rtt + min_rtt / 8 + ROUND_MIN {
+            self.min_rtt_seen = now;
+        }
+        self.round.min_rtt = self.round.min_rtt.min(rtt);
+        if let Phase::ProbeRtt(shortest, _) = &mut self.phase {
+            *shortest = rtt.min(*shortest);
+        }
+    }
+
+    fn enter(&mut self, phase: Phase, now: Instant) {
+        if phase == Phase::Up && self.limited > self.cycle_start {
+            self.rates = [0, self.rates[0]];
+        }
+        if matches!(phase, Phase::Up | Phase::Startup) {
+            (self.rate_before, self.cycle_start) = (self.bandwidth(), now);
+        }
+        (self.phase, self.rounds_in_phase) = (phase, 0);
+    }
+
+    fn on_round(&mut self, round: &Round, now: Instant) {
+        self.rounds_in_phase = self.rounds_in_phase.saturating_add(1);
+        let is_lossy = self.has_congestion_loss() && !round.follows_stall;
+        self.end_loss_sample(round.follows_stall);
+        let min_rtt = self.min_rtt.unwrap_or_default();
+        let has_long_queue = round.min_rtt > 2 * (min_rtt + ACK_ALLOWANCE);
+        let is_queued = core::mem::replace(&mut self.had_long_queue, has_long_queue)
+            && has_long_queue
+            && (round.is_window_full || round.is_path_limited);
+        if round.is_path_limited || is_lossy || is_queued {
+            self.limited = now;
+        }
+        match self.phase {
+            Phase::ProbeRtt(..) => (),
+            _ if is_queued => {
+                self.limit_bandwidth(round.rate.max(self.bandwidth() / 16));
+                self.enter(Phase::ProbeRtt(Duration::MAX, None), now);
+            }
+            _ if is_lossy => {
+                self.limit_bandwidth(round.rate.max(self.bandwidth() / 2));
+                self.rate_before = self.bandwidth();
+                self.enter(Phase::Down, now);
+            }
+            _ if now.since(self.min_rtt_seen) > MIN_RTT_TTL => {
+                self.enter(Phase::ProbeRtt(Duration::MAX, None), now);
+            }
+            Phase::Startup => self.on_startup_round(round, now),
+            _ if now.since(self.limited) > RESTART_AFTER => self.enter(Phase::Startup, now),
+            Phase::Up => self.enter(Phase::Down, now),
+            Phase::Down if self.rounds_in_phase >= DOWN_ROUNDS_MAX => self.enter(Phase::Up, now),
+            Phase::Down => (),
+            Phase::Cruise => {
+                let has_grown = self.bandwidth() > self.rate_before + self.rate_before / 8;
+                if has_grown || self.rounds_in_phase >= CRUISE_ROUNDS {
+                    self.enter(Phase::Up, now);
+                }
+            }
+        }
+    }
+
+    fn on_startup_round(&mut self, round: &Round, now: Instant) {
+        if self.bandwidth() >= self.rate_before + self.rate_before / 4 || !round.is_path_limited {
+            (self.rate_before, self.rounds_in_phase) = (self.bandwidth(), 0);
+        } else if self.rounds_in_phase >= PLATEAU_ROUNDS {
+            self.rate_before = self.bandwidth();
+            self.enter(Phase::Down, now);
+        }
+    }
+
+    /// Whether more was lost than chance explains.
+    const fn has_congestion_loss(&self) -> bool {
+        let (acknowledged, lost) = self.loss_sample;
+        lost > acknowledged / RANDOM_LOSS_ONE_IN + LOSS_MARGIN * self.datagram
+    }
+
+    /// Updates the loss rate, if the sample is large enough.
+    fn end_loss_sample(&mut self, is_void: bool) {
+        let (acknowledged, lost) = self.loss_sample;
+        if is_void {
+            self.loss_sample = (0, 0);
+        } else if acknowledged >= LOSS_SAMPLE * self.datagram || self.has_congestion_loss() {
+            let ppm = (lost.saturating_mul(MILLION) / acknowledged.max(1)).min(MILLION);
+            self.loss_ppm = Some((7 * self.loss_ppm.unwrap_or(0) + ppm) / 8);
+            self.loss_sample = (0, 0);
+        }
+    }
+
+    fn limit_bandwidth(&mut self, rate: u64) {
+        self.rates = self.rates.map(|known| known.min(rate));
+    }
+
+    /// Ends the phases that wait for a queue to drain.
+    fn follow_flight(&mut self, sample: &Sample, now: Instant) {
+        let has_drained = sample.in_flight <= self.product() + WINDOW_MIN * self.datagram;
+        match self.phase {
+            Phase::Down if has_drained => self.enter(Phase::Cruise, now),
+            Phase::ProbeRtt(shortest, None) if sample.in_flight <= self.window() => {
+                // Other paths through the same queue need as long to notice it.
+                let time = if self.had_long_queue { 2 * self.smoothed_rtt } else { Duration::ZERO };
+                self.phase = Phase::ProbeRtt(shortest, Some(now + time.max(PROBE_RTT_TIME)));
+            }
+            Phase::ProbeRtt(shortest, Some(end)) if sample.sent_at >= end => {
+                let shortest = shortest.min(sample.rtt);
+                let before = self.min_rtt.replace(shortest).unwrap_or_default();
+                (self.min_rtt_seen, self.had_long_queue) = (now, false);
+                let is_longer = shortest > 2 * before + ACK_ALLOWANCE;
+                self.enter(if is_longer { Phase::Startup } else { Phase::Cruise }, now);
+            }
+            _ => (),
+        }
+    }
+}
+
+/// The bytes that a rate brings in a time.
+pub(super) fn bytes_in(time: Duration, rate: u64) -> u64 {
+    u64::try_from(time.as_nanos() * u128::from(rate) / 1_000_000_000).unwrap_or(u64::MAX)
+}
+
+/// The rate of so many bytes in a time, in bytes per second.
+pub(super) fn rate_of(bytes: u64, time: Duration) -> u64 {
+    let nanos = time.as_nanos().max(1);
+    u64::try_from(u128::from(bytes) * 1_000_000_000 / nanos).unwrap_or(u64::MAX)
+}
+
+/// The time that a rate needs for so many bytes.
+pub(super) fn time_for(bytes: u64, rate: u64) -> Duration {
+    let nanos = (u128::from(bytes) * 1_000_000_000).div_ceil(rate.max(1).into());
+    Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
+}

@@ -1,0 +1,225 @@
+//! The bytes in flight on one path, and the samples that acknowledgments yield.
+//!
+//! A datagram is sealed once for several destinations, so its number is not per path. Instead, the
+//! sender follows its data with a numbered request now and then. The answer has the bytes received
+//! so far, and covers all that was sent before the request. Delivery rates are computed as in
+//! draft-cheng-iccrg-delivery-rate-estimation.
+
+use alloc::collections::VecDeque;
+use core::time::Duration;
+
+use super::bbr::rate_of;
+use crate::id::StreamId;
+use crate::time::Instant;
+
+/// Maximum number of unanswered requests. When full, the second oldest is forgotten.
+const REQUESTS_MAX: usize = 64;
+
+/// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
+const SAMPLE_TIME: Duration = Duration::from_millis(10);
+/// The same for the first bytes after a pause, which show only that the path may be fast.
+const BURST_SAMPLE_TIME: Duration = Duration::from_millis(1);
+
+/// The result of one acknowledgment.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Sample {
+    /// The stream that the request has named, and when it was sent.
+    pub(super) stream: Option<StreamId>,
+    pub(super) sent_at: Instant,
+    pub(super) rtt: Duration,
+    /// The delivery rate, in bytes per second.
+    pub(super) rate: u64,
+    /// Bytes that are no longer in flight, lost or not.
+    pub(super) acknowledged: u64,
+    /// Bytes that are now known to be lost.
+    pub(super) lost: u64,
+    pub(super) in_flight: u64,
+    /// Whether data has waited for the path during the whole sample.
+    pub(super) is_path_limited: bool,
+    /// The time for which nothing was acknowledged although a request was open.
+    pub(super) stall: Duration,
+    /// Whether the rate is that of the first bytes after a pause.
+    pub(super) is_after_pause: bool,
+}
+
+/// The state at an acknowledgment.
+#[derive(Debug, Clone, Copy)]
+struct Delivery {
+    bytes: u64,
+    at: Instant,
+    /// When the acknowledged request was sent.
+    sent_at: Instant,
+}
+
+/// The point from which a rate is measured.
+#[derive(Debug, Clone, Copy)]
+enum Base {
+    Delivery(Delivery),
+    /// The end of a pause, and the bytes sent before it.
+    Pause(Instant, u64),
+}
+
+#[derive(Debug)]
+struct Request {
+    number: u64,
+    stream: Option<StreamId>,
+    at: Instant,
+    /// All bytes sent before it.
+    sent: u64,
+    base: Base,
+    is_path_limited: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Flight {
+    /// Totals of bytes: sent, sent before the last request, and before the last answered one.
+    sent: u64,
+    requested: u64,
+    acknowledged: u64,
+    delivered: u64,
+    /// Those that two acknowledgments in a row have missed.
+    lost: u64,
+    /// The receiver's last count.
+    received: Option<u64>,
+    base: Base,
+    /// A later acknowledgment, which becomes the base once it is old enough.
+    next_base: Option<Delivery>,
+    requests: VecDeque<Request>,
+    last_sent: Instant,
+    last_request: Instant,
+    last_ack: Instant,
+    /// When data last left without having waited.
+    app_limited: Instant,
+}
+
+impl Flight {
+    pub(super) const fn new(now: Instant) -> Self {
+        Self {
+            sent: 0,
+            requested: 0,
+            acknowledged: 0,
+            delivered: 0,
+            received: None,
+            lost: 0,
+            base: Base::Pause(now, 0),
+            next_base: None,
+            requests: VecDeque::new(),
+            last_sent: now,
+            last_request: now,
+            last_ack: now,
+            app_limited: now,
+        }
+    }
+
+    pub(super) const fn bytes(&self) -> u64 {
+        self.sent - self.acknowledged
+    }
+
+    /// Bytes that no request has followed yet.
+    pub(super) const fn unrequested(&self) -> u64 {
+        self.sent - self.requested
+    }
+
+    pub(super) const fn last_sent(&self) -> Instant {
+        self.last_sent
+    }
+
+    pub(super) const fn last_request(&self) -> Instant {
+        self.last_request
+    }
+
+    pub(super) fn has_open_request(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
+    /// Counts data. `is_app_limited`: it has not waited for the path.
+    pub(super) fn on_sent(
+        &mut self,
+        bytes: u64,
+        is_app_limited: bool,
+        rtt: Option<Duration>,
+        now: Instant,
+    ) {
+        if is_app_limited && rtt.is_some_and(|rtt| now.since(self.last_sent) > rtt) {
+            (self.base, self.next_base) = (Base::Pause(now, self.sent), None);
+        }
+        (self.sent, self.last_sent) = (self.sent + bytes, now);
+        if is_app_limited {
+            self.app_limited = now;
+        }
+    }
+
+    pub(super) fn on_request(&mut self, number: u64, stream: Option<StreamId>, now: Instant) {
+        if self.requests.len() >= REQUESTS_MAX {
+            self.requests.remove(1);
+        }
+        let Self { sent, base, .. } = *self;
+        let is_path_limited = matches!(base, Base::Delivery(it) if self.app_limited < it.sent_at);
+        self.requests.push_back(Request { number, stream, at: now, sent, base, is_path_limited });
+        (self.requested, self.last_request) = (sent, now);
+    }
+
+    /// Takes the answer to a request. A released agent does not count what it has `received`: then
+    /// the bytes before unanswered requests count as lost.
+    pub(super) fn on_ack(
+        &mut self,
+        number: u64,
+        received: Option<u64>,
+        now: Instant,
+    ) -> Option<Sample> {
+        let position = self.requests.iter().position(|request| request.number == number)?;
+        let waiting_since =
+            self.requests.front()?.at.max(core::mem::replace(&mut self.last_ack, now));
+        let unanswered = self.requests.drain(..position).next_back();
+        let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
+        let acknowledged = sent - self.acknowledged;
+        let counted = core::mem::replace(&mut self.received, received).zip(received);
+        let missing = self.acknowledged - self.delivered;
+        let delivered = match counted.and_then(|(before, now)| now.checked_sub(before)) {
+            // Earlier requests may have overtaken some of their data.
+            Some(bytes) => bytes.min(acknowledged + missing.min(acknowledged)),
+            None => sent - unanswered.map_or(self.acknowledged, |request| request.sent),
+        };
+        (self.acknowledged, self.delivered) = (sent, self.delivered + delivered);
+        let lost = missing.min(sent - self.delivered).saturating_sub(self.lost);
+        self.lost += lost;
+        let rate = match base {
+            Base::Delivery(base) => {
+                let time = now.since(base.at).max(at.since(base.sent_at));
+                rate_of(self.delivered - base.bytes, time.max(SAMPLE_TIME))
+            }
+            Base::Pause(end, before) => {
+                let share = u128::from(sent - before) * u128::from(delivered.min(acknowledged));
+                let bytes = u64::try_from(share / u128::from(acknowledged.max(1))).unwrap_or(0);
+                rate_of(bytes, now.since(end).max(BURST_SAMPLE_TIME))
+            }
+        };
+        if !matches!(self.base, Base::Pause(end, _) if end > at) {
+            let latest = Delivery { bytes: self.delivered, at: now, sent_at: at };
+            self.advance_base(latest);
+        }
+        Some(Sample {
+            stream,
+            sent_at: at,
+            rtt: now.since(at),
+            rate,
+            acknowledged,
+            lost,
+            in_flight: self.bytes(),
+            is_path_limited,
+            stall: now.since(waiting_since),
+            is_after_pause: matches!(base, Base::Pause(..)),
+        })
+    }
+
+    /// On a short path, the base lags behind, so that a sample spans [`SAMPLE_TIME`].
+    fn advance_base(&mut self, latest: Delivery) {
+        let is_long = latest.at.since(latest.sent_at) >= SAMPLE_TIME;
+        match self.next_base {
+            _ if is_long => (self.base, self.next_base) = (Base::Delivery(latest), None),
+            Some(next) if latest.at.since(next.at) < SAMPLE_TIME => (),
+            Some(next) => (self.base, self.next_base) = (Base::Delivery(next), Some(latest)),
+            None => self.next_base = Some(latest),
+        }
+    }
+}

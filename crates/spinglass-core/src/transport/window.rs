@@ -1,0 +1,277 @@
+//! The sending side of one path: what may leave now, what waits, and when to ask for an
+//! acknowledgment.
+
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use super::bbr::{Bbr, bytes_in, time_for};
+use super::flight::{Flight, Sample};
+use super::frames::Subtree;
+use super::queue::{FairQueue, FlowId, Limit, Queued};
+use super::rtt::{RTT_INITIAL, RTT_MAX};
+use crate::id::StreamId;
+use crate::time::Instant;
+use crate::wire::frame::{PacketKind, ReplyPort};
+
+/// The pacer lets a burst of this duration pass, and releases a queue in steps of the second one.
+const BURST_TIME: Duration = Duration::from_millis(10);
+const STEP_TIME: Duration = Duration::from_millis(2);
+/// Requests for an acknowledgment per window. Light traffic has one per interval at most.
+const REQUESTS_PER_WINDOW: u64 = 8;
+const REQUESTS_PER_WINDOW_MIN: u64 = 3;
+const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
+/// The least wait before a request is repeated. It doubles up to [`REQUEST_INTERVAL`].
+const RETRY_MIN: Duration = Duration::from_millis(5);
+/// A path is silent if nothing was acknowledged for this time and four round trips.
+const SILENCE: Duration = Duration::from_secs(1);
+/// For how long packets wait for a silent path: its receiver may only be paused.
+const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
+/// A flow that needs this long to leave holds its publisher back.
+const FULL_TIME: Duration = Duration::from_millis(25);
+/// From this many waiting flows on, all streams are held back.
+const FLOWS_FULL: usize = 64;
+/// A flow that needs this long to leave, and has so many datagrams, is too long.
+const QUEUE_TIME: Duration = Duration::from_secs(2);
+const QUEUE_DATAGRAMS: u64 = 32;
+/// The time that a publisher has to stop, beside two round trips.
+const STOP_TIME: Duration = Duration::from_millis(250);
+/// For how long a repair may wait, beside a round trip. Then another member is asked for it.
+const REPAIR_TIME: Duration = Duration::from_millis(200);
+/// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
+const REPORTS_MAX: usize = 16;
+
+/// Data that has left.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sent {
+    pub(crate) bytes: u64,
+    /// The stream, if these are forwarded packets.
+    pub(crate) stream: Option<StreamId>,
+    /// Whether it comes from the path's queue.
+    pub(crate) has_waited: bool,
+}
+
+/// A receiver's report on the subscribers behind it.
+#[derive(Debug, Clone, Copy)]
+struct Report {
+    stream: StreamId,
+    subtree: Subtree,
+    at: Instant,
+}
+
+#[derive(Debug)]
+pub(super) struct Window {
+    datagram: u64,
+    bbr: Bbr,
+    flight: Flight,
+    pub(super) queue: FairQueue,
+    /// The time up to which the pacing rate is spent.
+    paced_until: Instant,
+    /// Requests that were repeated since the last acknowledgment, and when the first one was.
+    retries: u32,
+    first_retry: Instant,
+    /// Whether the receiver knows the request. Released agents answer only the probe beside it.
+    pub(super) has_acks: bool,
+    /// The oldest first.
+    reports: Vec<Report>,
+    /// The stream that was sent last.
+    stream: Option<StreamId>,
+}
+
+impl Window {
+    pub(super) fn new(datagram: u64, now: Instant) -> Self {
+        Self {
+            datagram,
+            bbr: Bbr::new(datagram, now),
+            flight: Flight::new(now),
+            queue: FairQueue::default(),
+            paced_until: Instant::START,
+            retries: 0,
+            first_retry: now,
+            has_acks: false,
+            reports: Vec::new(),
+            stream: None,
+        }
+    }
+
+    pub(super) const fn controller(&self) -> &Bbr {
+        &self.bbr
+    }
+
+    pub(super) const fn last_sent(&self) -> Instant {
+        self.flight.last_sent()
+    }
+
+    pub(super) fn is_new(&self) -> bool {
+        self.bbr.smoothed_rtt().is_none() && !self.flight.has_open_request() && self.retries == 0
+    }
+
+    fn rtt(&self) -> Duration {
+        self.bbr.smoothed_rtt().unwrap_or(RTT_INITIAL).min(RTT_MAX)
+    }
+
+    /// Bytes that may leave now. If there are any, the last datagram may exceed them.
+    pub(super) fn allowance(&self, now: Instant) -> u64 {
+        let room = self.bbr.window().saturating_sub(self.flight.bytes());
+        let Some(rate) = self.bbr.pacing_rate() else { return room };
+        let credit = now.since(self.paced_until).min(BURST_TIME);
+        room.min(bytes_in(credit, rate).max(u64::from(!credit.is_zero())))
+    }
+
+    /// Counts data. Returns whether a request for an acknowledgment must follow it.
+    pub(super) fn on_sent(
+        &mut self,
+        Sent { bytes, stream, has_waited }: Sent,
+        now: Instant,
+    ) -> bool {
+        if let Some(rate) = self.bbr.pacing_rate() {
+            let start = self.paced_until.max(now - BURST_TIME);
+            self.paced_until = start + time_for(bytes, rate);
+        }
+        self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
+        self.stream = stream.or(self.stream);
+        let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
+        // A path that keeps up needs fewer samples.
+        let parts = if has_waited { REQUESTS_PER_WINDOW } else { REQUESTS_PER_WINDOW_MIN };
+        let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
+        unrequested >= (2 * self.datagram).min(window / 2)
+            && (unrequested >= window / parts || is_overdue)
+    }
+
+    /// Notes that a request leaves. Returns the stream that it names: one whose subscribers are
+    /// blocked, if no data has been sent since the last request.
+    pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
+        let is_poll = self.flight.unrequested() == 0;
+        let blocked = self.blocked_reports(now).next().filter(|_| is_poll);
+        let stream = blocked.map(|report| report.stream).or(self.stream);
+        self.flight.on_request(number, stream, now);
+        stream
+    }
+
+    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent. Returns
+    /// the sample, and the number of packets that were dropped.
+    pub(super) fn on_ack(
+        &mut self,
+        number: u64,
+        counts: Option<(u64, Subtree)>,
+        now: Instant,
+    ) -> Option<(Sample, u64)> {
+        let was_silent = self.is_silent(now);
+        let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
+        (self.retries, self.has_acks) = (0, counts.is_some());
+        if let (Some(stream), Some((_, subtree))) = (sample.stream, counts) {
+            self.reports.retain(|report| report.stream != stream);
+            self.reports.drain(..self.reports.len().saturating_sub(REPORTS_MAX - 1));
+            self.reports.push(Report { stream, subtree, at: now });
+        }
+        if !was_silent {
+            self.bbr.on_sample(&sample, now);
+            return Some((sample, 0));
+        }
+        (self.bbr, self.paced_until) = (Bbr::new(self.datagram, now), Instant::START);
+        // A receiver that was paused answers the old requests. After an outage or a restart it does
+        // not, and would take old packets for new ones.
+        let was_outage = sample.sent_at >= self.first_retry + SILENCE / 2;
+        Some((sample, if was_outage { self.queue.expire(now, now) } else { 0 }))
+    }
+
+    fn is_silent(&self, now: Instant) -> bool {
+        self.retries > 0 && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
+    }
+
+    /// Adds a packet to the queue. Returns `false` if it is dropped. `rtt`: that to its publisher.
+    pub(super) fn push(
+        &mut self,
+        id: FlowId,
+        port: Option<ReplyPort>,
+        queued: Queued,
+        rtt: Duration,
+    ) -> bool {
+        let rate = self.bbr.bandwidth();
+        let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
+        let bytes = bytes.max(QUEUE_DATAGRAMS * self.datagram);
+        self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt })
+    }
+
+    /// Drops packets that have waited for too long. Returns how many.
+    pub(super) fn expire(&mut self, now: Instant) -> u64 {
+        let forwarded = if self.is_silent(now) { now - SILENT_QUEUE_TIME } else { Instant::START };
+        self.queue.expire(forwarded, now - (REPAIR_TIME + self.rtt()))
+    }
+
+    /// Whether a stream's packets wait here for long enough to keep the path busy.
+    pub(super) fn is_full(&self, stream: StreamId, now: Instant) -> bool {
+        let backlog = self.queue.backlog(&FlowId::new(stream, PacketKind::Spread));
+        let is_crowded = self.queue.flows().len() >= FLOWS_FULL && !stream.topic.is_for_all();
+        (backlog > bytes_in(FULL_TIME, self.bbr.bandwidth()) || is_crowded) && !self.is_silent(now)
+    }
+
+    fn fresh_reports(&self, now: Instant) -> impl DoubleEndedIterator<Item = &Report> {
+        let ttl = 2 * (REQUEST_INTERVAL + self.rtt());
+        self.reports.iter().filter(move |report| now.since(report.at) < ttl)
+    }
+
+    fn blocked_reports(&self, now: Instant) -> impl Iterator<Item = &Report> {
+        self.fresh_reports(now).filter(|report| report.subtree.blocked > 0)
+    }
+
+    /// The receiver's report on a stream, or else its last one on a stream of the same sender.
+    pub(super) fn subtree(&self, stream: StreamId, now: Instant) -> Option<Subtree> {
+        let own = self.fresh_reports(now).find(|report| report.stream == stream);
+        let similar = || {
+            let mut latest = self.fresh_reports(now).rev();
+            latest.find(|it| it.stream.sender == stream.sender && !stream.topic.is_for_all())
+        };
+        own.or_else(similar).map(|report| report.subtree)
+    }
+
+    /// Whether nothing waits here, and no subscriber behind the receiver is blocked.
+    pub(super) fn is_clear(&self, now: Instant) -> bool {
+        self.queue.is_empty() && self.blocked_reports(now).next().is_none()
+    }
+
+    /// What a path that is not clear has to do.
+    pub(super) fn poll(&mut self, now: Instant) -> Step {
+        let mut ready = None;
+        if let Some(flow) = self.queue.next() {
+            let rate = self.bbr.pacing_rate();
+            let step = rate.map(|rate| STEP_TIME.min(time_for(self.queue.bytes(), rate)));
+            let at = self.paced_until + step.unwrap_or_default();
+            if self.flight.bytes() >= self.bbr.window() {
+                self.bbr.on_window_full();
+            } else if at <= now {
+                return Step::Send(flow, self.allowance(now));
+            } else {
+                ready = Some(at);
+            }
+        }
+        let is_open = self.flight.has_open_request();
+        let wait = match (is_open, self.queue.is_empty(), ready) {
+            (true, ..) => {
+                let first = self.bbr.smoothed_rtt().map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
+                let backoff = first.max(RETRY_MIN) * (1 << self.retries.min(8));
+                backoff.min(REQUEST_INTERVAL)
+            }
+            // The window is full.
+            (false, false, None) => Duration::ZERO,
+            // The publisher learns from these answers when it may go on.
+            (false, ..) if self.blocked_reports(now).next().is_some() => FULL_TIME / 2,
+            (false, ..) => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
+        };
+        let due = self.flight.last_request() + wait;
+        if due <= now {
+            self.first_retry = if self.retries == 0 { now } else { self.first_retry };
+            self.retries += u32::from(is_open);
+            return Step::Request;
+        }
+        Step::Wait(ready.map_or(due, |ready| ready.min(due)))
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Step {
+    /// Send about this many bytes of a flow.
+    Send(FlowId, u64),
+    /// Ask for an acknowledgment.
+    Request,
+    Wait(Instant),
+}

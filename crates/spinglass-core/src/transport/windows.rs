@@ -1,0 +1,254 @@
+//! The congestion windows of all paths that carry data, and the counts for other members' windows.
+//!
+//! Control messages are small and have their own budgets. They never wait here, and so go first.
+
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::frames::Subtree;
+use super::queue::{Flow, FlowId, Queued};
+use super::window::{Sent, Step, Window};
+use crate::id::{MemberId, StreamId};
+use crate::rng::mix;
+use crate::time::Instant;
+use crate::wire::frame::{PacketKind, ReplyPort};
+
+/// Maximum number of windows, and of members whose bytes are counted. When full, the one that was
+/// used least recently is forgotten.
+const PATHS_MAX: usize = 256;
+/// The time after which an unused one is forgotten.
+const PATH_TTL: Duration = Duration::from_secs(60);
+/// Maximum bytes in the queues of all paths. Further packets are dropped, unless they are urgent.
+const QUEUED_BYTES_MAX: u64 = 64 << 20;
+
+#[derive(Debug)]
+pub(crate) struct Windows {
+    datagram: u64,
+    windows: BTreeMap<SocketAddr, Box<Window>>,
+    /// The paths that are not clear.
+    busy: BTreeSet<SocketAddr>,
+    /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
+    received: BTreeMap<MemberId, (u64, Instant)>,
+    requests: u64,
+    /// Bytes in all queues, at most.
+    queued: u64,
+    /// Packets that were dropped from the queues, or not added to them.
+    dropped: u64,
+}
+
+/// Work on a path that is due.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Due {
+    /// Send about this many bytes of a flow.
+    Send(SocketAddr, FlowId, u64),
+    /// Ask for an acknowledgment.
+    Request(SocketAddr),
+    /// Nothing, until this time if there is one.
+    Wait(Option<Instant>),
+}
+
+/// A request for an acknowledgment that is about to leave.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Request {
+    pub(crate) number: u64,
+    pub(crate) stream: Option<StreamId>,
+    /// Whether the receiver may be a released agent, which answers only a probe.
+    pub(crate) needs_probe: bool,
+}
+
+impl Windows {
+    pub(super) fn new(datagram_bytes: usize) -> Self {
+        Self {
+            datagram: datagram_bytes as u64,
+            windows: BTreeMap::new(),
+            busy: BTreeSet::new(),
+            received: BTreeMap::new(),
+            requests: 0,
+            queued: 0,
+            dropped: 0,
+        }
+    }
+
+    pub(super) fn get(&self, to: SocketAddr) -> Option<&Window> {
+        self.windows.get(&to).map(AsRef::as_ref)
+    }
+
+    fn window(&mut self, to: SocketAddr, now: Instant) -> &mut Window {
+        if self.windows.len() >= PATHS_MAX && !self.windows.contains_key(&to) {
+            let age =
+                |(to, it): &(&SocketAddr, &Box<Window>)| (self.busy.contains(to), it.last_sent());
+            if let Some(oldest) = self.windows.iter().min_by_key(age).map(|(to, _)| *to) {
+                self.windows.remove(&oldest);
+                self.busy.remove(&oldest);
+            }
+        }
+        self.windows.entry(to).or_insert_with(|| Box::new(Window::new(self.datagram, now)))
+    }
+
+    /// Drops what has waited for too long. Returns whether any state is left.
+    pub(super) fn on_round(&mut self, now: Instant) -> bool {
+        self.queued = 0;
+        self.windows.retain(|to, window| {
+            self.dropped += window.expire(now);
+            self.queued += window.queue.bytes();
+            now.since(window.last_sent()) < PATH_TTL || self.busy.contains(to)
+        });
+        self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
+        !self.windows.is_empty() || !self.received.is_empty()
+    }
+
+    /// The packets that were dropped since the last call.
+    pub(crate) fn take_dropped(&mut self) -> u64 {
+        core::mem::take(&mut self.dropped)
+    }
+
+    // --- sending
+
+    /// Whether a path has never been asked for an acknowledgment.
+    pub(crate) fn is_new(&self, to: SocketAddr) -> bool {
+        self.get(to).is_none_or(Window::is_new)
+    }
+
+    /// Whether a datagram may leave at once, after `bytes_before` that go with it.
+    pub(crate) fn admits(&mut self, to: SocketAddr, bytes_before: u64, now: Instant) -> bool {
+        let window = self.window(to, now);
+        window.queue.is_empty() && window.allowance(now) > bytes_before
+    }
+
+    /// Counts data. Returns whether a request for an acknowledgment must follow it.
+    pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
+        self.window(to, now).on_sent(sent, now)
+    }
+
+    /// Lets packets wait for a path. `rtt`: the round trip to their publisher.
+    pub(crate) fn enqueue(
+        &mut self,
+        (to, port): (SocketAddr, Option<ReplyPort>),
+        flow: FlowId,
+        packets: impl Iterator<Item = Queued>,
+        rtt: Duration,
+        now: Instant,
+    ) {
+        let has_room = self.queued < QUEUED_BYTES_MAX || flow.stream.topic.is_for_all();
+        let window = self.window(to, now);
+        let before = window.queue.bytes();
+        let added = packets.map(|queued| has_room && window.push(flow, port, queued, rtt));
+        let dropped = added.filter(|is_added| !is_added).count() as u64;
+        self.queued += window.queue.bytes() - before;
+        self.dropped += dropped;
+        self.busy.insert(to);
+    }
+
+    pub(crate) fn flow(&self, to: SocketAddr, flow: &FlowId) -> Option<&Flow> {
+        self.get(to)?.queue.flow(flow)
+    }
+
+    /// Removes the first packets of a flow.
+    pub(crate) fn pop(&mut self, to: SocketAddr, flow: FlowId, count: usize) {
+        let Some(window) = self.windows.get_mut(&to) else { return };
+        let before = window.queue.bytes();
+        window.queue.pop(flow, count);
+        self.queued = self.queued.saturating_sub(before - window.queue.bytes());
+    }
+
+    pub(crate) fn poll(&mut self, now: Instant) -> Due {
+        let windows = &mut self.windows;
+        self.busy.retain(|to| windows.get(to).is_some_and(|window| !window.is_clear(now)));
+        let mut next: Option<Instant> = None;
+        for to in &self.busy {
+            match windows.get_mut(to).map(|window| window.poll(now)) {
+                Some(Step::Send(flow, bytes)) => return Due::Send(*to, flow, bytes),
+                Some(Step::Request) => return Due::Request(*to),
+                Some(Step::Wait(until)) => next = Some(next.map_or(until, |it| it.min(until))),
+                None => (),
+            }
+        }
+        Due::Wait(next)
+    }
+
+    pub(crate) fn on_request(&mut self, to: SocketAddr, now: Instant) -> Request {
+        self.requests += 1;
+        let number = mix(u128::from(self.requests) << 64, now.as_nanos());
+        let window = self.window(to, now);
+        Request { number, stream: window.on_request(number, now), needs_probe: !window.has_acks }
+    }
+
+    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent. Returns
+    /// when its request was sent.
+    pub(super) fn on_ack(
+        &mut self,
+        from: SocketAddr,
+        number: u64,
+        counts: Option<(u64, Subtree)>,
+        now: Instant,
+    ) -> Option<Instant> {
+        let window = self.windows.get_mut(&from)?;
+        let (sample, dropped) = window.on_ack(number, counts, now)?;
+        self.dropped += dropped;
+        self.busy.extend((!window.is_clear(now)).then_some(from));
+        Some(sample.sent_at)
+    }
+
+    // --- backpressure
+
+    /// Whether no data waits for any path, here or further on.
+    pub(crate) fn are_clear(&self) -> bool {
+        self.busy.is_empty()
+    }
+
+    pub(crate) fn window_bytes(&self, to: SocketAddr) -> Option<u64> {
+        Some(self.get(to)?.controller().window())
+    }
+
+    /// The subscribers that get a stream through a child, which can have no more than `most`.
+    pub(crate) fn subtree(
+        &self,
+        child: SocketAddr,
+        stream: StreamId,
+        most: u32,
+        now: Instant,
+    ) -> Subtree {
+        let window = self.get(child);
+        let reported = window.and_then(|window| window.subtree(stream, now));
+        let subscribers = reported.map_or(most, |it| it.subscribers.min(most));
+        let blocked = match window.is_some_and(|window| window.is_full(stream, now)) {
+            true => subscribers,
+            false => reported.map_or(0, |it| it.blocked.min(subscribers)),
+        };
+        Subtree { subscribers, blocked }
+    }
+
+    /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
+    pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
+        let (queue, flow) = (&self.get(to)?.queue, FlowId::new(stream, PacketKind::Spread));
+        queue.flow(&flow).map(|_| queue.is_dropping(&flow))
+    }
+
+    /// The streams whose packets wait for any path.
+    pub(crate) fn waiting_streams(&self) -> impl Iterator<Item = StreamId> {
+        let windows = self.busy.iter().filter_map(|to| self.get(*to));
+        windows.flat_map(|window| window.queue.flows()).map(|(flow, _)| flow.stream)
+    }
+
+    // --- receiving
+
+    /// Counts data of a member, if it asks for acknowledgments.
+    pub(crate) fn on_received(&mut self, from: MemberId, bytes: u64) {
+        self.received.entry(from).and_modify(|(total, _)| *total += bytes);
+    }
+
+    /// The bytes that have come from a member since its first request.
+    pub(crate) fn received(&mut self, from: MemberId, now: Instant) -> u64 {
+        if self.received.len() >= PATHS_MAX && !self.received.contains_key(&from) {
+            let oldest = self.received.iter().min_by_key(|(_, (_, asked))| *asked);
+            if let Some(oldest) = oldest.map(|(member, _)| *member) {
+                self.received.remove(&oldest);
+            }
+        }
+        let (total, asked) = self.received.entry(from).or_insert((0, now));
+        *asked = now;
+        *total
+    }
+}
