@@ -200,6 +200,11 @@ export class SimulatedAgent {
         return json(this.agent());
       case "GET /v1/alarms":
         return json(fleet.alarms);
+      case "GET /v1/paths":
+        return json([
+          { zone: "/asia", rtt: 0.182, loss: 0.02, rate: 250_000, full: true },
+          { zone: "/usa", rtt: 0.08, loss: 0, rate: null, full: false },
+        ]);
       case "GET /v1/stats":
         return json(this.counters());
       case "GET /v1/members":

@@ -16,6 +16,18 @@ export interface Agent {
   experiment: boolean;
 }
 
+/** The network path to another region, or to a zone that contains other regions. */
+export interface Path {
+  zone: string;
+  /** In seconds; `null` until a member there has answered. */
+  rtt: number | null;
+  loss: number;
+  /** In bytes per second; `null` if no data was sent lately. */
+  rate: number | null;
+  /** Whether the path has limited that rate. */
+  full: boolean;
+}
+
 export interface Alarm {
   kind: string;
   says: string;

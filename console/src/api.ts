@@ -22,6 +22,7 @@ import type {
   Member,
   MqttClientList,
   OrderedGroup,
+  Path,
   Service,
   SqlResult,
   StoreStatus,
@@ -148,6 +149,7 @@ async function readStore<T>(path: string, request: Request): Promise<T> {
 export const api = {
   agent: (signal?: AbortSignal) => ask<Agent>("v1/agent", { signal, within: 3000 }),
   alarms: (signal?: AbortSignal) => ask<Alarm[]>("v1/alarms", { signal }),
+  paths: (signal?: AbortSignal) => ask<Path[]>("v1/paths", { signal }),
   stats: (signal?: AbortSignal) => ask<Record<string, number>>("v1/stats", { signal }),
   members: (signal?: AbortSignal) => ask<Member[]>("v1/members", { signal }),
   topics: (signal?: AbortSignal) => ask<Topic[]>("v1/topics", { signal }),

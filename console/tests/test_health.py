@@ -30,6 +30,11 @@ class Health(ConsoleTest):
         self.addCleanup(self.happen, "alarm")
         expect(page.get_by_role("heading", level=1)).to_have_text("No alarms at fra-001", timeout=2000)
 
+    def test_paths_to_other_regions_show_round_trip_loss_and_rate(self) -> None:
+        paths = self.open("#/health").locator("#paths")
+        expect(paths).to_contain_text(re.compile(r"/asia.*182\.0 ms.*2.*%.*full at 244"))
+        expect(paths).to_contain_text(re.compile(r"/usa.*80\.0 ms.*no data"))
+
     def test_one_search_tells_what_happened_at_a_time(self) -> None:
         page = self.open()
         expect(page.get_by_text("Live from fra-001")).to_be_visible()

@@ -12,6 +12,7 @@ export const alarms = new Source(api.alarms, { everyMs: 10_000, atOnce: ["histor
 export const topics = new Source(api.topics, { everyMs: 2000 });
 export const allTopics = new Source(api.allTopics, { everyMs: 2000 });
 export const groups = new Source(api.ordered, { everyMs: 5000 });
+export const paths = new Source(api.paths, { everyMs: 3000 });
 export const services = new Source(api.services, { everyMs: 3000 });
 /** The agent asks other regions for these, so they refresh less often. */
 export const fleetServices = new Source(api.fleetServices, { everyMs: 10_000 });

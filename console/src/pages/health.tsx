@@ -14,6 +14,7 @@ import { several } from "../units";
 import { Connections } from "./health/connections";
 import { Groups } from "./health/groups";
 import { Log, choose, log } from "./health/log";
+import { Paths } from "./health/paths";
 import { Rates } from "./health/rates";
 import { timeOf, written } from "./health/when";
 import type { Page } from "./page";
@@ -77,6 +78,7 @@ function View({
         </div>
         {active && <Attention concerns={active.map((it) => ofAlarm(it, told))} />}
         <Rates at={at} onChoose={choose} />
+        <Paths />
         <Groups />
         <Panel id="connections" title="Connections">
           <Connections told={told} />

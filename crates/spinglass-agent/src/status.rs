@@ -1,12 +1,17 @@
-//! The agent's alarms, and the members and topics that it knows.
+//! The agent's alarms, and the members, paths and topics that it knows.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::time::Duration;
 
+use spinglass::env::{Instant, sleep};
 use spinglass::{Member, Node, Topic, Traffic};
 
-use crate::types::{AlarmInfo, MemberInfo, TopicInfo};
+use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
 use crate::{Agent, Result};
+
+/// The time between two looks at paths that are being measured.
+const PATHS_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Agent {
     /// The active alarms.
@@ -23,6 +28,23 @@ impl Agent {
     /// The agent is shutting down.
     pub async fn members(&self) -> Result<Vec<MemberInfo>> {
         Ok(members(&*self.node()?).await)
+    }
+
+    /// The paths to other regions, by name. Waits up to `timeout` for those that have not been
+    /// measured yet.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn paths(&self, timeout: Duration) -> Result<Vec<PathInfo>> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            let mut paths = self.node()?.zone_paths().await;
+            if paths.iter().all(|(_, path)| path.rtt.is_some()) || Instant::now() >= deadline {
+                paths.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
+                return Ok(paths.into_iter().map(PathInfo::from).collect());
+            }
+            sleep(PATHS_INTERVAL).await;
+        }
     }
 
     /// The known topics, by name. Internal topics begin with `&`.

@@ -107,6 +107,7 @@ pub use spinglass_core::table::{
     ATTRIBUTE_BYTES_MAX, Budget, Filter, Function, Kind as RowKind, Name, NewFunction, PathError,
     Query, Row, SetError, SqlError, Summary, SummaryError, TableRow, Time, Value, ZonePath,
 };
+pub use spinglass_core::transport::{PathStats, Rtt};
 pub use spinglass_core::{
     BadHeader, Config, ConfigError, Denied, Dissemination, DownReason, Draft, Gap,
     HEADERS_BYTES_MAX, Incarnation, Keep, LimitStats, MESSAGE_BYTES_MAX, Member, MemberId, Message,

@@ -1,9 +1,11 @@
 //! Response types that HTTP, the agent's socket and `--json` share. Their field names are the
 //! names in JSON, so they must not change.
 
+mod paths;
 mod store;
 mod table;
 
+pub use paths::PathInfo;
 pub use store::{ChangeInfo, EntryInfo, LockInfo, ValueInfo, describe_locks};
 pub use table::{
     AlarmInfo, Explained, HostsInfo, MemberInfo, RowInfo, RowLookupError, SummaryInfo, TopicInfo,

@@ -15,7 +15,7 @@ use serde_json::Value as Json;
 use spinglass::{DATAGRAM_BYTES_PATH, PORT};
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
-use spinglass_agent::types::{AlarmInfo, ZoneInfo};
+use spinglass_agent::types::{AlarmInfo, PathInfo, ZoneInfo};
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
@@ -38,6 +38,8 @@ const DAYS_LEFT: u64 = 7;
 const SILENT_SECONDS: f64 = 30.0;
 /// Maximum number of agents in the matrix of silent paths, so that it fits a terminal.
 const MATRIX_MAX: usize = 24;
+/// The loss on a path from which it is reported as weak.
+const MUCH_LOSS: f64 = 0.05;
 /// Counters that grow only if something is wrong: the name, the meaning, the advice.
 const TROUBLES: [(&str, &str, &str); 6] = [
     (
@@ -168,6 +170,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
             findings.extend(peers(&options.client).await);
+            findings.extend(paths(&options.client).await);
             findings.extend(store(&options.client).await);
             findings.extend(services(&options.client).await);
             findings.extend(mqtt(&options.client).await);
@@ -195,6 +198,32 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;
     Ok(Verdict::from(is_good))
+}
+
+/// One finding for the path to each other region.
+async fn paths(client: &Client) -> Vec<Finding> {
+    let Ok(Answer::Paths(paths)) = client.call(&Request::Paths).await else { return Vec::new() };
+    paths.iter().map(path).collect()
+}
+
+fn path(path: &PathInfo) -> Finding {
+    const WHAT: &str = "path";
+    let PathInfo { zone, loss, full, .. } = path;
+    let Some(rtt) = path.rtt else {
+        let advice = "check the link, and the firewalls between the regions";
+        return Finding::weak(WHAT, format!("{zone}: no answer within 2 s"), advice);
+    };
+    let rate = match path.rate.map(|bytes| bytes as f64 / 125_000.0) {
+        None => "no data lately".into(),
+        Some(mbits) if *full => format!("full at {mbits:.2} Mbit/s"),
+        Some(mbits) => format!("at least {mbits:.2} Mbit/s"),
+    };
+    let says = format!("{zone}: round trip {:.1} ms, loss {:.1} %, {rate}", rtt * 1e3, loss * 1e2);
+    if *loss >= MUCH_LOSS {
+        Finding::weak(WHAT, says, "repairs cost time and bandwidth: check the link and its load")
+    } else {
+        Finding::good(WHAT, says)
+    }
 }
 
 /// The size of the MQTT broker, if there is one. Its faults are among the alarms.

@@ -18,8 +18,8 @@ use spinglass_agent::services::{
     Trial, Weights,
 };
 use spinglass_agent::types::{
-    AlarmInfo, ChangeInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, SummaryInfo,
-    ZoneInfo,
+    AlarmInfo, ChangeInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, PathInfo,
+    SummaryInfo, ZoneInfo,
 };
 
 use super::guard::GuardAck;
@@ -119,6 +119,8 @@ pub(crate) enum Request {
     Mqtt,
     /// The active alarms.
     Alarms,
+    /// The paths to other regions.
+    Paths,
     /// The machines of the agent's region that failed and have not come back.
     Lost,
     /// Say good-bye and stop.
@@ -410,6 +412,7 @@ pub(crate) enum Answer {
     Bans(Option<Vec<BanInfo>>),
     /// `None` if the agent does not serve MQTT.
     Mqtt(Option<BrokerStats>),
+    Paths(Vec<PathInfo>),
     /// The number of keys that were deleted.
     Deleted(usize),
     StoreStatus(Box<StoreStatus>),

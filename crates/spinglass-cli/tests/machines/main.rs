@@ -11,6 +11,7 @@ pub(crate) mod fleet;
 mod item_links;
 mod keys;
 mod pauses;
+mod regions;
 #[path = "../../../spinglass/tests/require.rs"]
 pub(crate) mod require;
 mod store_cuts;

@@ -14,6 +14,7 @@ use prometheus_client::registry::Registry;
 use spinglass::{Alarm, Catalogue, LimitStats, Reject, Stats};
 use spinglass_agent::Agent;
 use spinglass_agent::ordered::GroupInfo;
+use spinglass_agent::types::PathInfo;
 
 use crate::dns::Counts;
 
@@ -185,6 +186,7 @@ pub(super) struct Seen<'a> {
     pub(super) stats: &'a Stats,
     pub(super) limits: &'a LimitStats,
     pub(super) members: usize,
+    pub(super) paths: &'a [PathInfo],
     pub(super) alarms: &'a [Alarm],
     pub(super) groups: &'a [GroupInfo],
     pub(super) services: &'a Catalogue,
@@ -194,7 +196,7 @@ pub(super) struct Seen<'a> {
 
 /// The current exposition.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
-    let Seen { stats, limits, members, alarms, groups, services, dns, agent } = *seen;
+    let Seen { stats, limits, members, paths, alarms, groups, services, dns, agent } = *seen;
     let mut registry = Registry::with_prefix("spinglass");
     for (name, help, value) in COUNTERS {
         let counter: Counter = Counter::default();
@@ -266,9 +268,36 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     register_items_and_guard(&mut registry, agent);
     register_requests(&mut registry, agent);
     register_limits(&mut registry, limits);
+    register_paths(&mut registry, paths);
     let mut text = String::new();
     encode(&mut text, &registry)?;
     Ok(text)
+}
+
+/// Another region, or a zone that contains other regions. Its name needs no escaping.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Zone {
+    zone: String,
+}
+
+/// A gauge's name, its description, and the function that reads it of a path.
+type PathGauge = (&'static str, &'static str, fn(&PathInfo) -> Option<f64>);
+
+const PATH_GAUGES: [PathGauge; 4] = [
+    ("path_rtt_seconds", "Round trip to another region", |it| it.rtt),
+    ("path_loss_ratio", "Share of data or probes lost on the way there", |it| Some(it.loss)),
+    ("path_rate_bytes", "Highest recent delivery rate there", |it| Some(it.rate? as f64)),
+    ("path_queued_bytes", "Bytes that wait for the way there", |it| Some(it.queued_bytes as f64)),
+];
+
+fn register_paths(registry: &mut Registry, paths: &[PathInfo]) {
+    for (name, help, value) in PATH_GAUGES {
+        let of_zones = Family::<Zone, Gauge<f64, AtomicU64>>::default();
+        for (path, value) in paths.iter().filter_map(|path| Some((path, value(path)?))) {
+            of_zones.get_or_create(&Zone { zone: path.zone.clone() }).set(value);
+        }
+        registry.register(name, help, of_zones);
+    }
 }
 
 fn register_limits(registry: &mut Registry, limits: &LimitStats) {
@@ -289,6 +318,7 @@ fn register_limits(registry: &mut Registry, limits: &LimitStats) {
         ("topics_unnamed", "Streams that ended without a known name", limits.topics_unnamed),
         ("records_evicted", "Records of members that were forgotten", limits.records_evicted),
         ("claims_dropped", "Announcements of missing packets forgotten", limits.claims_dropped),
+        ("packets_dropped", "Packets that did not fit a network path", limits.packets_dropped),
     ] {
         let counter: Counter = Counter::default();
         counter.inc_by(value);

@@ -156,6 +156,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/agent", get(read::agent))
         .route("/v1/alarms", get(read::alarms))
         .route("/v1/stats", get(read::stats))
+        .route("/v1/paths", get(read::paths))
         .route("/v1/members", get(read::members))
         .route("/v1/zones", get(read::own_zones))
         .route("/v1/zones/", get(read::root))

@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
-use spinglass_agent::types::{AlarmInfo, Explained, MemberInfo, SummaryInfo, TopicInfo, ZoneInfo};
+use spinglass_agent::types::{
+    AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
+};
 use spinglass_agent::{Error, ordered};
 
 use super::csv::{self, Format};
@@ -99,6 +101,7 @@ pub(super) async fn metrics(
         stats: &stats,
         limits: &node.limit_stats().await,
         members: node.member_count(),
+        paths: &api.agent.paths(Duration::ZERO).await?,
         alarms: &alarms,
         groups: &groups,
         services: &near,
@@ -119,6 +122,11 @@ pub(super) async fn metrics(
 /// The active alarms.
 pub(super) async fn alarms(State(api): State<Api>) -> Result<Json<Vec<AlarmInfo>>, Problem> {
     Ok(Json(api.agent.alarms()?))
+}
+
+/// The paths to other regions.
+pub(super) async fn paths(State(api): State<Api>) -> Result<Json<Vec<PathInfo>>, Problem> {
+    Ok(Json(api.agent.paths(Duration::ZERO).await?))
 }
 
 /// The same counters for the console, which has no parser of expositions.

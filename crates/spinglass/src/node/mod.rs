@@ -15,6 +15,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use spinglass_core::table::ZonePath;
+use spinglass_core::transport::PathStats;
 use spinglass_core::{
     Driver, Incarnation, LimitStats, Member, MemberId, Node as CoreNode, Now, Pattern,
     PatternError, TopicId,
@@ -375,6 +377,16 @@ impl Node {
     /// The use of the node's bounded tables, and what their limits have cost.
     pub async fn limit_stats(&self) -> LimitStats {
         self.shared.inspect(CoreNode::limit_stats).await.unwrap_or_default()
+    }
+
+    /// Round trip, loss and rate of the paths to the other regions beside this member's, and to the
+    /// zones that contain the rest. Each call also probes them, so a later one has newer figures.
+    pub async fn zone_paths(&self) -> Vec<(ZonePath, PathStats)> {
+        let read = |driver: &mut Driver, now| {
+            driver.measure_zones(now);
+            driver.node().zone_paths(now)
+        };
+        self.shared.act(read).await.unwrap_or_default()
     }
 
     /// The counters of [requests and queue groups](crate::rpc).

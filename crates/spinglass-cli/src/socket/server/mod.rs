@@ -326,6 +326,7 @@ async fn answer(
         }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
+        Request::Paths => Answer::Paths(agent.paths(Duration::from_secs(2)).await?),
         Request::Mqtt => Answer::Mqtt(agent.broker().map(Broker::stats)),
         Request::Bans => Answer::Bans(agent.guard_counters().map(|_| agent.bans()).transpose()?),
         Request::Lost => Answer::Lost(agent.history().lost()),

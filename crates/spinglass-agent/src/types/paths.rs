@@ -1,0 +1,38 @@
+//! The network paths to other regions.
+
+use serde::{Deserialize, Serialize};
+use spinglass::{PathStats, ZonePath};
+
+/// The path to another region, or to a zone that contains other regions.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PathInfo {
+    /// The region or the zone.
+    pub zone: String,
+    /// The smoothed round-trip time in seconds, if a member there has answered.
+    pub rtt: Option<f64>,
+    /// The shortest one: the rest is spent in queues.
+    pub min_rtt: Option<f64>,
+    /// The share of data that was lost lately, or of probes if there was little data.
+    pub loss: f64,
+    /// The highest delivery rate of late, in bytes per second, if data was sent in the last minute.
+    pub rate: Option<u64>,
+    /// Whether the path has limited that rate lately. If not, it may carry more.
+    pub full: bool,
+    /// Bytes that wait for the path.
+    pub queued_bytes: u64,
+}
+
+impl From<(ZonePath, PathStats)> for PathInfo {
+    fn from((zone, stats): (ZonePath, PathStats)) -> Self {
+        Self {
+            zone: zone.as_str().into(),
+            rtt: stats.rtt.map(|rtt| rtt.smoothed().as_secs_f64()),
+            min_rtt: stats.rtt.map(|rtt| rtt.min().as_secs_f64()),
+            loss: f64::from(stats.loss_ppm) / 1e6,
+            rate: stats.delivery_rate,
+            full: stats.is_limiting,
+            queued_bytes: stats.queued_bytes,
+        }
+    }
+}
