@@ -20,10 +20,10 @@ use spinglass_core::{Node as CoreNode, Prng};
 use tokio::sync::watch;
 
 use crate::alarms::Alarm;
-use crate::env::{self, sleep};
+use crate::env::{self, Instant, sleep};
 use crate::net::backup;
 use crate::net::interfaces::{self, InterfaceAddress, is_local, is_routable};
-use crate::net::paths;
+use crate::net::paths::{self, Backoff};
 use crate::net::resolver;
 use crate::net::seed::HostPort;
 use crate::net::socket::{BatchedSocket, MulticastPath, route_to};
@@ -40,6 +40,8 @@ const QUIET_CHECKS: u32 = 5;
 /// Members that are asked at once, and checks until the next ones are asked.
 const ASKED_MAX: usize = 3;
 const ASK_AGAIN_CHECKS: u32 = 15;
+/// The time for which unanswered questions lengthen the wait for the next ones.
+const FAILURES_TTL: Duration = Duration::from_secs(30);
 /// Maximum number of members whose routes are checked if there is none to a seed.
 const MEMBERS_CHECKED_MAX: usize = 8;
 /// The kind of the alarm about an address.
@@ -68,6 +70,8 @@ struct Observed {
     /// The number of datagrams that arrived, and the checks since it last changed.
     datagrams: u64,
     quiet: u32,
+    /// How often others were asked in vain, and when last.
+    failures: Option<(u32, Instant)>,
     /// The machine's address on a backup network, while the first network is silent.
     backup: watch::Receiver<Option<IpAddr>>,
 }
@@ -132,7 +136,8 @@ async fn follow_routes(
         find(|entry| entry.ip == ip).unwrap_or(InterfaceAddress { interface: 0, ip })
     });
     let local = Some(advertised.ip()).filter(|ip| !ip.is_unspecified());
-    let mut seen = Observed { local, interface, next: None, datagrams: 0, quiet: 0, backup };
+    let mut seen =
+        Observed { local, interface, next: None, datagrams: 0, quiet: 0, failures: None, backup };
     loop {
         sleep(CHECK_EVERY).await;
         let is_there = monitor.check(&mut seen, &shared).await;
@@ -259,9 +264,17 @@ impl AddressMonitor {
         let (advertised, members, seeds) = shared.inspect(known).await?;
         let mut others = [&*members, &*seeds].concat();
         others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != advertised);
+        // An answer that is too late ends the silence, so failures are counted across silences.
+        let failures = seen.failures.filter(|(_, last)| last.elapsed() < FAILURES_TTL);
+        let failures = failures.map_or(0, |(count, _)| count);
+        let backoff = Backoff::after(failures);
         for _ in 0..ASKED_MAX.min(others.len()) {
             let peer = others.swap_remove(rng.index(others.len()));
-            let Some(answer) = paths::ask(shared, peer, Task::Look, rng).await? else { continue };
+            let answer = paths::ask(shared, (peer, Task::Look), backoff, rng).await?;
+            let Some(answer) = answer else {
+                seen.failures = Some((failures.saturating_add(1), Instant::now()));
+                continue;
+            };
             // A move to another network of the seeds is left to `backup`, which also moves back.
             let is_backup =
                 !members.is_empty() && !members.contains(&peer) && is_local(answer.address.ip());

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use crate::Alarm;
 use crate::env::sleep;
 use crate::net::interfaces::is_routable;
-use crate::net::paths;
+use crate::net::paths::{self, Backoff};
 use crate::net::socket::route_to;
 use crate::node::Shared;
 
@@ -119,7 +119,7 @@ async fn probe(
     let candidates = last.into_iter().chain(asker).chain(peers).take(CANDIDATES_MAX);
     let peers = candidates.filter(|peer| peer.ip() != network && local_ip(*peer) == Some(network));
     for peer in peers.take(ASKED_MAX).collect::<Vec<_>>() {
-        if paths::ask(shared, peer, Task::Look, rng).await?.is_some() {
+        if paths::ask(shared, (peer, Task::Look), Backoff::default(), rng).await?.is_some() {
             return Some(Some(peer));
         }
     }

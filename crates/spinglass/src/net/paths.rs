@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::path::{PathAnswer, PathQuestion, Task};
-use spinglass_core::{Node as CoreNode, Prng};
+use spinglass_core::{Driver, Node as CoreNode, Prng};
 
 use crate::env::{self, Instant, sleep};
 use crate::node::Shared;
@@ -22,8 +22,10 @@ use crate::runtime::inbox::Command;
 const ASKED_MAX: usize = 3;
 /// The number of times that each gets a question, since datagrams may be lost.
 const TIMES: usize = 2;
-/// Time limit for an answer: some round trips of a bad network.
-const ANSWER_TIME: Duration = Duration::from_millis(700);
+/// The shortest wait for an answer. The wait after the second copy of a question is twice as long.
+const ANSWER_TIME_MIN: Duration = Duration::from_millis(500);
+/// How often failures double that: then both waits together cover a round trip of 6 s.
+const DOUBLINGS_MAX: u32 = 2;
 /// The interval between two checks for an answer.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// A direct path is tried again after this time without a datagram. Members receive something every
@@ -52,10 +54,10 @@ pub enum PathChoice {
 pub(crate) async fn choose(shared: Arc<Shared>) {
     // The core's recording holds the questions that follow from these random numbers.
     let mut rng = Prng::new(env::random());
-    let mut again = AGAIN_MIN;
+    let (mut again, mut backoff) = (AGAIN_MIN, Backoff::default());
     loop {
         sleep(again).await;
-        let Some(found) = attempt(&shared, &mut rng).await else { return };
+        let Some(found) = attempt(&shared, &mut backoff, &mut rng).await else { return };
         // Even if the relay is in use already: the member may have started without its address.
         if found.is_none() && shared.inbox.command(Command::UsePath(None)).is_err() {
             return;
@@ -65,7 +67,7 @@ pub(crate) async fn choose(shared: Arc<Shared>) {
             if shared.inbox.command(Command::UsePath(Some(address))).is_err() {
                 return;
             }
-            if monitor_direct_path(&shared, address, &mut rng).await.is_none() {
+            if monitor_direct_path(&shared, address, &mut backoff, &mut rng).await.is_none() {
                 return;
             }
             tracing::info!(%address, "no longer reachable directly: falling back to the relay");
@@ -79,7 +81,12 @@ pub(crate) async fn choose(shared: Arc<Shared>) {
 }
 
 /// Returns when the direct path no longer works. `None` if the node is gone.
-async fn monitor_direct_path(shared: &Shared, address: SocketAddr, rng: &mut Prng) -> Option<()> {
+async fn monitor_direct_path(
+    shared: &Shared,
+    address: SocketAddr,
+    backoff: &mut Backoff,
+    rng: &mut Prng,
+) -> Option<()> {
     let (mut datagrams, mut since) = (received(shared).await?, Instant::now());
     loop {
         sleep(QUIET_TIME / 4).await;
@@ -87,7 +94,7 @@ async fn monitor_direct_path(shared: &Shared, address: SocketAddr, rng: &mut Prn
         if datagrams_now != datagrams {
             (datagrams, since) = (datagrams_now, Instant::now());
         } else if since.elapsed() >= QUIET_TIME {
-            if attempt(shared, rng).await? != Some(address) {
+            if attempt(shared, backoff, rng).await? != Some(address) {
                 return Some(());
             }
             since = Instant::now();
@@ -102,7 +109,11 @@ pub(crate) async fn received(shared: &Shared) -> Option<u64> {
 
 /// The address at which unsolicited datagrams reach this member, if any. The outer `None`: the node
 /// is gone.
-async fn attempt(shared: &Shared, rng: &mut Prng) -> Option<Option<SocketAddr>> {
+async fn attempt(
+    shared: &Shared,
+    backoff: &mut Backoff,
+    rng: &mut Prng,
+) -> Option<Option<SocketAddr>> {
     let mut others = shared
         .inspect(|node| {
             let own = node.id();
@@ -112,37 +123,71 @@ async fn attempt(shared: &Shared, rng: &mut Prng) -> Option<Option<SocketAddr>> 
         .await?;
     others.sort_unstable();
     others.dedup();
+    let mut is_silent = !others.is_empty();
     for _ in 0..ASKED_MAX {
         if others.is_empty() {
             break;
         }
         let whom = others.swap_remove(rng.index(others.len()));
-        let Some(seen) = ask(shared, whom, Task::Look, rng).await? else { continue };
-        let tried = ask(shared, whom, Task::Try, rng).await?;
+        let Some(seen) = ask(shared, (whom, Task::Look), *backoff, rng).await? else { continue };
+        is_silent = false;
+        let tried = ask(shared, (whom, Task::Try), *backoff, rng).await?;
         if tried.is_some_and(|tried| tried.address == seen.address) {
             return Some(Some(seen.address));
         }
     }
+    if is_silent {
+        *backoff = Backoff::after(backoff.0 + 1);
+    }
     Some(None)
+}
+
+/// How long a caller waits for answers, beyond what the measured round trip demands. A member that
+/// others cannot reach has measured nothing, so callers wait longer after each failure.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Backoff(u32);
+
+impl Backoff {
+    pub(crate) fn after(failures: u32) -> Self {
+        Self(failures.min(DOUBLINGS_MAX))
+    }
+}
+
+/// The time after which the first answer from `whom` is overdue.
+fn answer_timeout(node: &CoreNode, whom: SocketAddr, task: Task) -> Duration {
+    let member = node.members().find(|member| member.address == whom);
+    let rtt = member.and_then(|member| node.rtt(member.id));
+    let timeout = rtt.map_or_else(|| node.longest_rtt() * 2, |rtt| rtt.timeout());
+    // A third member answers a `Try`, over paths that may be longer.
+    if task == Task::Look { timeout } else { timeout + node.longest_rtt() * 2 }
 }
 
 /// Asks another member a question. Returns the answer, if it comes. The outer `None`: the node is
 /// gone.
 pub(crate) async fn ask(
     shared: &Shared,
-    whom: SocketAddr,
-    task: Task,
+    (whom, task): (SocketAddr, Task),
+    backoff: Backoff,
     rng: &mut Prng,
 ) -> Option<Option<PathAnswer>> {
     let _turn = shared.path_question.lock().await;
-    for _ in 0..TIMES {
-        let question = PathQuestion { number: rng.next_u64(), task };
-        shared.act(move |driver, now| driver.ask_path(now, whom, question)).await?;
-        let until = Instant::now() + ANSWER_TIME;
+    let timeout = shared.inspect(move |node| answer_timeout(node, whom, task)).await?;
+    let timeout = timeout.max(ANSWER_TIME_MIN * (1 << backoff.0));
+    // Each copy has the same number, so a late answer to the first one counts.
+    let question = PathQuestion { number: rng.next_u64(), task };
+    let answer_of =
+        move |node: &CoreNode| node.path_answer().filter(|answer| answer.number == question.number);
+    for copy in 0..TIMES {
+        let ask_unless_answered = move |driver: &mut Driver, now| {
+            if answer_of(driver.node()).is_none() {
+                driver.ask_path(now, whom, question);
+            }
+        };
+        shared.act(ask_unless_answered).await?;
+        let until = Instant::now() + timeout * (1 << copy);
         while Instant::now() < until {
             sleep(CHECK_INTERVAL).await;
-            let answer = shared.inspect(CoreNode::path_answer).await?;
-            if let Some(answer) = answer.filter(|answer| answer.number == question.number) {
+            if let Some(answer) = shared.inspect(answer_of).await? {
                 return Some(Some(answer));
             }
         }
