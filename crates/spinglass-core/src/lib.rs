@@ -75,7 +75,7 @@ pub use multicast::plan;
 pub use node::driver::{Driver, Host};
 pub use node::record;
 pub use node::{
-    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_LIFE,
+    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_LIFE, Signal,
 };
 pub use rng::Prng;
 /// The former name of [`directives`].

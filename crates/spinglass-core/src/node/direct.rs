@@ -6,7 +6,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::Node;
+use super::{Node, Signal};
 use crate::Reject;
 use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
@@ -34,8 +34,12 @@ pub struct Direct {
     pub payload: Vec<u8>,
 }
 
+/// The datagrams that wait for the host.
 #[derive(Debug, Default)]
-pub(super) struct Received(VecDeque<Direct>);
+pub(super) struct Received {
+    directs: VecDeque<Direct>,
+    pub(super) signals: VecDeque<Signal>,
+}
 
 impl Node {
     /// The size limit of a direct datagram's payload.
@@ -65,7 +69,7 @@ impl Node {
 
     /// The next direct datagram that has arrived. Recordings leave this call out.
     pub fn poll_direct(&mut self) -> Option<Direct> {
-        self.direct.as_mut()?.0.pop_front()
+        self.direct.as_mut()?.directs.pop_front()
     }
 
     pub(super) fn on_direct(
@@ -82,7 +86,7 @@ impl Node {
         if !self.crypto.verify(&record.public_key, &signed(self.own.id(), payload), &signature) {
             return Err(Reject::Forged);
         }
-        let Received(received) = &mut **self.direct.get_or_insert_default();
+        let received = &mut self.direct.get_or_insert_default().directs;
         if received.len() < RECEIVED_MAX {
             received.push_back(Direct { sender, address: record.address, payload: payload.into() });
         }

@@ -386,6 +386,18 @@ impl Driver {
         self.make(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
+    /// Returns a signal for the host to send: see [`Node::seal_signal`].
+    pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
+        let now = self.note(now, || Call::SealSignal { bytes, payload: payload.into() });
+        self.node.seal_signal(now, payload, bytes)
+    }
+
+    /// Returns a datagram with this member's certificate chain: see [`Node::seal_certificate`].
+    pub fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
+        let now = self.note(now, || Call::SealCertificate);
+        self.node.seal_certificate(now)
+    }
+
     /// Lowers the number of topics whose texts the node knows, so that a small test reaches it.
     #[doc(hidden)]
     pub fn limit_topic_names(&mut self, now: Now, limit: usize) {

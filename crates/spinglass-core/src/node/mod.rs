@@ -116,6 +116,7 @@ mod path;
 mod query;
 pub mod record;
 mod reply;
+mod signal;
 mod table;
 mod topics;
 mod transmit;
@@ -127,6 +128,8 @@ pub use direct::Direct;
 pub(crate) use direct::SignedDirect;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
 pub use reply::REPLY_PORT_LIFE;
+pub use signal::Signal;
+pub(crate) use signal::SignedSignal;
 
 /// Datagrams and packets of a batch that are stored without an allocation: most batches are small.
 const FEW: usize = 4;
@@ -566,6 +569,7 @@ impl Node {
             Frame::PathAnswer(answer) => self.on_path_answer(from, source, answer),
             Frame::Row(row) => self.on_table_row(row, from, now)?,
             Frame::Direct(direct) => self.on_direct(from, &direct)?,
+            Frame::Signal(signal) => self.on_signal(from, source, &signal)?,
             Frame::Unknown => self.stats.frames_skipped += 1,
             Frame::AckRequest(request) => {
                 let peer = origin.peer().ok_or(Reject::UnknownSender)?;
@@ -650,6 +654,7 @@ impl Node {
             | Frame::Row(_)
             | Frame::Direct(_)
             | Frame::AckRequest(_)
+            | Frame::Signal(_)
             | Frame::Unknown => (),
         }
         Ok(())

@@ -10,7 +10,7 @@ use crate::members::UnverifiedRecord;
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
 use crate::multicast::{Digest, PaceAsk, PaceReport, PacketRef, Position, Solicit};
-use crate::node::SignedDirect;
+use crate::node::{SignedDirect, SignedSignal};
 use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::security::equivocation::{Body, ExhibitRef, Proven};
 use crate::security::identity::Chain;
@@ -141,6 +141,8 @@ frames! {
         ACK_REQUEST = 52: AckRequest(AckRequest),
         /// The answer.
         ACK = 53: Ack(Ack),
+        /// A message of the host about paths, unverified.
+        SIGNAL = 60: Signal(SignedSignal<'a>),
     }
     others {
         /// A message about a query.

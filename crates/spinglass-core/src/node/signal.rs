@@ -1,0 +1,110 @@
+//! Signals: signed datagrams by which hosts test the paths between them.
+//!
+//! Unlike a [direct datagram](super::direct), a signal names no recipient and bypasses the outbox:
+//! the host chooses its socket, its destination and its exact size. It always carries its sender's
+//! record, so the receiver need not have met the sender.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::Node;
+use crate::Reject;
+use crate::id::MemberId;
+use crate::members::MemberRecord;
+use crate::security::crypto::{Signature, TAG_BYTES};
+use crate::time::Now;
+use crate::wire::frame::types::Frame;
+use crate::wire::frame::{self, FRAME_HEADER_BYTES};
+use crate::wire::outbox::Route;
+use crate::wire::{Malformed, Put as _, Reader};
+
+const SIGNING_DOMAIN: &[u8] = b"spinglass signal v1";
+/// Signals that wait for the host. Further ones are dropped.
+const RECEIVED_MAX: usize = 256;
+
+/// A verified signal from [`Node::seal_signal`]. A member of the group can replay it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Signal {
+    /// The record of the member that has signed it.
+    pub sender: Arc<MemberRecord>,
+    /// The address that it came from, which is not signed.
+    pub source: SocketAddr,
+    /// Its content, followed by the padding.
+    pub payload: Vec<u8>,
+}
+
+impl Node {
+    /// Returns a signal for the host to send. Zeros behind the payload pad the datagram to `bytes`,
+    /// or to the largest size that the settings allow.
+    pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
+        self.input(now, |node| {
+            let bytes = bytes.min(node.config.get().link.datagram_bytes);
+            let mut buffer = Vec::with_capacity(bytes);
+            let begun = node.link.begin(true, &mut buffer);
+            frame::put_record(|buffer| node.own.encode(buffer), &mut buffer);
+            let overhead = buffer.len() + FRAME_HEADER_BYTES + size_of::<Signature>() + TAG_BYTES;
+            let mut payload = payload.to_vec();
+            payload.resize(bytes.saturating_sub(overhead).max(payload.len()), 0);
+            let signature = node.crypto.sign(&[SIGNING_DOMAIN, &payload].concat());
+            node.stats.signatures_made += 1;
+            Frame::Signal(SignedSignal { signature, payload: &payload }).encode(&mut buffer);
+            node.link.seal(&begun, &mut buffer, &mut *node.crypto);
+            buffer
+        })
+    }
+
+    /// Returns a datagram with this member's certificate chain, if it has one. A member that has
+    /// not met this one needs it before a signal.
+    pub fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
+        self.input(now, |node| {
+            let (route, mut buffer) = (Route { to: None, port: None, epoch: None }, Vec::new());
+            node.write_certificate(route, node.own.id(), &mut buffer).then_some(buffer)
+        })
+    }
+
+    /// The next signal that has arrived. Recordings leave this call out.
+    pub fn poll_signal(&mut self) -> Option<Signal> {
+        self.direct.as_mut()?.signals.pop_front()
+    }
+
+    pub(super) fn on_signal(
+        &mut self,
+        sender: MemberId,
+        source: SocketAddr,
+        signal: &SignedSignal<'_>,
+    ) -> Result<(), Reject> {
+        let SignedSignal { signature, payload } = *signal;
+        let sender = Arc::clone(self.members.find(sender).ok_or(Reject::UnknownSender)?);
+        let signed = [SIGNING_DOMAIN, payload].concat();
+        self.stats.signatures_checked += 1;
+        if !self.crypto.verify(&sender.public_key, &signed, &signature) {
+            return Err(Reject::Forged);
+        }
+        let signals = &mut self.direct.get_or_insert_default().signals;
+        if signals.len() < RECEIVED_MAX {
+            signals.push_back(Signal { sender, source, payload: payload.into() });
+        }
+        Ok(())
+    }
+}
+
+/// The body of a signal's frame.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SignedSignal<'a> {
+    signature: Signature,
+    payload: &'a [u8],
+}
+
+impl<'a> SignedSignal<'a> {
+    pub(crate) fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
+        let mut body = Reader::new(body);
+        Ok(Self { signature: Signature(body.array()?), payload: body.rest() })
+    }
+
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put(&self.signature.0);
+        buffer.put(self.payload);
+    }
+}
