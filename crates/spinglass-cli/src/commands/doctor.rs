@@ -30,6 +30,8 @@ use crate::socket::protocol::{Answer, Request, StoreStatus};
 const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
 /// Files that an agent with open listeners may need.
 const FILES: u64 = 1024;
+/// The name of the check of MTUs, and the kind of the agent's alarm about them.
+const MTU: &str = "mtu";
 /// The part of the MTU that is reserved for a datagram's headers.
 const HEADER_BYTES: u64 = 80;
 /// A certificate that expires in fewer days should be renewed.
@@ -166,7 +168,12 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     match answer {
         Ok(Answer::Counters(counters)) => {
             findings.push(Finding::good("agent", "it runs, and answers"));
-            findings.extend(alarms(&options.client).await);
+            let alarms = alarms(&options.client).await;
+            // The interfaces' MTUs say nothing about the rest of a path.
+            if alarms.iter().any(|alarm| alarm.what == MTU) {
+                findings.retain(|finding| finding.what != MTU || finding.state != State::Good);
+            }
+            findings.extend(alarms);
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
             findings.extend(peers(&options.client).await);
@@ -322,14 +329,14 @@ fn mtu(mtus: &[(String, u64)], datagram: Option<usize>) -> Finding {
     let all: Vec<String> = mtus.iter().map(|(name, mtu)| format!("{name} {mtu}")).collect();
     match mtus.iter().find(|(_, mtu)| *mtu < needed) {
         Some((name, mtu)) => Finding::bad(
-            "mtu",
+            MTU,
             format!("{name} carries {mtu} bytes in one piece: datagrams of {size} do not fit"),
             format!(
                 "ip link set {name} mtu 1500, or --datagram {}",
                 mtu.saturating_sub(HEADER_BYTES)
             ),
         ),
-        None => Finding::good("mtu", all.join(", ")),
+        None => Finding::good(MTU, all.join(", ")),
     }
 }
 
@@ -413,8 +420,10 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
 /// The agent's active alarms; none if the agent is too old to report them.
 async fn alarms(client: &Client) -> Vec<Finding> {
     let Ok(Answer::Alarms(alarms)) = client.call(&Request::Alarms).await else { return Vec::new() };
-    let finding = |AlarmInfo { says, advice, severe, .. }| {
-        if severe {
+    let finding = |AlarmInfo { kind, says, advice, severe, .. }| {
+        if kind == MTU {
+            Finding::bad(MTU, says, advice)
+        } else if severe {
             Finding::bad("alarm", says, advice)
         } else {
             Finding::weak("alarm", says, advice)

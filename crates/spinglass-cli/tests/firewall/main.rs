@@ -2,6 +2,7 @@
 //! `nft`.
 
 mod network;
+mod paths;
 
 use std::process::Command;
 use std::thread::sleep;

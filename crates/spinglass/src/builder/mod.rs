@@ -24,6 +24,7 @@ use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::borrowed_port::Bound;
 use crate::net::interfaces::loopback_mtu;
 use crate::net::monitors::{self, Reachability};
+use crate::net::probing::Prober;
 use crate::net::relay::{RelayPlan, RelayStart};
 use crate::net::reply_ports::{ReplyPorts, ReplySockets};
 use crate::net::seed::{HostPort, Seed};
@@ -546,7 +547,8 @@ impl Builder {
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
-        let (task, node_status) = Task::new(driver, host, clock, exchange, dropper);
+        let prober = Prober::new(driver.node(), !self.relay.is_forced(), seed);
+        let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
         let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));

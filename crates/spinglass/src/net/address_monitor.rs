@@ -264,12 +264,17 @@ impl AddressMonitor {
         let (advertised, members, seeds) = shared.inspect(known).await?;
         let mut others = [&*members, &*seeds].concat();
         others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != advertised);
+        let neighbours = shared.inspect_task(|task| task.host().routes.addresses()).await?;
+        others.retain(|other| !neighbours.contains(other));
+        // Members behind one NAT first ask the same seed: towards one host their ports differ.
+        let first_seed = seeds.iter().find_map(|seed| others.iter().position(|it| it == seed));
+        let mut first = first_seed.filter(|_| seen.quiet == QUIET_CHECKS);
         // An answer that is too late ends the silence, so failures are counted across silences.
         let failures = seen.failures.filter(|(_, last)| last.elapsed() < FAILURES_TTL);
         let failures = failures.map_or(0, |(count, _)| count);
         let backoff = Backoff::after(failures);
         for _ in 0..ASKED_MAX.min(others.len()) {
-            let peer = others.swap_remove(rng.index(others.len()));
+            let peer = others.swap_remove(first.take().unwrap_or_else(|| rng.index(others.len())));
             let answer = paths::ask(shared, (peer, Task::Look), backoff, rng).await?;
             let Some(answer) = answer else {
                 seen.failures = Some((failures.saturating_add(1), Instant::now()));

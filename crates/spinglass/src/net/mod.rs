@@ -10,6 +10,7 @@ pub(crate) mod monitors;
 mod netlink;
 pub(crate) mod paths;
 pub(crate) mod peer_monitor;
+pub(crate) mod probing;
 pub(crate) mod relay;
 pub(crate) mod reply_ports;
 pub(crate) mod resolver;

@@ -16,6 +16,7 @@ use spinglass_core::{Driver, Node as CoreNode, Prng};
 
 use crate::env::{self, Instant, sleep};
 use crate::node::Shared;
+use crate::runtime::host::RuntimeHost;
 use crate::runtime::inbox::Command;
 
 /// Members that are asked at each attempt: each may be behind something itself.
@@ -102,9 +103,11 @@ async fn monitor_direct_path(
     }
 }
 
-/// The number of datagrams that arrived by the member's own socket. `None` if the node is gone.
+/// The number of datagrams that arrived by the member's own socket. Those from neighbours do not
+/// count: they do not show that the advertised address works. `None` if the node is gone.
 pub(crate) async fn received(shared: &Shared) -> Option<u64> {
-    shared.inspect_task(|task| task.stats().runtime.datagrams_direct).await
+    let count = |host: &RuntimeHost| host.stats.datagrams_direct - host.local_datagrams;
+    shared.inspect_task(move |task| count(task.host())).await
 }
 
 /// The address at which unsolicited datagrams reach this member, if any. The outer `None`: the node

@@ -62,6 +62,11 @@ impl RelayPlan {
         self.is_some() && self.path == PathChoice::Auto
     }
 
+    /// Whether all traffic must go through the relay.
+    pub(crate) fn is_forced(&self) -> bool {
+        self.is_some() && self.path == PathChoice::Relay
+    }
+
     /// Whether the member uses a relay.
     pub(crate) fn is_some(&self) -> bool {
         self.url.is_some() && self.path != PathChoice::Direct

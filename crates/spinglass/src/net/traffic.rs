@@ -7,7 +7,9 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use spinglass_core::{Datagram, Instant};
+use spinglass_core::{DATAGRAM_BYTES_MIN, Datagram, Instant};
+
+use crate::net::probing::routes::{LocalRoutes, canonical};
 
 /// Addresses that are followed: far more than a member gossips with.
 const ADDRESSES_MAX: usize = 4096;
@@ -36,13 +38,32 @@ pub(crate) struct Ledger {
     now: Instant,
 }
 
-#[derive(Debug)]
-struct Entry {
+/// The traffic of one advertised address.
+#[derive(Debug, Default)]
+pub(crate) struct Entry {
     sent_bytes: u64,
     received_bytes: u64,
-    since: Instant,
-    sent: Instant,
-    heard: Option<Instant>,
+    /// The times of the first and the last datagram to it.
+    pub(crate) since: Instant,
+    pub(crate) sent: Instant,
+    /// The time of the last datagram to it that a small MTU could drop.
+    pub(crate) large_sent: Option<Instant>,
+    /// The time of the last datagram from it, or from its member's local address.
+    pub(crate) heard: Option<Instant>,
+    /// The same without the local address.
+    pub(crate) heard_from_address: Option<Instant>,
+    /// The number of sends since it was heard.
+    pub(crate) unanswered: u32,
+}
+
+impl Entry {
+    fn note_sent(&mut self, bytes: usize, segment_bytes: usize, now: Instant) {
+        self.sent_bytes += bytes as u64;
+        (self.sent, self.unanswered) = (now, self.unanswered.saturating_add(1));
+        if segment_bytes > DATAGRAM_BYTES_MIN {
+            self.large_sent = Some(now);
+        }
+    }
 }
 
 impl Ledger {
@@ -51,12 +72,20 @@ impl Ledger {
         self.now = now;
     }
 
-    pub(crate) fn sent(&mut self, to: SocketAddr, bytes: usize) {
-        let now = self.now;
+    pub(crate) fn get(&self, address: SocketAddr) -> Option<&Entry> {
+        self.entries.get(&canonical(address))
+    }
+
+    /// All entries, in no order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (SocketAddr, &Entry)> {
+        self.entries.iter().map(|(address, entry)| (*address, entry))
+    }
+
+    /// Notes a run of `bytes` in datagrams of `segment_bytes`.
+    pub(crate) fn sent(&mut self, to: SocketAddr, bytes: usize, segment_bytes: usize) {
+        let (to, now) = (canonical(to), self.now);
         if let Some(entry) = self.entries.get_mut(&to) {
-            entry.sent_bytes += bytes as u64;
-            entry.sent = now;
-            return;
+            return entry.note_sent(bytes, segment_bytes, now);
         }
         if self.entries.len() >= ADDRESSES_MAX {
             let oldest = self.entries.iter().min_by_key(|(_, entry)| entry.sent);
@@ -64,18 +93,22 @@ impl Ledger {
                 self.entries.remove(&oldest);
             }
         }
-        let (sent_bytes, received_bytes) = (bytes as u64, 0);
-        let entry = Entry { sent_bytes, received_bytes, since: now, sent: now, heard: None };
+        let mut entry = Entry { since: now, ..Entry::default() };
+        entry.note_sent(bytes, segment_bytes, now);
         self.entries.insert(to, entry);
     }
 
     /// Notes datagrams, run by run of one source.
-    pub(crate) fn received(&mut self, datagrams: &[Datagram<'_>]) {
+    pub(crate) fn received(&mut self, datagrams: &[Datagram<'_>], routes: &LocalRoutes) {
         for run in datagrams.chunk_by(|a, b| a.from == b.from) {
-            let from = run.first().and_then(|first| self.entries.get_mut(&first.from));
-            if let Some(entry) = from {
+            let Some(source) = run.first().map(|first| canonical(first.from)) else { continue };
+            let advertised = routes.advertised(source);
+            if let Some(entry) = self.entries.get_mut(&advertised.map_or(source, canonical)) {
                 entry.received_bytes += run.iter().map(|it| it.bytes.len() as u64).sum::<u64>();
-                entry.heard = Some(self.now);
+                (entry.heard, entry.unanswered) = (Some(self.now), 0);
+                if advertised.is_none() {
+                    entry.heard_from_address = entry.heard;
+                }
             }
         }
     }
@@ -105,13 +138,14 @@ mod tests {
     fn who_was_sent_something_is_followed_and_nobody_else() {
         let mut ledger = Ledger::default();
         ledger.turn(Instant::from_nanos(1_000));
-        ledger.sent(at(1), 10);
-        ledger.sent(at(2), 20);
+        ledger.sent(at(1), 10, 10);
+        ledger.sent(at(2), 20, 20);
         ledger.turn(Instant::from_nanos(3_000));
         let (mut a, mut b, mut c) = ([0; 7], [0; 5], [0; 9]);
         let datagram = |port, bytes| Datagram { from: at(port), bytes };
-        ledger.received(&[datagram(1, &mut a), datagram(1, &mut b), datagram(3, &mut c)]);
-        ledger.sent(at(1), 1);
+        let datagrams = [datagram(1, &mut a), datagram(1, &mut b), datagram(3, &mut c)];
+        ledger.received(&datagrams, &LocalRoutes::default());
+        ledger.sent(at(1), 1, 1);
         ledger.turn(Instant::from_nanos(4_000));
         let mut report = ledger.report();
         report.sort_by_key(|traffic| traffic.address);
@@ -129,7 +163,7 @@ mod tests {
         let mut ledger = Ledger::default();
         for (turn, port) in (1..).zip(0..=u16::try_from(ADDRESSES_MAX).unwrap()) {
             ledger.turn(Instant::from_nanos(turn));
-            ledger.sent(at(port), 1);
+            ledger.sent(at(port), 1, 1);
         }
         let report = ledger.report();
         assert_eq!(report.len(), ADDRESSES_MAX);

@@ -1,5 +1,6 @@
 //! Handles the core's outputs: datagrams go to the sockets, events to the subscribers.
 
+use std::borrow::Cow;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::ControlFlow;
@@ -15,6 +16,7 @@ use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
+use crate::net::probing::routes::LocalRoutes;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Ledger;
@@ -40,6 +42,9 @@ pub(crate) struct RuntimeHost {
     pub(crate) answers: Vec<(QuestionId, Answer)>,
     pub(crate) stats: RuntimeStats,
     pub(crate) traffic: Ledger,
+    pub(crate) routes: LocalRoutes,
+    /// The number of datagrams that came from neighbours' local addresses.
+    pub(crate) local_datagrams: u64,
     /// The receiver of sightings of followed messages.
     pub(crate) tracer: Option<mpsc::Sender<Sighting>>,
     /// Destinations that the last blocked transmit has reached already.
@@ -65,6 +70,8 @@ impl RuntimeHost {
             answers: Vec::new(),
             stats: RuntimeStats::default(),
             traffic: Ledger::default(),
+            routes: LocalRoutes::default(),
+            local_datagrams: 0,
             tracer: None,
             reached: 0,
         }
@@ -120,6 +127,56 @@ impl RuntimeHost {
         }
     }
 
+    /// Sends a datagram that is not the core's to an advertised address. It is lost if the socket
+    /// or the tunnel is full.
+    pub(crate) fn send_routed(&mut self, to: SocketAddr, datagram: &[u8]) {
+        let reached = std::mem::take(&mut self.reached);
+        let _ = self.send_to_members(&[to], datagram.len(), datagram);
+        self.reached = reached;
+    }
+
+    /// The same to a local address, by the member's own socket.
+    pub(crate) fn send_local(&mut self, to: SocketAddr, datagram: &[u8]) {
+        let _ = self.send(to, datagram.len(), datagram);
+    }
+
+    /// Sends a run to advertised addresses: to neighbours by their local ones, and to the others
+    /// directly or through the relay. After `Break`, the next call resumes where this one stopped.
+    fn send_to_members(
+        &mut self,
+        members: &[SocketAddr],
+        segment_bytes: usize,
+        segments: &[u8],
+    ) -> ControlFlow<()> {
+        let is_relayed = self.by_relay && self.tunnel.is_some();
+        for to in members.iter().skip(self.reached) {
+            let mut index = 0;
+            while let Some(local) = self.routes.locals(*to).get(index).copied() {
+                self.send(local, segment_bytes, segments)?;
+                index += 1;
+            }
+            let is_sent = self.routes.locals(*to).contains(to);
+            if !is_relayed && !is_sent && self.routes.uses_advertised(*to) {
+                self.send(*to, segment_bytes, segments)?;
+            }
+            self.reached += 1;
+        }
+        if let Some(tunnel) = self.tunnel.as_ref().filter(|_| is_relayed) {
+            let mut far = Cow::Borrowed(members);
+            if !self.routes.is_empty() {
+                far.to_mut().retain(|to| self.routes.uses_advertised(*to));
+            }
+            if !far.is_empty() {
+                self.stats.sends += 1;
+                let sent = tunnel.send(&far, segment_bytes, segments);
+                self.stats.sends_blocked += u64::from(sent.is_break());
+                sent?;
+            }
+        }
+        self.reached = 0;
+        ControlFlow::Continue(())
+    }
+
     /// Sends a run to one address; `Break` if the socket is full. Other errors are counted and the
     /// run counts as sent: to gossip it is one more loss.
     fn send(&mut self, to: SocketAddr, segment_bytes: usize, segments: &[u8]) -> ControlFlow<()> {
@@ -158,30 +215,14 @@ impl AsMut<Hub> for RuntimeHost {
 impl Host for RuntimeHost {
     fn transmit(&mut self, transmit: &Transmit, segments: &[u8]) -> ControlFlow<()> {
         let bytes = transmit.segment_bytes;
-        match (&transmit.to, self.tunnel.as_ref().filter(|_| self.by_relay)) {
-            (Destinations::Members(members), Some(tunnel)) => {
-                self.stats.sends += 1;
-                let sent = tunnel.send(members, bytes, segments);
-                self.stats.sends_blocked += u64::from(sent.is_break());
-                if sent.is_continue() {
-                    self.reached = 0;
-                    members.iter().for_each(|to| self.traffic.sent(*to, segments.len()));
-                }
-                sent
-            }
-            (Destinations::Members(members), None) => {
-                for (index, to) in members.iter().enumerate().skip(self.reached) {
-                    if self.send(*to, bytes, segments).is_break() {
-                        self.reached = index;
-                        return ControlFlow::Break(());
-                    }
-                    self.traffic.sent(*to, segments.len());
-                }
-                self.reached = 0;
+        match &transmit.to {
+            Destinations::Members(members) => {
+                self.send_to_members(members, bytes, segments)?;
+                members.iter().for_each(|to| self.traffic.sent(*to, segments.len(), bytes));
                 ControlFlow::Continue(())
             }
-            (Destinations::Own(to), _) => self.send(*to, bytes, segments),
-            (Destinations::Fresh(to), _) => {
+            Destinations::Own(to) => self.send(*to, bytes, segments),
+            Destinations::Fresh(to) => {
                 self.stats.sends += 1;
                 if let Err(error) = self.own.send_from_fresh(*to, segments) {
                     self.stats.count(SocketError::classify(&error), &error);
@@ -189,7 +230,7 @@ impl Host for RuntimeHost {
                 ControlFlow::Continue(())
             }
             // Even with a relay: members behind the same firewall may receive it.
-            (Destinations::Multicast, _) => match self.group {
+            Destinations::Multicast => match self.group {
                 Some(group) => self.send(group, bytes, segments),
                 None => ControlFlow::Continue(()),
             },

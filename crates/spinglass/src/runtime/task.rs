@@ -21,6 +21,7 @@ use spinglass_relay::{Incoming, Tunnel};
 use tokio::sync::{oneshot, watch};
 
 use crate::env::{self, Scoped, Sleep, timeout};
+use crate::net::probing::Prober;
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
@@ -70,6 +71,7 @@ pub(crate) struct Task {
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
     due: Option<Instant>,
+    prober: Prober,
     layers: Layers,
     /// Whether a subscription has begun since the layers' last turn.
     has_subscribed: bool,
@@ -133,6 +135,7 @@ impl Task {
         clock: Clock,
         exchange: Arc<Exchange>,
         dropper: Option<Dropper>,
+        prober: Prober,
     ) -> (Self, watch::Receiver<NodeStatus>) {
         let (node_status, watched) = watch::channel(NodeStatus::of(driver.node(), None));
         let due = driver.node().poll_timeout();
@@ -148,6 +151,7 @@ impl Task {
             _beside: Vec::new(),
             emptied: None,
             due,
+            prober,
             layers: Layers::default(),
             has_subscribed: false,
             swept: Instant::default(),
@@ -264,7 +268,8 @@ impl Task {
             .as_ref()
             .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
         let state_file = self.state_file.as_ref().map(StateFile::due);
-        [self.due, self.layers.due(), closing, state_file].into_iter().flatten().min()
+        let all = [self.due, self.layers.due(), self.prober.due(), closing, state_file];
+        all.into_iter().flatten().min()
     }
 
     fn capacity(&self) -> Capacity {
@@ -315,6 +320,7 @@ impl Task {
         self.layers.turn(layer::Turn { driver, now, status, has_subscribed });
         // The layers' callers on this thread run before the next turn.
         self.owes_yield |= ready.layers;
+        self.prober.turn(&mut self.driver, &mut self.host, &self.exchange.alarms, now);
         self.drain(now);
         self.publish_rules();
         if let Some(state_file) = &mut self.state_file {
@@ -343,6 +349,8 @@ impl Task {
             stats,
             replies,
             traffic,
+            routes,
+            local_datagrams,
             ..
         } = host;
         let tunnel = tunnel.as_ref().filter(|_| ready.relay);
@@ -363,6 +371,10 @@ impl Task {
         for socket in own.into_iter().chain(multicast) {
             take(socket, dropper.as_mut(), stats, &mut datagrams);
         }
+        if !routes.is_empty() {
+            let local = datagrams.iter().filter(|it| routes.advertised(it.from).is_some());
+            *local_datagrams += local.count() as u64;
+        }
         for Incoming { from, segment_bytes, bytes } in &mut relayed {
             for bytes in bytes.chunks_mut(*segment_bytes) {
                 if dropper.as_mut().is_some_and(Dropper::drops) {
@@ -373,7 +385,7 @@ impl Task {
             }
         }
         if !datagrams.is_empty() {
-            traffic.received(&datagrams);
+            traffic.received(&datagrams, routes);
             driver.handle_datagrams(now, &mut datagrams);
         }
     }
@@ -601,6 +613,11 @@ impl Task {
     /// The traffic to and from each address.
     pub(crate) fn traffic(&self) -> Vec<Traffic> {
         self.host.traffic.report()
+    }
+
+    /// The sockets and their routes, to read from.
+    pub(crate) const fn host(&self) -> &RuntimeHost {
+        &self.host
     }
 
     /// All counters.

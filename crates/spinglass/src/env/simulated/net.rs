@@ -18,6 +18,11 @@ const EPHEMERAL_PORTS: std::ops::Range<u16> = 32_768..61_000;
 
 /// Decides the fate of each datagram.
 pub trait Network {
+    /// The source and destination of a datagram behind any NAT; `None` if a NAT drops it.
+    fn translate(&mut self, path: (SocketAddr, SocketAddr)) -> Option<(SocketAddr, SocketAddr)> {
+        Some(path)
+    }
+
     /// Appends the times at which copies of a datagram arrive: none if it is lost.
     fn carry(
         &mut self,
@@ -108,12 +113,12 @@ impl Socket {
             }
             world.note(crc32fast::hash(bytes).into());
             let Net { network, in_flight, sent, arrivals, .. } = &mut world.net;
-            if let Some(network) = network {
-                network.carry(world.now, (self.0, to), bytes.len(), arrivals);
-            }
+            let Some(network) = network else { return };
+            let Some((from, to)) = network.translate((self.0, to)) else { return };
+            network.carry(world.now, (from, to), bytes.len(), arrivals);
             for at in arrivals.drain(..) {
                 *sent += 1;
-                in_flight.insert((at, *sent), (to, Datagram { from: self.0, bytes: bytes.into() }));
+                in_flight.insert((at, *sent), (to, Datagram { from, bytes: bytes.into() }));
             }
         });
     }
