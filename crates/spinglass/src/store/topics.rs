@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, oneshot, watch};
 
 use super::{Locked, Shared, Store, StoreError};
 use crate::env::{self, sleep, timeout};
@@ -18,8 +18,11 @@ const KEYS: &str = "&order/";
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
 /// Round trips that are added to it: for the subscriptions, the request, the view and the state.
 const JOIN_ROUND_TRIPS: u32 = 4;
-/// The longest such time. A call must also mark the group as abandoned before it times out.
+/// The longest such time.
 const JOIN_TIMEOUT_MAX: Duration = Duration::from_secs(8);
+/// For how long a join goes on after its caller has given up. On a long path or with slow disks,
+/// founding a group takes longer than a call waits, and the next call must not begin anew.
+const DETACHED_JOIN_TIME: Duration = Duration::from_secs(45);
 /// Members of a group from which the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
 const MEMBERS_ENOUGH: usize = 16;
@@ -27,7 +30,7 @@ const MEMBERS_ENOUGH: usize = 16;
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The ordered topics that somebody uses here.
-pub(super) type Topics = Mutex<BTreeMap<String, Weak<Ordered>>>;
+pub(super) type Topics = Arc<Mutex<BTreeMap<String, Weak<Ordered>>>>;
 
 impl Store {
     /// The ordered group of a topic, which this agent joins, or founds if there is none. It leaves
@@ -38,21 +41,35 @@ impl Store {
     /// # Errors
     /// See [`StoreError`].
     pub async fn ordered(&self, topic: &str) -> Result<Arc<Ordered>, StoreError> {
-        let mut topics = self.0.topics.lock().await;
+        let mut topics = Arc::clone(&self.0.topics).lock_owned().await;
         topics.retain(|_, group| group.strong_count() > 0);
         if let Some(group) = topics.get(topic).and_then(Weak::upgrade) {
             return Ok(group);
         }
-        let group = self.enter(&self.0.node.topic(topic)).await?;
-        topics.insert(topic.into(), Arc::downgrade(&group));
-        let store = Arc::downgrade(&self.0);
-        env::spawn(keep_in_group(
-            store,
-            topic.into(),
-            Arc::downgrade(&group),
-            group.watch_status(),
-        ));
-        Ok(group)
+        let (store, topic) = (self.clone(), String::from(topic));
+        let (mut answer, outcome) = oneshot::channel();
+        env::spawn(async move {
+            let given_up = async {
+                answer.closed().await;
+                sleep(DETACHED_JOIN_TIME).await;
+            };
+            let named = store.0.node.topic(&topic);
+            let entered = tokio::select! {
+                biased;
+                entered = store.enter(&named) => entered,
+                () = given_up => return,
+            };
+            if let Ok(group) = &entered {
+                let (weak, status) = (Arc::downgrade(group), group.watch_status());
+                topics.insert(topic.clone(), Weak::clone(&weak));
+                env::spawn(keep_in_group(Arc::downgrade(&store.0), topic, weak, status));
+            }
+            drop(topics);
+            if let Err(Ok(group)) = answer.send(entered) {
+                env::spawn(stay_for_others(group, store.join_timeout().await));
+            }
+        });
+        outcome.await.map_err(|_| OrderedError::Closed)?
     }
 
     async fn enter(&self, topic: &Group) -> Result<Arc<Ordered>, StoreError> {
@@ -128,8 +145,8 @@ impl Store {
     }
 }
 
-/// Keeps a group that was founded again until the agents that have waited beside its founder have
-/// joined. If it ended at once, they would wait anew, and could lose every time.
+/// Keeps a group until those that have waited for it have joined: agents beside its founder, or a
+/// caller that has timed out. If it ended at once, they would wait anew, and could lose every time.
 async fn stay_for_others(_group: Arc<Ordered>, join_timeout: Duration) {
     sleep(2 * join_timeout).await;
 }
