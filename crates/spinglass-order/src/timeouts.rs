@@ -6,6 +6,7 @@ use crate::settings::Settings;
 
 /// The times after which answers are overdue, as the host has measured them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub struct RoundTrips {
     /// For the leader.
     pub leader: Duration,
@@ -14,6 +15,12 @@ pub struct RoundTrips {
 }
 
 impl RoundTrips {
+    /// The times for the leader and for a quorum.
+    #[must_use]
+    pub const fn new(leader: Duration, quorum: Duration) -> Self {
+        Self { leader, quorum }
+    }
+
     /// The longer of the two.
     #[must_use]
     pub fn longest(self) -> Duration {

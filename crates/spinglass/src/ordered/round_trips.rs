@@ -87,6 +87,6 @@ impl Peers {
         keepers.sort_unstable();
         let leader = self.leader.as_ref().map(timeout).unwrap_or_default();
         let quorum = keepers.into_iter().take(self.needed).next_back().unwrap_or(leader);
-        (RoundTrips { leader, quorum }, all().all(|member| node.rtt(*member).is_some()))
+        (RoundTrips::new(leader, quorum), all().all(|member| node.rtt(*member).is_some()))
     }
 }
