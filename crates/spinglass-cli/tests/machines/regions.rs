@@ -1,4 +1,4 @@
-//! What an agent shows of its paths to other regions.
+//! An agent's paths to other regions.
 
 use std::fs::{self, File};
 

@@ -448,6 +448,7 @@ mod tests {
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
         let agent = &Agent::new(std::sync::Weak::new());
         exposition(&Seen {
+            paths: &[],
             stats,
             limits: &LimitStats::default(),
             members,
