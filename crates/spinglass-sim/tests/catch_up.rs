@@ -105,15 +105,16 @@ fn buffers_that_were_lowered_do_not_grow_for_a_sleeper() {
 }
 
 /// After a long sleep the oldest packets are gone, and all newer ones wait until they are given up.
+/// The sleep is longer than the path's queue could cover.
 #[test]
 fn a_backlog_is_delivered_in_parts() {
     let mut group = Group::new(1, 32 << 20);
-    group.world.block(SLEEPER, Duration::from_secs(4));
-    group.send(13);
+    group.world.block(SLEEPER, Duration::from_secs(7));
+    group.send(19);
     let (.., at_once) = group.got.at_once;
     assert!((100..=(8 << 20) / BYTES as u64 + 2).contains(&at_once), "{at_once}");
     assert!(group.got.lost[SLEEPER] > 0);
-    assert!(group.got.messages[SLEEPER] > group.sent - 4 * 200, "{:?}", group.got.messages);
+    assert!(group.got.messages[SLEEPER] > group.sent - 7 * 200, "{:?}", group.got.messages);
 }
 
 #[test]

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use spinglass_core::{Config, Event, Instant, Start, TopicId};
+use spinglass_core::{Config, Dissemination, Event, Instant, Start, TopicId};
 use spinglass_sim::check::payload;
 use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
 
@@ -23,7 +23,8 @@ impl Observer for Heard {
 
 fn group(network: Network) -> (World, TopicId) {
     let mut config = Config::lan();
-    config.fixed_pace = true;
+    // Nothing holds these packets back: IP multicast has no congestion window.
+    (config.fixed_pace, config.multicast.dissemination) = (true, Dissemination::Multicast);
     let mut world = World::new(Setup::new(MEMBERS, config, 7), network);
     let topic = world.topic("machines");
     (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));

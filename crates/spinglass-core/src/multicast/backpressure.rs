@@ -14,13 +14,16 @@ use super::patience::round_trip_to;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::Dissemination;
-use crate::id::{StreamId, TopicId};
+use crate::id::{MemberId, StreamId, TopicId};
 use crate::interest::rating::{PacketKey, Rating};
 use crate::time::Instant;
 use crate::transport::{Delay, Subtree, WINDOW_INITIAL, cost};
+use crate::wire::frame::PacketKind;
 
 /// Rounds for which a report of a queue holds. A path that carries little has one in a second.
 const DELAY_ROUNDS: u8 = 20;
+/// A full path that brings less needs over half a second for what waits in a publisher's queue.
+const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
 /// Repairs lag if more than so many packets have been missing for so many rounds and round trips.
 const LAG_PACKETS: usize = 16;
 const LAG_ATTEMPTS: u32 = 4;
@@ -30,9 +33,21 @@ const LAG_ATTEMPTS: u32 = 4;
 pub(super) struct Upstream {
     delayed_until: u32,
     dropping_until: u32,
+    /// The last two members that have forwarded new packets. No other one is believed.
+    parents: [u32; 2],
+}
+
+const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
+    u32::from_le_bytes([a, b, c, d])
 }
 
 impl Upstream {
+    pub(super) const fn note_parent(&mut self, parent: MemberId) {
+        if self.parents[0] != fingerprint(parent) {
+            self.parents = [fingerprint(parent), self.parents[0]];
+        }
+    }
+
     pub(super) const fn delays(self, round: u32) -> bool {
         round < self.delayed_until
     }
@@ -140,8 +155,11 @@ impl Multicast {
     }
 
     /// Takes a parent's report on a stream.
-    pub(crate) fn on_delay(&mut self, id: StreamId, delay: Delay) {
+    pub(crate) fn on_delay(&mut self, id: StreamId, from: MemberId, delay: Delay) {
         let Some(Stream { upstream, .. }) = self.streams.peek_mut(&id) else { return };
+        if !upstream.parents.contains(&fingerprint(from)) {
+            return;
+        }
         let until = self.round.saturating_add(delay.rounds.min(DELAY_ROUNDS).into());
         upstream.delayed_until = upstream.delayed_until.max(until);
         if delay.drops {
@@ -166,15 +184,21 @@ impl Multicast {
     /// digests.
     pub(super) fn follow_queues(&mut self, cx: &Cx<'_>) {
         self.request_limit.on_round(cx.stats.packet_bytes_received);
-        self.is_overflowed = false;
+        let is_narrow = self.request_limit.mean < NARROW_BYTES_PER_ROUND;
+        let is_late = |it: &Stream| {
+            it.upstream.drops(self.round) || is_narrow && self.expected_until(&it.id, cx).is_some()
+        };
+        self.is_link_full = self.streams.active().any(is_late);
         for stream in self.streams.active_mut().filter(|it| it.upstream.delays(self.round)) {
             // Its repairs take longer, too.
             stream.slept(1);
-            self.is_overflowed |= stream.upstream.drops(self.round);
         }
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
-        for id in cx.paths.windows().into_iter().flat_map(|windows| windows.waiting_streams()) {
-            if let Some(stream) = self.streams.get_mut(&id) {
+        for (to, id, flow) in cx.paths.windows().into_iter().flat_map(|windows| windows.flows()) {
+            for queued in flow.packets.iter().filter(|_| id.kind() == PacketKind::Repair) {
+                self.ledger.carry_over((to, id.stream, queued.sequence), queued.packet.len());
+            }
+            if let Some(stream) = self.streams.get_mut(&id.stream) {
                 (stream.awaited_until, stream.active_round) = (until, self.round);
             }
         }

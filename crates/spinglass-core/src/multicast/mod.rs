@@ -202,8 +202,8 @@ pub(crate) struct Multicast {
     peers: Peers,
     ledger: Ledger,
     catch_up: CatchUp,
-    /// Whether a full path towards this member drops packets.
-    pub(crate) is_overflowed: bool,
+    /// Whether a full path towards this member drops packets, or delays them for long.
+    pub(crate) is_link_full: bool,
     request_limit: RequestLimit,
     pacer: Pacer,
     pub(crate) pace: Pace,
@@ -273,7 +273,7 @@ impl Multicast {
             peers: Peers::default(),
             ledger,
             catch_up: CatchUp::default(),
-            is_overflowed: false,
+            is_link_full: false,
             request_limit: RequestLimit::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),

@@ -136,7 +136,7 @@ pub(super) struct Ledger {
     /// Bytes that may still be asked for, and how many might at the round's beginning.
     solicit_bytes: usize,
     solicit_budget: usize,
-    served: BTreeSet<(MemberId, StreamId, u64)>,
+    served: BTreeSet<(SocketAddr, StreamId, u64)>,
     /// How many members asked for a packet in this round.
     requests: BTreeMap<(StreamId, u64), Requests>,
 }
@@ -189,12 +189,18 @@ impl Ledger {
         self.solicit_bytes = self.solicit_bytes.saturating_sub(bytes);
     }
 
+    /// Books a repair of an earlier round that still waits for its path, and may leave in this one.
+    pub(super) fn carry_over(&mut self, repair: (SocketAddr, StreamId, u64), bytes: usize) {
+        self.served.insert(repair);
+        self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
+    }
+
     /// Books a repair of `bytes` for `to`. `reserve`: bytes that must be left for others.
     /// `multicast_from`: number of requests from which the packet is multicast; `None` if there is
     /// no IP multicast, or `to` is not near.
     pub(super) fn book(
         &mut self,
-        to: MemberId,
+        to: SocketAddr,
         stream: StreamId,
         sequence: u64,
         bytes: usize,

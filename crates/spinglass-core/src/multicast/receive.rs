@@ -115,6 +115,7 @@ impl Multicast {
         let bytes = rest.iter().map(|candidate| candidate.packet.bytes.len()).sum();
         stream.append(held, &last.packet.header, cx.now, self.round);
         stream.count_received(rest.len(), bytes);
+        stream.upstream.note_parent(last.from);
         self.buffered.packets += rest.len();
         self.buffered.bytes += bytes;
         cx.stats.packets_received += rest.len() as u64;
@@ -230,6 +231,9 @@ impl Multicast {
         let (id, round) = (packet.header.stream, self.round);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let accepted = stream.accept(&packet.header, held, age, cx.now, round);
+        if *via == Via::Spread {
+            stream.upstream.note_parent(candidate.from);
+        }
         self.buffered.packets += 1;
         self.buffered.bytes += packet.bytes.len();
         cx.stats.packets_received += 1;

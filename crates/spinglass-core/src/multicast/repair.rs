@@ -86,7 +86,7 @@ impl Multicast {
             && cx.members.is_near(to.id)
             && cx.members.is_widely_taken(&key);
         let multicast_from = can_multicast.then_some(self.multicast_from);
-        match self.ledger.book(to.id, id, sequence, bytes, reserve, multicast_from) {
+        match self.ledger.book(to.address, id, sequence, bytes, reserve, multicast_from) {
             Verdict::Unicast => {
                 held.asked_round = round;
                 cx.outbox.packets(id, Way::Repair(to.address), sequence, sequence + 1);

@@ -13,6 +13,7 @@ use crate::security::crypto::Hash;
 use crate::table::{Inventory, RowKey};
 use crate::time::Instant;
 use crate::timer::Timer;
+use crate::transport::Answer;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
@@ -54,7 +55,7 @@ impl Node {
             }
             Frame::Answer(number) => {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
-                self.path_table.on_ack(from.address, number, None, now);
+                self.on_ack(from, Answer { number, counts: None, is_busy: false }, now);
                 self.multicast.on_probe_answer(from, number);
                 self.objects.on_probe_answer(from.address, number, now);
                 let agent = RowKey::of_hash(Hash(from.id.0));

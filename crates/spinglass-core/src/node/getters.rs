@@ -133,10 +133,10 @@ impl Node {
     }
 
     /// Whether messages may reach this member seconds late: no probe of the table's last round was
-    /// answered in time, or a full path towards this member drops packets.
+    /// answered in time, or a full path towards this member is narrow or drops packets.
     #[must_use]
     pub const fn is_link_congested(&self) -> bool {
-        self.detector.probes_time_out() || self.multicast.is_overflowed
+        self.detector.probes_time_out() || self.multicast.is_link_full
     }
 
     /// Whether this member knows of others, but has heard none of them for about eight seconds: it

@@ -41,7 +41,7 @@ use crate::table::{RowKey, Table, ZonePath};
 use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
-use crate::transport::{Ack, PathTable};
+use crate::transport::{Ack, Answer, PathTable};
 use crate::wire::Reader;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
@@ -613,8 +613,9 @@ impl Node {
             Frame::Position(position) => {
                 self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
             }
-            Frame::Ack(Ack { number, received, subtree }) => {
-                self.path_table.on_ack(from.address, number, Some((received, subtree)), at);
+            Frame::Ack(Ack { number, received, subtree, is_busy }) => {
+                let answer = Answer { number, counts: Some((received, subtree)), is_busy };
+                self.on_ack(from, answer, at);
             }
             Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),

@@ -27,7 +27,8 @@ macro_rules! object_cx {
     ($node:ident, $now:expr) => {
         ObjectCx {
             now: $now,
-            is_overloaded: $node.multicast.pace.overload.reasons($now) != 0,
+            is_overloaded: $node.multicast.pace.overload.reasons($now) != 0
+                || $node.path_table.windows().is_some_and(|it| it.flows().next().is_some()),
             table: &$node.table,
             rng: &mut $node.object_rng,
             crypto: &mut *$node.crypto,

@@ -46,7 +46,7 @@ enum Source {
     Queue(SocketAddr, u64),
 }
 
-/// What a send has taken of its source.
+/// The packets that a send has taken of its source.
 #[derive(Debug, Clone, Copy, Default)]
 struct Taken {
     packets: u64,
@@ -142,7 +142,8 @@ impl Node {
         }
     }
 
-    /// Writes about so many bytes of the packets that wait for a path.
+    /// Writes about so many bytes of the packets that wait for a path, also for other paths that
+    /// are ready for them.
     pub(super) fn write_queued(
         &mut self,
         (to, flow, bytes): (SocketAddr, FlowId, u64),
@@ -151,15 +152,19 @@ impl Node {
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
         let port = windows!(self).flow(to, &flow)?.port;
+        let bytes = bytes.clamp(1, RUN_BYTES_MAX as u64);
         let (is_forwarded, source) = (flow.kind() == PacketKind::Spread, Source::Queue(to, bytes));
         let batch = Batch { flow, port, is_forwarded, source, segments_max };
-        let destinations = Destinations::Members(alloc::vec![to]);
+        let paths = windows!(self).in_step_with((to, flow, bytes), now);
+        let destinations = Destinations::Members(paths.clone());
         let (transmit, taken) = self.write_batch(batch, destinations, now, buffer);
-        windows!(self).pop(to, flow, taken.packets as usize);
-        self.count_data(to, batch, taken, now);
-        if is_forwarded && windows!(self).flow(to, &flow).is_none() {
-            // The stream's announcements have left this member out.
-            self.multicast.watch_tail(flow.stream, &mut cx!(self, now));
+        for to in paths {
+            windows!(self).pop(to, flow, taken.packets as usize);
+            self.count_data(to, batch, taken, now);
+            if is_forwarded && windows!(self).flow(to, &flow).is_none() {
+                // The stream's announcements have left this member out.
+                self.multicast.watch_tail(flow.stream, &mut cx!(self, now));
+            }
         }
         transmit
     }
@@ -236,13 +241,12 @@ impl Node {
         let ((segment_bytes, taken), waiting) = match source {
             Source::Stream(from, until) => {
                 let packets = (from..until).map_while(self.multicast.packets(&flow.stream));
-                (sealer.seal(packets, u64::MAX, buffer), until - from)
+                (sealer.seal(packets, buffer), until - from)
             }
             Source::Queue(to, bytes) => {
                 let flow = self.path_table.windows().and_then(|windows| windows.flow(to, &flow));
-                let packets = flow.into_iter().flat_map(|flow| &flow.packets).map(|it| &it.packet);
-                let sealed = sealer.seal(packets, bytes, buffer);
-                (sealed, sealed.1.packets)
+                let packets = flow.into_iter().flat_map(|it| it.first(bytes)).map(|it| &it.packet);
+                (sealer.seal(packets, buffer), flow.map_or(0, |it| it.packets.len() as u64))
             }
         };
         if is_spread {
@@ -351,11 +355,10 @@ struct Sealer<'a> {
 }
 
 impl Sealer<'_> {
-    /// Seals packets until `bytes_max` is reached, and at least one. Returns the datagrams' size.
+    /// Seals as many packets as fit. Returns the datagrams' size.
     fn seal<'p>(
         &mut self,
         packets: impl Iterator<Item = &'p Held>,
-        bytes_max: u64,
         buffer: &mut Vec<u8>,
     ) -> (usize, Taken) {
         let (mut packets, mut taken, mut segment_bytes) = (packets.peekable(), Taken::default(), 0);
@@ -383,7 +386,7 @@ impl Sealer<'_> {
                     (taken.packets + 1, taken.bytes + cost(packet.len()));
             }
             link.seal(&begun, buffer, self.crypto);
-            if bytes < segment_bytes || taken.bytes >= bytes_max {
+            if bytes < segment_bytes {
                 break;
             }
         }

@@ -11,7 +11,7 @@ use crate::multicast::{Candidate, Cx};
 use crate::node::origin::Peer;
 use crate::table::{TableRow, ZonePath};
 use crate::time::{Instant, Now};
-use crate::transport::{Ack, AckRequest, PathStats, Rtt, cost};
+use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, cost};
 use crate::wire::frame::types::Frame;
 
 impl Node {
@@ -79,7 +79,7 @@ impl Node {
     #[must_use]
     pub fn has_queued_packets(&self) -> bool {
         let windows = self.path_table.windows();
-        windows.is_some_and(|it| it.waiting_streams().any(|stream| stream.sender == self.id()))
+        windows.is_some_and(|it| it.flows().any(|(_, flow, _)| flow.stream.sender == self.id()))
     }
 
     pub(super) fn write_ack_request(&mut self, to: SocketAddr, now: Instant, buffer: &mut Vec<u8>) {
@@ -104,11 +104,18 @@ impl Node {
         let received = windows!(self).received(from.id, now) + total_cost(pending);
         let cx = &mut cx!(self, now, Some(from));
         let subtree = request.stream.map(|(id, delay)| {
-            self.multicast.on_delay(id, delay);
+            self.multicast.on_delay(id, from.id, delay);
             self.multicast.subtree(id, cx)
         });
-        let ack = Ack { number: request.number, received, subtree: subtree.unwrap_or_default() };
+        let (subtree, is_busy) =
+            (subtree.unwrap_or_default(), self.multicast.pace.overload.is_busy());
+        let ack = Ack { number: request.number, received, subtree, is_busy };
         cx.outbox.send(from.address, &[Frame::Ack(ack)]);
+    }
+
+    pub(super) fn on_ack(&mut self, from: &Peer, mut answer: Answer, now: Instant) {
+        answer.is_busy |= self.multicast.pace.overload.is_busy();
+        self.path_table.on_ack(from.address, answer, now);
     }
 
     /// Counts a batch of packets for their senders' windows.

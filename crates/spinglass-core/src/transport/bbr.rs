@@ -9,6 +9,7 @@
 //! - Loss means congestion from 25 % on, not from 2 %: radio links lose more than that at any rate.
 //! - A queue that is longer than the window explains is drained at once, not after ten seconds. If
 //!   it stays, it is other traffic, and the path starts up again at the longer round trip.
+//! - The startup lasts while round trips are short and little is lost, as on a local network.
 //! - A path that has not been the limit for a while starts up again.
 
 use core::time::Duration;
@@ -20,6 +21,11 @@ use crate::time::Instant;
 /// The first window and the smallest one, in datagrams.
 pub(crate) const WINDOW_INITIAL: u64 = 12;
 const WINDOW_MIN: u64 = 2;
+/// The window up to which a path grows before it has been the limit. A light stream then needs few
+/// acknowledgments, and does not wait for a queue of other traffic.
+const WINDOW_LIGHT: u64 = 48;
+/// The same while the window is the limit and answers are prompt: two full bursts.
+const WINDOW_PROMPT: u64 = 256;
 /// Pacing gains, in per cent.
 const STARTUP_GAIN: u64 = 277;
 const UP_GAIN: u64 = 125;
@@ -43,6 +49,7 @@ const RESTART_AFTER: Duration = Duration::from_secs(10);
 /// One part in so many may be lost at random, and this many datagrams more in a sample.
 const RANDOM_LOSS_ONE_IN: u64 = 4;
 const LOSS_MARGIN: u64 = 4;
+const LITTLE_LOSS_PPM: u64 = 50_000;
 /// The datagrams from which a loss rate is computed.
 const LOSS_SAMPLE: u64 = 16;
 /// The lowest rate is a datagram in this many round trips.
@@ -59,7 +66,7 @@ enum Phase {
     ProbeRtt(Duration, Option<Instant>),
 }
 
-/// What was observed in one round trip.
+/// The observations of one round trip.
 #[derive(Debug)]
 struct Round {
     start: Instant,
@@ -68,9 +75,10 @@ struct Round {
     min_rtt: Duration,
     is_path_limited: bool,
     is_window_full: bool,
-    /// Whether it began when the receiver answered after a stall. What its socket has lost in the
-    /// meantime says nothing about the path.
+    /// Whether it began when the receiver answered after a stall.
     follows_stall: bool,
+    /// Whether it did, or a host was busy. Delay and loss may then be those of a socket.
+    is_void: bool,
 }
 
 impl Round {
@@ -83,6 +91,7 @@ impl Round {
             is_path_limited: false,
             is_window_full: false,
             follows_stall: false,
+            is_void: false,
         }
     }
 }
@@ -153,23 +162,27 @@ impl Bbr {
     /// Bytes that may be in flight.
     pub(super) fn window(&self) -> u64 {
         match self.phase {
-            Phase::ProbeRtt(..) => (self.product() / 2).max(WINDOW_MIN * self.datagram),
+            Phase::ProbeRtt(..) => {
+                (self.product() / 2).clamp(WINDOW_MIN * self.datagram, self.window)
+            }
             _ => self.window,
         }
     }
 
     /// The pacing rate in bytes per second; `None` before the first sample.
     pub(super) fn pacing_rate(&self) -> Option<u64> {
-        self.min_rtt?;
+        let min_rtt = self.min_rtt?;
         let random_loss = self.loss_ppm.unwrap_or(0).min(MILLION / RANDOM_LOSS_ONE_IN);
-        let (gain, floor) = match self.phase {
-            Phase::Startup => (STARTUP_GAIN, WINDOW_INITIAL * u64::from(FLOOR_ROUND_TRIPS)),
-            Phase::Up => (UP_GAIN * MILLION / (MILLION - random_loss), 1),
-            Phase::Down => (DOWN_GAIN, 1),
-            Phase::Cruise | Phase::ProbeRtt(..) => (100, 1),
+        let gain = match self.phase {
+            Phase::Startup => STARTUP_GAIN,
+            Phase::Up => UP_GAIN * MILLION / (MILLION - random_loss),
+            Phase::Down => DOWN_GAIN,
+            Phase::Cruise | Phase::ProbeRtt(..) => 100,
         };
-        let rtt = self.smoothed_rtt.max(GRANULARITY);
-        let floor = rate_of(floor * self.datagram, rtt * FLOOR_ROUND_TRIPS);
+        let floor = match self.phase {
+            Phase::Startup => rate_of(self.window, min_rtt.max(GRANULARITY)),
+            _ => rate_of(self.datagram, self.smoothed_rtt.max(GRANULARITY) * FLOOR_ROUND_TRIPS),
+        };
         Some((self.bandwidth().saturating_mul(gain) / 100).max(floor).max(1))
     }
 
@@ -183,10 +196,12 @@ impl Bbr {
         self.round.is_window_full = true;
     }
 
-    pub(super) fn on_sample(&mut self, sample: &Sample, now: Instant) {
+    /// Takes a sample. If a host `is_busy`, the sample only shows what the path can carry at least:
+    /// what hosts can process is the matter of the publishers' pace.
+    pub(super) fn on_sample(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
         let usual = self.smoothed_rtt().map(|rtt| 2 * rtt + ACK_ALLOWANCE);
         if usual.is_some_and(|usual| sample.stall > usual) && !self.round.follows_stall {
-            self.round = Round { follows_stall: true, ..Round::new(now) };
+            self.round = Round { follows_stall: true, is_void: true, ..Round::new(now) };
         }
         self.rates[0] = self.rates[0].max(sample.rate);
         if !self.round.follows_stall || sample.sent_at >= self.round.start {
@@ -195,13 +210,18 @@ impl Bbr {
         if !sample.is_after_pause {
             self.round.rate = self.round.rate.max(sample.rate);
         }
-        self.round.is_path_limited |= sample.is_path_limited;
+        let is_path_limited = sample.is_path_limited && !is_busy;
+        self.round.is_path_limited |= is_path_limited;
+        self.round.is_void |= is_busy;
+        if is_busy {
+            (self.min_rtt_seen, self.round.min_rtt) = (now, Duration::ZERO);
+        }
         self.loss_sample.0 += sample.acknowledged;
         self.loss_sample.1 += sample.lost;
         let is_over =
             sample.sent_at >= self.round.start && now.since(self.round.start) >= ROUND_MIN;
         // A short path could double its rate several times in a round.
-        let is_starting = self.phase == Phase::Startup && !self.round.follows_stall;
+        let is_starting = self.phase == Phase::Startup && !self.round.is_void;
         if is_over || is_starting && self.has_congestion_loss() {
             let round = core::mem::replace(&mut self.round, Round::new(now));
             self.on_round(&round, now);
@@ -209,7 +229,8 @@ impl Bbr {
         self.follow_flight(sample, now);
         let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
         let allowance = bytes_in(ACK_ALLOWANCE, self.bandwidth()).min(ALLOWANCE_BYTES_MAX);
-        let target = 2 * self.product() + allowance;
+        let light = self.light_window(sample.rtt, is_path_limited);
+        let target = light.max(2 * self.product() + allowance);
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
     }
 
@@ -238,8 +259,8 @@ impl Bbr {
 
     fn on_round(&mut self, round: &Round, now: Instant) {
         self.rounds_in_phase = self.rounds_in_phase.saturating_add(1);
-        let is_lossy = self.has_congestion_loss() && !round.follows_stall;
-        self.end_loss_sample(round.follows_stall);
+        let is_lossy = self.has_congestion_loss() && !round.is_void;
+        self.end_loss_sample(round.is_void);
         let min_rtt = self.min_rtt.unwrap_or_default();
         let has_long_queue = round.min_rtt > 2 * (min_rtt + ACK_ALLOWANCE);
         let is_queued = core::mem::replace(&mut self.had_long_queue, has_long_queue)
@@ -277,12 +298,30 @@ impl Bbr {
     }
 
     fn on_startup_round(&mut self, round: &Round, now: Instant) {
-        if self.bandwidth() >= self.rate_before + self.rate_before / 4 || !round.is_path_limited {
+        let is_limited = round.is_path_limited && !self.is_prompt(round.min_rtt);
+        if self.bandwidth() >= self.rate_before + self.rate_before / 4 || !is_limited {
             (self.rate_before, self.rounds_in_phase) = (self.bandwidth(), 0);
         } else if self.rounds_in_phase >= PLATEAU_ROUNDS {
             self.rate_before = self.bandwidth();
             self.enter(Phase::Down, now);
         }
+    }
+
+    /// The window that a path may have during its startup, whatever its estimate.
+    fn light_window(&self, rtt: Duration, is_path_limited: bool) -> u64 {
+        let [light, prompt] = [WINDOW_LIGHT, WINDOW_PROMPT].map(|count| count * self.datagram);
+        match (self.phase, self.is_prompt(rtt)) {
+            (Phase::Startup, true) if self.round.is_window_full => prompt,
+            (Phase::Startup, true) => self.window.clamp(light, prompt),
+            (Phase::Startup, false) if !is_path_limited => self.window.clamp(light, prompt),
+            _ => 0,
+        }
+    }
+
+    /// Whether the path shows neither a queue nor loss. Its window then suffices: pacing would only
+    /// split bursts, which costs processor time.
+    fn is_prompt(&self, rtt: Duration) -> bool {
+        rtt < 2 * ACK_ALLOWANCE && self.loss_ppm.is_none_or(|ppm| ppm < LITTLE_LOSS_PPM)
     }
 
     /// Whether more was lost than chance explains.

@@ -81,6 +81,7 @@ pub(super) struct Flight {
     lost: u64,
     /// The receiver's last count.
     received: Option<u64>,
+    acks: u8,
     base: Base,
     /// A later acknowledgment, which becomes the base once it is old enough.
     next_base: Option<Delivery>,
@@ -100,6 +101,7 @@ impl Flight {
             acknowledged: 0,
             delivered: 0,
             received: None,
+            acks: 0,
             lost: 0,
             base: Base::Pause(now, 0),
             next_base: None,
@@ -174,14 +176,19 @@ impl Flight {
         let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
         let acknowledged = sent - self.acknowledged;
         let counted = core::mem::replace(&mut self.received, received).zip(received);
-        let missing = self.acknowledged - self.delivered;
+        let missing = self.acknowledged.saturating_sub(self.delivered);
         let delivered = match counted.and_then(|(before, now)| now.checked_sub(before)) {
-            // Earlier requests may have overtaken some of their data.
-            Some(bytes) => bytes.min(acknowledged + missing.min(acknowledged)),
+            // A request may overtake earlier data, and later data may overtake it.
+            Some(bytes) => bytes.min(self.sent.saturating_sub(self.delivered)),
             None => sent - unanswered.map_or(self.acknowledged, |request| request.sent),
         };
         (self.acknowledged, self.delivered) = (sent, self.delivered + delivered);
-        let lost = missing.min(sent - self.delivered).saturating_sub(self.lost);
+        self.acks = self.acks.saturating_add(1);
+        if self.acks == 2 {
+            // The receiver has not counted what overtook the first request.
+            self.delivered = self.delivered.max(sent);
+        }
+        let lost = missing.min(sent.saturating_sub(self.delivered)).saturating_sub(self.lost);
         self.lost += lost;
         let rate = match base {
             Base::Delivery(base) => {

@@ -34,6 +34,18 @@ pub(crate) struct Ack {
     /// Bytes of data that have come from the member that asks, since its first request.
     pub(crate) received: u64,
     pub(crate) subtree: Subtree,
+    /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
+    pub(crate) is_busy: bool,
+}
+
+/// An [`Ack`], or the answer of a released agent to the probe beside the request.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Answer {
+    pub(crate) number: u64,
+    /// The bytes received and the subtree, unless it is such an agent.
+    pub(crate) counts: Option<(u64, Subtree)>,
+    /// Whether datagrams wait in the sockets at either end.
+    pub(crate) is_busy: bool,
 }
 
 /// The subscribers that get a stream through a member, itself included.
@@ -72,7 +84,7 @@ impl Ack {
         let mut reader = Reader::new(body);
         let (number, received) = (reader.u64()?, reader.u64()?);
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
-        Ok(Self { number, received, subtree })
+        Ok(Self { number, received, subtree, is_busy: reader.u8()? != 0 })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -80,5 +92,25 @@ impl Ack {
         buffer.put_u64(self.received);
         buffer.put_u32(self.subtree.subscribers);
         buffer.put_u32(self.subtree.blocked);
+        buffer.put_u8(u8::from(self.is_busy));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn what_parses_is_encoded_as_it_was_read(body in prop::collection::vec(0_u8..2, 0..50)) {
+            let (mut request, mut ack) = (Vec::new(), Vec::new());
+            AckRequest::parse(&body).iter().for_each(|it| it.encode(&mut request));
+            Ack::parse(&body).iter().for_each(|it| it.encode(&mut ack));
+            prop_assert!(body.starts_with(&request) && body.starts_with(&ack));
+            let length = match body.len() { 8 => 8, 42.. => 42, _ => 0 };
+            prop_assert_eq!((request.len(), ack.is_empty()), (length, body.len() < 25));
+        }
     }
 }

@@ -11,7 +11,7 @@ mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
-pub(crate) use frames::{Ack, AckRequest, Delay, Subtree};
+pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;
 pub(crate) use queue::{FlowId, Queued, cost};

@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::frames::Subtree;
+use super::frames::Answer;
 use super::rtt::{RTT_MAX, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
@@ -73,7 +73,7 @@ struct Record {
     probe_loss_ppm: u32,
 }
 
-/// What is known of the paths to a zone: see [`Node::zone_paths`](crate::Node::zone_paths).
+/// The figures of the paths to a zone: see [`Node::zone_paths`](crate::Node::zone_paths).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PathStats {
@@ -158,16 +158,10 @@ impl PathTable {
         windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
     }
 
-    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent.
-    pub(crate) fn on_ack(
-        &mut self,
-        from: SocketAddr,
-        number: u64,
-        counts: Option<(u64, Subtree)>,
-        now: Instant,
-    ) {
+    /// Takes an acknowledgment.
+    pub(crate) fn on_ack(&mut self, from: SocketAddr, answer: Answer, now: Instant) {
         let Some(paths) = &mut self.0 else { return };
-        let sent = paths.windows.as_mut().and_then(|it| it.on_ack(from, number, counts, now));
+        let sent = paths.windows.as_mut().and_then(|it| it.on_ack(from, answer, now));
         if let Some(sent) = sent.filter(|sent| now.since(*sent) <= RTT_MAX) {
             paths.record(from).add(sent, now);
         }
@@ -182,7 +176,8 @@ impl PathTable {
         let paths = self.0.get_or_insert_default();
         paths.is_in_use = is_in_use;
         paths.windows.take_if(|windows| !windows.on_round(now));
-        while let Some(lost) = paths.probes.pop_front_if(|probe| now.since(probe.sent) > RTT_MAX) {
+        let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
+        for lost in paths.probes.drain(..overdue) {
             paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));
         }
         paths.records.retain(|_, it| it.used.is_some_and(|used| now.since(used) < RECORD_TTL));

@@ -67,6 +67,16 @@ pub(crate) struct Flow {
 }
 
 impl Flow {
+    /// The first packets, up to the one that reaches so many bytes.
+    pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> {
+        let mut total = 0;
+        self.packets.iter().take_while(move |queued| {
+            let before = total;
+            total += cost(queued.packet.len());
+            before < bytes
+        })
+    }
+
     fn position(&self, sequence: u64) -> Result<usize, usize> {
         match self.packets.back() {
             Some(last) if last.sequence < sequence => Err(self.packets.len()),

@@ -6,7 +6,7 @@ use core::time::Duration;
 
 use super::bbr::{Bbr, bytes_in, time_for};
 use super::flight::{Flight, Sample};
-use super::frames::Subtree;
+use super::frames::{Answer, Subtree};
 use super::queue::{FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_MAX};
 use crate::id::StreamId;
@@ -37,6 +37,9 @@ const QUEUE_DATAGRAMS: u64 = 32;
 const STOP_TIME: Duration = Duration::from_millis(250);
 /// For how long a repair may wait, beside a round trip. Then another member is asked for it.
 const REPAIR_TIME: Duration = Duration::from_millis(200);
+/// For how long after the last data a receiver is asked whether its subscribers are still blocked.
+/// Then its report expires, so no receiver can stop a publisher for good.
+const POLL_TIME: Duration = Duration::from_secs(10);
 /// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
 const REPORTS_MAX: usize = 16;
 
@@ -147,14 +150,9 @@ impl Window {
         stream
     }
 
-    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent. Returns
-    /// the sample, and the number of packets that were dropped.
-    pub(super) fn on_ack(
-        &mut self,
-        number: u64,
-        counts: Option<(u64, Subtree)>,
-        now: Instant,
-    ) -> Option<(Sample, u64)> {
+    /// Takes an acknowledgment. Returns the sample, and the number of packets that were dropped.
+    pub(super) fn on_ack(&mut self, answer: Answer, now: Instant) -> Option<(Sample, u64)> {
+        let Answer { number, counts, is_busy } = answer;
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
         (self.retries, self.has_acks) = (0, counts.is_some());
@@ -164,7 +162,7 @@ impl Window {
             self.reports.push(Report { stream, subtree, at: now });
         }
         if !was_silent {
-            self.bbr.on_sample(&sample, now);
+            self.bbr.on_sample(&sample, is_busy, now);
             return Some((sample, 0));
         }
         (self.bbr, self.paced_until) = (Bbr::new(self.datagram, now), Instant::START);
@@ -211,7 +209,8 @@ impl Window {
     }
 
     fn blocked_reports(&self, now: Instant) -> impl Iterator<Item = &Report> {
-        self.fresh_reports(now).filter(|report| report.subtree.blocked > 0)
+        let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
+        self.fresh_reports(now).filter(move |report| is_recent && report.subtree.blocked > 0)
     }
 
     /// The receiver's report on a stream, or else its last one on a stream of the same sender.
@@ -229,13 +228,13 @@ impl Window {
         self.queue.is_empty() && self.blocked_reports(now).next().is_none()
     }
 
-    /// What a path that is not clear has to do.
+    /// The next step of a path that is not clear.
     pub(super) fn poll(&mut self, now: Instant) -> Step {
         let mut ready = None;
         if let Some(flow) = self.queue.next() {
             let rate = self.bbr.pacing_rate();
             let step = rate.map(|rate| STEP_TIME.min(time_for(self.queue.bytes(), rate)));
-            let at = self.paced_until + step.unwrap_or_default();
+            let at = step.map_or(now, |step| self.paced_until + step);
             if self.flight.bytes() >= self.bbr.window() {
                 self.bbr.on_window_full();
             } else if at <= now {
@@ -274,4 +273,44 @@ pub(super) enum Step {
     /// Ask for an acknowledgment.
     Request,
     Wait(Instant),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Prng;
+
+    const DATAGRAM: u64 = 1200;
+
+    /// The receiver answers late, out of order or never, and reports any counts.
+    #[test]
+    fn no_answers_make_a_window_grow_by_more_than_was_sent() {
+        for seed in 0..200 {
+            let (mut rng, mut now) = (Prng::new(seed), Instant::START);
+            let (mut window, mut open) = (Window::new(DATAGRAM, now), Vec::new());
+            let (mut sent, mut count) = (0, 0_u64);
+            for number in 0..2_000 {
+                let longest = [10, 1_000, 100_000, 5_000_000][rng.index(4) * rng.index(4) / 3];
+                now = now + Duration::from_micros(rng.below(longest));
+                let bytes = window.allowance(now).min(50 * DATAGRAM);
+                let data = Sent { bytes, stream: None, has_waited: rng.index(4) > 0 };
+                sent += bytes;
+                if bytes == 0 || window.on_sent(data, now) {
+                    window.on_request(number, now);
+                    open.push(number);
+                }
+                if !open.is_empty() && rng.index(3) > 0 {
+                    let step = [0, bytes, bytes, rng.next_u64()][rng.index(4)];
+                    count = count.wrapping_add(step);
+                    let counts = (rng.index(9) > 0).then(|| (count, Subtree::default()));
+                    let (number, is_busy) =
+                        (open.swap_remove(rng.index(open.len())), rng.index(9) == 0);
+                    window.on_ack(Answer { number, counts, is_busy }, now);
+                }
+                window.poll(now);
+                let (least, most) = (2 * DATAGRAM, 12 * DATAGRAM + sent);
+                assert!((least..=most).contains(&window.bbr.window()), "seed {seed}");
+            }
+        }
+    }
 }

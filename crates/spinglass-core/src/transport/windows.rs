@@ -4,12 +4,14 @@
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::frames::Subtree;
-use super::queue::{Flow, FlowId, Queued};
+use super::frames::{Answer, Subtree};
+use super::queue::{Flow, FlowId, Queued, cost};
 use super::window::{Sent, Step, Window};
+use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
 use crate::time::Instant;
@@ -77,9 +79,9 @@ impl Windows {
 
     fn window(&mut self, to: SocketAddr, now: Instant) -> &mut Window {
         if self.windows.len() >= PATHS_MAX && !self.windows.contains_key(&to) {
-            let age =
-                |(to, it): &(&SocketAddr, &Box<Window>)| (self.busy.contains(to), it.last_sent());
-            if let Some(oldest) = self.windows.iter().min_by_key(age).map(|(to, _)| *to) {
+            let ages =
+                self.windows.iter().map(|(to, it)| (self.busy.contains(to), it.last_sent(), *to));
+            if let Some((.., oldest)) = ages.min() {
                 self.windows.remove(&oldest);
                 self.busy.remove(&oldest);
             }
@@ -145,6 +147,28 @@ impl Windows {
         self.get(to)?.queue.flow(flow)
     }
 
+    /// The paths that may now be sent the same packets as this one, itself included.
+    pub(crate) fn in_step_with(
+        &self,
+        (to, flow, bytes): (SocketAddr, FlowId, u64),
+        now: Instant,
+    ) -> Vec<SocketAddr> {
+        let Some(own) = self.flow(to, &flow) else { return Vec::new() };
+        let total: u64 = own.first(bytes).map(|queued| cost(queued.packet.len())).sum();
+        let is_in_step = |window: &Window| {
+            let is_same = |other: &Flow| {
+                let [first, others] = [own, other].map(|it| it.first(bytes).map(|it| it.sequence));
+                other.port == own.port && first.eq(others)
+            };
+            window.queue.next() == Some(flow)
+                && window.allowance(now) * 2 > bytes.min(total)
+                && window.queue.flow(&flow).is_some_and(is_same)
+        };
+        let others = self.busy.iter().copied().filter(|other| *other != to);
+        let others = others.filter(|other| self.get(*other).is_some_and(is_in_step));
+        core::iter::once(to).chain(others).take(DESTINATIONS_MAX).collect()
+    }
+
     /// Removes the first packets of a flow.
     pub(crate) fn pop(&mut self, to: SocketAddr, flow: FlowId, count: usize) {
         let Some(window) = self.windows.get_mut(&to) else { return };
@@ -175,17 +199,15 @@ impl Windows {
         Request { number, stream: window.on_request(number, now), needs_probe: !window.has_acks }
     }
 
-    /// Takes an acknowledgment, with the receiver's counts unless it is a released agent. Returns
-    /// when its request was sent.
+    /// Takes an acknowledgment. Returns when its request was sent.
     pub(super) fn on_ack(
         &mut self,
         from: SocketAddr,
-        number: u64,
-        counts: Option<(u64, Subtree)>,
+        answer: Answer,
         now: Instant,
     ) -> Option<Instant> {
         let window = self.windows.get_mut(&from)?;
-        let (sample, dropped) = window.on_ack(number, counts, now)?;
+        let (sample, dropped) = window.on_ack(answer, now)?;
         self.dropped += dropped;
         self.busy.extend((!window.is_clear(now)).then_some(from));
         Some(sample.sent_at)
@@ -226,10 +248,10 @@ impl Windows {
         queue.flow(&flow).map(|_| queue.is_dropping(&flow))
     }
 
-    /// The streams whose packets wait for any path.
-    pub(crate) fn waiting_streams(&self) -> impl Iterator<Item = StreamId> {
-        let windows = self.busy.iter().filter_map(|to| self.get(*to));
-        windows.flat_map(|window| window.queue.flows()).map(|(flow, _)| flow.stream)
+    /// The flows that wait for any path.
+    pub(crate) fn flows(&self) -> impl Iterator<Item = (SocketAddr, FlowId, &Flow)> {
+        let windows = self.busy.iter().filter_map(|to| Some((*to, self.get(*to)?)));
+        windows.flat_map(|(to, window)| window.queue.flows().map(move |(id, flow)| (to, *id, flow)))
     }
 
     // --- receiving

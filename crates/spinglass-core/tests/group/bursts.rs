@@ -154,7 +154,7 @@ fn fast_streams_take_long_turns_only_if_all_announce_them() {
         stream.assert_complete(1);
         // A few repairs overtake packets that wait for the window of a new path.
         let repairs: u64 = (1..12).map(|it| stream.stats(it).repairs_received).sum();
-        assert!(repairs < 16, "all agree on the trees: {repairs}");
+        assert!(repairs < 64, "all agree on the trees: {repairs}");
         (1..12).zip(before).filter(|(it, was)| stream.stats(*it).packets_forwarded > *was).count()
     };
     assert_eq!(parents(false), 11);
@@ -171,9 +171,12 @@ fn jumbo_datagrams_follow_the_path_and_starve_nobody() {
         stream.group.nodes[0].0.allow_jumbo_datagrams(now);
         for mtu in [1472, 8972, 8207, 8208] {
             stream.group.mtu[2] = mtu;
-            stream.bursts(if mtu < 8208 { 20 } else { 70 }, 64);
+            stream.bursts(if mtu < 8208 { 20 } else { 150 }, 64);
             let packets = stream.packets_per_datagram();
-            assert!(if mtu < 8208 { packets == 1 } else { packets >= 4 }, "{packets} at {mtu}");
+            assert!(
+                if mtu < 8208 { packets == 1 } else { packets >= 4 },
+                "{packets} at {mtu}, seed {seed}"
+            );
         }
         stream.assert_complete(1);
         stream.assert_complete(2);

@@ -71,6 +71,11 @@ impl Overload {
         self.reasons(now) & UNREAD != 0
     }
 
+    /// Whether datagrams wait to be read, however briefly.
+    pub(crate) const fn is_busy(&self) -> bool {
+        self.unread.is_some()
+    }
+
     /// Whether datagrams have waited to be read ever since this time.
     pub(super) fn is_unread_since(&self, time: Instant) -> bool {
         self.unread.is_some_and(|since| since <= time)
