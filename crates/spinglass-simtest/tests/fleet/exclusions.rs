@@ -61,21 +61,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.utilization() > 0.8 || plan.longest_burst() > Duration::from_secs(2),
         promises: PROGRESS,
-        failing_seed: 206,
-    },
-    Exclusion {
-        name: "narrow links",
-        issue: 68,
-        contains: |plan| plan.utilization() > 0.1 || plan.longest_burst() > Duration::from_secs(1),
-        promises: &[LinkLoad, FirstLossReported],
-        failing_seed: 153,
-    },
-    Exclusion {
-        name: "very long round trips",
-        issue: 68,
-        contains: |plan| plan.longest_round_trip() > Duration::from_millis(1_500),
-        promises: &[OrderedTopics],
-        failing_seed: 1316,
+        failing_seed: 47,
     },
     Exclusion {
         name: "MQTT sessions",
