@@ -265,6 +265,7 @@ impl Multicast {
         let ttl = self.config.round * self.holding_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (cx.paths.usual() / 4 * 5).max(self.config.solicit_retry);
+        let retry = retry.max(self.config.round * self.backoff.pause_rounds());
         let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
         let waits = Waits { retry, round, ttl, may_repeat };
         let (asks, next) = claims.due(cx.now, waits, known, silent);

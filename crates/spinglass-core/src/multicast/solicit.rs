@@ -59,7 +59,7 @@ impl Multicast {
             true => QUEUED_ROUNDS,
             false => self.pace.is_recovering().into(),
         };
-        let queued = self.config.round * rounds;
+        let queued = self.config.round * rounds.max(self.backoff.pause_rounds());
         (cx.paths.expected(address) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 

@@ -697,7 +697,10 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
+        let is_queued = self.path_table.has_long_queue();
+        self.multicast.backoff.on_round(&self.stats, is_queued || self.detector.probes_time_out());
         self.multicast.on_round(round, &mut cx!(self, now));
+        self.multicast.is_link_full |= is_queued || self.multicast.backoff.pause_rounds() > 0;
         if self.table.is_suspended() {
             self.multicast.poll_senders(&mut cx!(self, now));
         }

@@ -33,6 +33,9 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 const PROBE_SPACING: Duration = Duration::from_millis(50);
 /// Samples after which the first one's assumed variation has decayed to a quarter of a round trip.
 const SETTLED_SAMPLES: u8 = 8;
+/// A queue that delays answers by more than this is long. It counts for so long after a sample.
+const LONG_QUEUE: Duration = Duration::from_millis(500);
+const QUEUE_TTL: Duration = Duration::from_secs(10);
 /// The probes over which their loss is averaged.
 const LOSS_PROBES: u32 = 32;
 /// Round trips differ by this much because of the scheduler alone.
@@ -52,6 +55,7 @@ struct Paths {
     spent_until: Instant,
     usual: Duration,
     longest: Duration,
+    has_long_queue: bool,
     /// The number of requested probes so far.
     requested: u64,
     windows: Option<Box<Windows>>,
@@ -101,6 +105,11 @@ impl PathTable {
     /// The round-trip time to an address, if it has been measured.
     pub(crate) fn rtt(&self, to: SocketAddr) -> Option<Rtt> {
         self.0.as_ref()?.records.get(&to)?.rtt
+    }
+
+    /// Whether the last answers on most paths have waited in a long queue, as of the last round.
+    pub(crate) fn has_long_queue(&self) -> bool {
+        self.0.as_ref().is_some_and(|paths| paths.has_long_queue)
     }
 
     /// When a path was last measured or probed.
@@ -185,6 +194,10 @@ impl PathTable {
         let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
         all.sort_unstable();
         paths.usual = all.get(all.len().saturating_sub(1) * 7 / 8).copied().unwrap_or_default();
+        let is_recent = |it: &&Record| it.used.is_some_and(|used| now.since(used) < QUEUE_TTL);
+        let recent = paths.records.values().filter(is_recent).filter_map(|record| record.rtt);
+        let queued = recent.clone().filter(|rtt| rtt.queueing_delay() > LONG_QUEUE);
+        paths.has_long_queue = queued.count() * 2 > recent.count();
         let confirmed = paths.records.values().filter(|it| it.unconfirmed_since.is_none());
         paths.longest =
             confirmed.filter_map(|it| Some(it.rtt?.expected())).max().unwrap_or_default();

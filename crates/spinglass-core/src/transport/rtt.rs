@@ -51,6 +51,11 @@ impl Rtt {
         self.smoothed() + self.margin()
     }
 
+    /// The time by which the last sample has exceeded the shortest one.
+    pub(super) fn queueing_delay(&self) -> Duration {
+        Duration::from_micros((self.latest - self.min).into())
+    }
+
     /// The time by which an answer may be later than the average.
     pub(crate) fn margin(&self) -> Duration {
         (Duration::from_micros(self.variation.into()) * 4).max(GRANULARITY)
