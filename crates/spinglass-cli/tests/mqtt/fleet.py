@@ -81,6 +81,12 @@ class Group:
         return sorted(int(text) for found in self.received.values() for text in found if text)
 
 
+def take_job(member):
+    """Waits for a job, and keeps it. Late probes are acknowledged, or they would take its room."""
+    while not (message := member.message(ack=False)).text:
+        member.send(p.ack(p.PUBACK, message.number))
+
+
 def each_group_gets_each_message_once():
     with Network() as network:
         a, b, c = network.fleet(3)
@@ -103,7 +109,7 @@ def unacknowledged_jobs_go_to_a_member_at_another_agent():
         plain = c.connect().subscribe("jobs/a")
         victim = group.members.pop(0)
         publisher.publish_all(("jobs/a", str(number)) for number in range(100))
-        wait(lambda: bool(victim.message(ack=False).text), pause=0)
+        take_job(victim)
         victim.drop()
         wait(group.jobs, list(range(100)))
         wait(bystander.jobs, list(range(100)))
@@ -117,7 +123,7 @@ def a_group_outlives_the_agent_of_a_member():
         group = Group("first", publisher, [b, c])
         victim = group.members.pop()
         publisher.publish_all(("jobs/a", str(number)) for number in range(50))
-        wait(lambda: bool(victim.message(ack=False).text), pause=0)
+        take_job(victim)
         c.kill()
         publisher.publish_all(("jobs/a", str(number)) for number in range(50, 100))
         wait(group.jobs, list(range(100)))
