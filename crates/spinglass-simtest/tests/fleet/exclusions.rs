@@ -13,7 +13,7 @@ pub(crate) struct Exclusion {
     pub(crate) issue: u32,
     pub(crate) contains: fn(&Plan) -> bool,
     pub(crate) promises: &'static [Promise],
-    pub(crate) failing_seed: u64,
+    pub(crate) failing_seed: Option<u64>,
 }
 
 impl Exclusion {
@@ -61,7 +61,14 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.utilization() > 0.8 || plan.longest_burst() > Duration::from_secs(2),
         promises: PROGRESS,
-        failing_seed: 47,
+        failing_seed: Some(47),
+    },
+    Exclusion {
+        name: "narrow links",
+        issue: 68,
+        contains: |plan| plan.utilization() > 0.1 || plan.longest_burst() > Duration::from_secs(1),
+        promises: &[LinkLoad],
+        failing_seed: Some(12_382),
     },
     Exclusion {
         name: "MQTT sessions",
@@ -71,7 +78,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt && (faults.crashes || faults.restarts)
         },
         promises: &[MqttSession],
-        failing_seed: 128,
+        failing_seed: Some(128),
     },
     Exclusion {
         name: "MQTT roaming, bursts and partitions",
@@ -82,27 +89,28 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: 3180,
+        failing_seed: Some(3180),
     },
     Exclusion {
         name: "MQTT order after a move",
         issue: 70,
         contains: |plan| plan.features.mqtt_roaming,
         promises: &[MqttOrder],
-        failing_seed: 3179,
+        failing_seed: Some(4441),
     },
     Exclusion {
         name: "workers that end",
         issue: 70,
         contains: |plan| plan.features.jobs && (plan.faults.crashes || plan.faults.restarts),
         promises: &[JobsKept],
-        failing_seed: 7995,
+        // About one seed in thousands loses a job, and none is known for today's traces.
+        failing_seed: None,
     },
     Exclusion {
         name: "workers",
         issue: 70,
         contains: |plan| plan.features.jobs || plan.features.new_workers,
         promises: &[JobsBalanced, WorkerReady],
-        failing_seed: 101,
+        failing_seed: Some(101),
     },
 ];

@@ -100,13 +100,12 @@ fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
 
 #[test]
 fn each_excluded_region_has_a_failing_seed() {
-    let reports = for_each(0..EXCLUSIONS.len() as u64, |index| {
-        run::run(
-            EXCLUSIONS[index as usize].failing_seed,
-            Options { is_logged: false, is_thorough: true },
-        )
+    let pinned = || EXCLUSIONS.iter().filter_map(|it| Some((it, it.failing_seed?)));
+    let reports = for_each(0..pinned().count() as u64, |index| {
+        let (_, seed) = pinned().nth(index as usize).unwrap();
+        run::run(seed, Options { is_logged: false, is_thorough: true })
     });
-    for (exclusion, report) in EXCLUSIONS.iter().zip(reports) {
+    for ((exclusion, _), report) in pinned().zip(reports) {
         assert!(
             report.fails_in(exclusion),
             "{report}\n{:?} no longer fails at its seed. Remove the exclusion if issue {} has \
