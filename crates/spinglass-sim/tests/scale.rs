@@ -128,7 +128,7 @@ fn a_message_that_is_lost_while_its_stream_is_idle_becomes_a_gap() {
 
 #[test]
 fn beyond_the_limit_on_streams_each_message_is_delivered_or_reported() {
-    for (seed, loss_ppm) in [(1, 0), (2, 100_000)] {
+    for (seed, loss_ppm) in [(1, 0), (2, 100_000), (3, 100_000), (4, 100_000)] {
         let mut config = Config::lan();
         config.multicast.streams_max = 8;
         let mut fleet = Fleet::with_pattern(config, loss_ppm, seed);
@@ -137,8 +137,14 @@ fn beyond_the_limit_on_streams_each_message_is_delivered_or_reported() {
         fleet.send_to_each(100, Keep::Last(0));
         fleet.run(25_000);
         for member in SUBSCRIBERS {
-            let (got, lost) = fleet.count(member);
-            assert_eq!(u64::from(got) + lost, u64::from(fleet.sent), "at {member}, seed {seed}");
+            let streams = fleet.received.0.iter().filter(|((at, _), _)| *at == member);
+            assert_eq!(streams.clone().count(), 100);
+            for (_, (numbers, lost)) in streams {
+                // A gap of an evicted stream may count too few packets.
+                let missing = 11 - numbers.len() as u64;
+                assert!((missing.min(1)..=missing).contains(lost), "at {member}, seed {seed}");
+            }
+            let (_, lost) = fleet.count(member);
             assert!(fleet.limits(member).streams_evicted > 0 && (loss_ppm > 0 || lost == 0));
         }
     }
