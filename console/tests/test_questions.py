@@ -54,7 +54,8 @@ class Questions(ConsoleTest):
     def test_what_happened_at_a_time(self) -> None:
         page = self.begin()
         events = page.request.get(f"{self.site}v1/history").json()["events"]
-        failed = next(event for event in events if event["kind"] == "failed")
+        # Failures in quick succession share an entry, which has the time of the last one.
+        failed = next(event for event in reversed(events) if event["kind"] == "failed")
         at = datetime.fromisoformat(failed["at"]).astimezone()
         page.get_by_role("link", name="Earlier events").click()
         log = page.get_by_role("main").get_by_role("listitem").filter(has_text=f"{at:%H:%M}")
