@@ -158,7 +158,11 @@ enum Command {
     Version,
     /// Run a member under the control of the demo or an experiment
     #[command(hide = true)]
-    Member,
+    Member {
+        /// The address at which the other members reach it
+        #[arg(long)]
+        advertise: Option<std::net::SocketAddr>,
+    },
 }
 
 /// Exit code for an invalid command line or invalid settings.
@@ -270,7 +274,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Plan(options) => plan::run(options, format),
         Command::Completions(options) => shell::completions(options, command_line()),
         Command::Man(options) => shell::man(options, command_line(), format),
-        Command::Member => member::run().await.map(|()| Verdict::Good),
+        Command::Member { advertise } => member::run(*advertise).await.map(|()| Verdict::Good),
         Command::Replay | Command::Bench | Command::Lab => {
             unreachable!("the laboratory's program has replaced this one")
         }

@@ -42,6 +42,21 @@ fn a_small_demo_verifies_every_healthy_member() {
     std::fs::remove_file(svg).unwrap();
 }
 
+#[test]
+fn a_demo_across_continents_sends_the_file_over_their_links() {
+    let svg = scratch("wan.svg");
+    let arguments = ["demo", "--wan", "--members", "6", "--seconds", "4", "--json", "--svg"];
+    let output = spinglass(&arguments).arg(&svg).output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(output.status.code(), Some(0), "{report}");
+    assert_eq!((&report["healthy"], &report["verified"]), (&3.into(), &3.into()));
+    let bytes = report["links"].as_array().unwrap().iter().map(|it| it["bytes"].as_u64().unwrap());
+    assert!(bytes.sum::<u64>() > 2 * report["file_bytes"].as_u64().unwrap(), "{report}");
+    // The second receiver is in Tokyo, 85 ms away. No load on this machine makes that less.
+    assert!(report["outcomes"][1]["p50_ms"].as_f64().unwrap() > 80.0, "{report}");
+    std::fs::remove_file(svg).unwrap();
+}
+
 /// Without options, the demo chooses members and messages by what the machine can do now.
 #[test]
 fn a_demo_chooses_its_size_and_streams_two_megabytes_whole() {

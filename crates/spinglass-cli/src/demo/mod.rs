@@ -2,6 +2,7 @@
 //! lost. Meanwhile a table of three regions follows changes in one of them.
 
 mod console;
+mod continents;
 mod display;
 pub(crate) mod plot;
 mod report;
@@ -26,6 +27,7 @@ use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict};
 use crate::processes::Processes;
 use crate::sleepers::Sleepers;
+use continents::Continents;
 use display::Display;
 use report::Report;
 use sample::Sample;
@@ -40,6 +42,7 @@ Examples:
   spinglass demo --file big.iso --members 16
   tail -f /var/log/syslog | spinglass demo     the file, then what comes in live
   spinglass demo --loss 0.2 --asleep 0.5       more loss and longer pauses
+  spinglass demo --wan                         across three emulated continents
   spinglass demo --json | jq .verified
   spinglass demo --console                     a page with sliders, until Ctrl-C
 
@@ -73,6 +76,9 @@ pub(crate) struct Demo {
     /// Stream without end, and serve a page with the results and sliders for sleepers and loss
     #[arg(long, conflicts_with_all = ["file", "seconds", "svg", "live_seconds"])]
     console: bool,
+    /// Put the three regions on emulated continents, with long links of 20 Mbit/s between them
+    #[arg(long, conflicts_with_all = ["console", "mode"])]
+    wan: bool,
     /// The page's address, on this machine [default: 127.0.0.1:7780, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS:PORT", requires = "console")]
     http: Option<SocketAddr>,
@@ -157,7 +163,7 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
         format.say(&capacity.sentence(scale));
     }
     let stream = Stream::plan(options, file, scale.pieces)?;
-    let spread = Spread::choose(options.mode)?;
+    let spread = Spread::choose(if options.wan { Mode::Trees } else { options.mode })?;
     let count = usize::from(options.members.unwrap_or(scale.members));
     format.say(&format!(
         "starting {count} members as processes on loopback; packets go by {}",
@@ -166,7 +172,12 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     let setup =
         Setup { drop_probability: options.loss, progress_ms: PROGRESS_MS, ..spread.setup(None) };
     let setup = Setup { round_ms: ROUND_MS, finds_pace: true, ..table::setup(setup) };
-    let mut processes = Processes::start(count, &setup).await?;
+    let (continents, mut processes) = if options.wan {
+        format.say(&Continents::sentence());
+        Continents::start(count, &setup).await.map(|(links, processes)| (Some(links), processes))?
+    } else {
+        (None, Processes::start(count, &setup).await?)
+    };
     let sleeping = sleepers_of(&processes, options.sleepers);
     format.say(&format!(
         "streaming {} ({:.1} MB) at {:.0} messages/s; {} members sleep in random 100 ms slots; \
@@ -191,6 +202,7 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     processes.end().await;
     let bin_ns = step.bin_ns;
     let report = Report::new(&stream, options, &spread, &sleeping, &tallies, table, lines, bin_ns);
+    let report = report.with_links(continents.iter().flat_map(Continents::report).collect());
     let drawing = plot::as_svg(&report.throughput());
     let svg = match &options.svg {
         Some(path) => std::fs::write(path, drawing)
@@ -227,7 +239,9 @@ async fn stream_file(
     };
     processes.order(0, &order).await?;
     let mut display = Display::new(stream.pieces, processes.count(), sleeping, format);
-    let end = Instant::now() + Duration::from_secs_f64(options.seconds) + SENDER_GRACE;
+    // The links hold the sender back if the file needs more than they carry.
+    let on_links = u64::from(options.wan) * 4 * stream.file_bytes / continents::BYTES_PER_SECOND;
+    let end = begun + Duration::from_secs_f64(options.seconds.max(on_links as f64)) + SENDER_GRACE;
     loop {
         let tick = Instant::now() + Duration::from_millis(PROGRESS_MS);
         let published = processes.watch_until(tick).await?;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use serde::Serialize;
 
+use super::continents::LinkReport;
 use super::plot::{Throughput, for_terminal};
 use super::table::TableReport;
 use super::{Demo, Stream};
@@ -101,6 +102,9 @@ pub(crate) struct Report {
     bin_ms: u64,
     /// Results of the table's part.
     table: TableReport,
+    /// The emulated links, if there are any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    links: Vec<LinkReport>,
     outcomes: Vec<Outcome>,
 }
 
@@ -145,12 +149,17 @@ impl Report {
             healthy_rate_variation: 0.0,
             bin_ms: bin_ns / 1_000_000,
             table,
+            links: Vec::new(),
             outcomes,
         };
         let healthy = report.throughput().healthy;
         report.healthy_rate_share = mean(&healthy) / stream.rate;
         report.healthy_rate_variation = coefficient_of_variation(&healthy);
         report
+    }
+
+    pub(super) fn with_links(self, links: Vec<LinkReport>) -> Self {
+        Self { links, ..self }
     }
 
     /// Whether every promise was kept.
@@ -216,6 +225,7 @@ impl Report {
                 report.sleepers - report.sleepers_whole - report.sleepers_reported
             );
             text += &report.table.text();
+            text.extend(report.links.iter().map(LinkReport::text));
             text += &format!(
                 "verified {} of {} healthy members ({:.1} s, {})\n",
                 report.verified,

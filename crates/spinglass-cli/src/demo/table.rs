@@ -64,7 +64,7 @@ pub(crate) fn setup(setup: Setup) -> Setup {
 }
 
 /// The region of a member.
-const fn region(member: usize) -> &'static str {
+pub(super) const fn region(member: usize) -> &'static str {
     REGIONS[member % REGIONS.len()]
 }
 

@@ -218,13 +218,33 @@ impl Processes {
             }
         }
         processes.await_bound(count).await?;
-        let peers = processes.addresses();
-        processes.order_all(&Order::Await { members: count, peers }).await?;
-        processes
-            .gather(count, MEET_TIME, |report| matches!(report, Report::Ready).then_some(()))
+        processes.await_all_known().await?;
+        Ok(processes)
+    }
+
+    /// Starts a member for each address, which it advertises, and waits until all receive.
+    pub(crate) async fn start_advertising(addresses: &[SocketAddr], setup: &Setup) -> Result<Self> {
+        let (sender, reports) = mpsc::channel(REPORTS_MAX);
+        let mut processes = Self::empty(reports);
+        for (index, address) in addresses.iter().enumerate() {
+            let (arguments, setup) =
+                ([format!("--advertise={address}").into()], Setup { index, ..setup.clone() });
+            processes
+                .spawn(&Launcher::default(), &arguments, index, &setup, sender.clone())
+                .await?;
+        }
+        processes.await_bound(addresses.len()).await?;
+        Ok(processes)
+    }
+
+    /// Waits until all members know all.
+    pub(crate) async fn await_all_known(&mut self) -> Result<()> {
+        let (count, peers) = (self.count(), self.addresses());
+        self.order_all(&Order::Await { members: count, peers }).await?;
+        self.gather(count, MEET_TIME, |report| matches!(report, Report::Ready).then_some(()))
             .await
             .context("the members did not all find one another")?;
-        Ok(processes)
+        Ok(())
     }
 
     /// Starts a member for each setup, and waits until all receive, but not until they know one

@@ -14,7 +14,10 @@ pub mod payload;
 pub mod protocol;
 mod tally;
 
+use std::net::SocketAddr;
+
 use anyhow::{Result, ensure};
+use spinglass::Builder;
 
 use crate::programs;
 
@@ -26,11 +29,12 @@ pub use payload::HEADER_BYTES;
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.
-pub(crate) async fn run() -> Result<()> {
+pub(crate) async fn run(advertise: Option<SocketAddr>) -> Result<()> {
     report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         ensure!(setup.is_plain(), "{} runs such a member", programs::LABORATORY);
-        node::run(&setup, builder(&setup), &mut orders).await
+        let builder = advertise.into_iter().fold(builder(&setup), Builder::advertise);
+        node::run(&setup, builder, &mut orders).await
     })
     .await
 }

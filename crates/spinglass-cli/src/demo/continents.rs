@@ -1,0 +1,202 @@
+//! Emulates the links between the demo's regions, without privileges.
+//!
+//! Each member advertises a port of this process, its *proxy*. A datagram that arrives there passes
+//! the link between the two members' regions, and then leaves from the proxy of its sender.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use serde::Serialize;
+use socket2::SockRef;
+use tokio::net::UdpSocket;
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep_until};
+
+use super::table::region;
+use crate::member::protocol::Setup;
+use crate::processes::Processes;
+
+/// The regions, and the round trip between them in milliseconds.
+const LINKS: [(&str, &str, u64); 3] =
+    [("/ithaca", "/paris", 90), ("/ithaca", "/tokyo", 170), ("/paris", "/tokyo", 230)];
+/// The rate of each link in each direction: 20 Mbit/s.
+pub(super) const BYTES_PER_SECOND: u64 = 2_500_000;
+/// A link drops what would wait for longer.
+const QUEUE_TIME: Duration = Duration::from_millis(100);
+/// The headers of IPv4 and UDP.
+const HEADER_BYTES: u64 = 28;
+/// Datagrams on their way in one direction. Further ones are dropped.
+const IN_FLIGHT_MAX: usize = 16_384;
+const SOCKET_BUFFER_BYTES: usize = 4 << 20;
+
+/// The traffic of one link, in both directions.
+#[derive(Debug, Serialize)]
+pub(super) struct LinkReport {
+    between: [&'static str; 2],
+    round_trip_ms: u64,
+    bytes: u64,
+    /// Datagrams that did not fit its queue.
+    dropped: u64,
+}
+
+impl LinkReport {
+    pub(super) fn text(&self) -> String {
+        let Self { between: [a, b], round_trip_ms, bytes, dropped } = self;
+        let megabytes = *bytes as f64 / 1e6;
+        format!(
+            "  link {a} to {b}, round trip {round_trip_ms} ms: {megabytes:.1} MB carried, \
+             {dropped} datagrams dropped\n"
+        )
+    }
+}
+
+#[derive(Debug, Default)]
+struct Counters {
+    bytes: AtomicU64,
+    dropped: AtomicU64,
+}
+
+#[derive(Debug)]
+struct Datagram {
+    /// The proxy of its sender.
+    from: Arc<UdpSocket>,
+    to: SocketAddr,
+    bytes: Vec<u8>,
+    sent: Instant,
+}
+
+impl Datagram {
+    async fn deliver(self) {
+        // Its member may have ended.
+        let _ = self.from.send_to(&self.bytes, self.to).await;
+    }
+}
+
+/// The running links. They have a thread of their own, so that the display does not delay them.
+#[derive(Debug)]
+pub(super) struct Continents {
+    _stop: tokio::sync::oneshot::Sender<()>,
+    counters: [Arc<Counters>; 3],
+}
+
+impl Continents {
+    /// The links, for the demo's narration.
+    pub(super) fn sentence() -> String {
+        let [a, b, c] = LINKS.map(|(.., round_trip_ms)| round_trip_ms);
+        let megabits = BYTES_PER_SECOND / 125_000;
+        format!(
+            "emulating three continents: links of {megabits} Mbit/s, with round trips of {a}, {b} \
+             and {c} ms"
+        )
+    }
+
+    /// Starts the links and the members, and waits until all know all.
+    pub(super) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
+        let proxies = (0..count).map(|_| bind()).collect::<io::Result<Vec<_>>>();
+        let proxies = proxies.context("cannot open a port on loopback: try fewer --members")?;
+        let advertised = proxies.iter().map(std::net::UdpSocket::local_addr);
+        let advertised = advertised.collect::<io::Result<Vec<_>>>()?;
+        let setup = Setup {
+            seeds: advertised.first().copied().into_iter().collect(),
+            datagram_bytes: Some(spinglass::DATAGRAM_BYTES_PATH),
+            // Further ports would have no proxy.
+            fixed_port: true,
+            ..setup.clone()
+        };
+        let mut processes = Processes::start_advertising(&advertised, &setup).await?;
+        let runtime = Builder::new_current_thread().enable_all().build()?;
+        let counters = connect(&runtime, proxies, &processes.addresses())?;
+        let (stop, stopped) = tokio::sync::oneshot::channel();
+        std::thread::spawn(move || runtime.block_on(stopped));
+        processes.await_all_known().await?;
+        Ok((Self { _stop: stop, counters }, processes))
+    }
+
+    pub(super) fn report(&self) -> Vec<LinkReport> {
+        let report = |((a, b, round_trip_ms), counters): (_, &Arc<Counters>)| LinkReport {
+            between: [a, b],
+            round_trip_ms,
+            bytes: counters.bytes.load(Ordering::Relaxed),
+            dropped: counters.dropped.load(Ordering::Relaxed),
+        };
+        LINKS.into_iter().zip(&self.counters).map(report).collect()
+    }
+}
+
+fn bind() -> io::Result<std::net::UdpSocket> {
+    let socket = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
+    socket.set_nonblocking(true)?;
+    // The system may allow less.
+    let _ = SockRef::from(&socket).set_recv_buffer_size(SOCKET_BUFFER_BYTES);
+    Ok(socket)
+}
+
+/// Spawns the tasks of the links and of the proxies. `members` has the ports that they are bound to.
+fn connect(
+    runtime: &Runtime,
+    proxies: Vec<std::net::UdpSocket>,
+    members: &[SocketAddr],
+) -> io::Result<[Arc<Counters>; 3]> {
+    let _context = runtime.enter();
+    let mut directions = BTreeMap::new();
+    let counters = LINKS.map(|(a, b, round_trip_ms)| {
+        let (counters, delay) = (Arc::default(), Duration::from_millis(round_trip_ms) / 2);
+        directions.extend([(a, b), (b, a)].map(|ends| (ends, direction(delay, &counters))));
+        counters
+    });
+    let proxies = proxies.into_iter().map(|socket| UdpSocket::from_std(socket).map(Arc::new));
+    let proxies = proxies.collect::<io::Result<Vec<_>>>()?;
+    let ends = || members.iter().copied().zip(proxies.iter().cloned()).enumerate();
+    for (receiver, (to, proxy)) in ends() {
+        let route = |(sender, (address, from))| {
+            (address, (from, directions.get(&(region(sender), region(receiver))).cloned()))
+        };
+        let routes: BTreeMap<SocketAddr, _> = ends().map(route).collect();
+        tokio::spawn(async move {
+            let mut buffer = [0; 2048];
+            loop {
+                // Some systems report here that an earlier datagram found no receiver.
+                let Ok((length, source)) = proxy.recv_from(&mut buffer).await else { continue };
+                let Some((from, link)) = routes.get(&source) else { continue };
+                // Longer ones would not fit a real link either.
+                let Some(bytes) = buffer.get(..length).filter(|_| length < buffer.len()) else {
+                    continue;
+                };
+                let (from, sent) = (Arc::clone(from), Instant::now());
+                let datagram = Datagram { from, to, bytes: bytes.into(), sent };
+                match link {
+                    Some(link) => drop(link.try_send(datagram)),
+                    None => datagram.deliver().await,
+                }
+            }
+        });
+    }
+    Ok(counters)
+}
+
+/// Spawns one direction of a link, and returns its entrance.
+fn direction(delay: Duration, counters: &Arc<Counters>) -> mpsc::Sender<Datagram> {
+    let (entrance, mut datagrams) = mpsc::channel::<Datagram>(IN_FLIGHT_MAX);
+    let (counters, mut busy_until) = (Arc::clone(counters), Instant::now());
+    tokio::spawn(async move {
+        while let Some(datagram) = datagrams.recv().await {
+            if busy_until > datagram.sent + QUEUE_TIME {
+                counters.dropped.fetch_add(1, Ordering::Relaxed);
+                continue;
+            }
+            let bytes = datagram.bytes.len() as u64 + HEADER_BYTES;
+            counters.bytes.fetch_add(bytes, Ordering::Relaxed);
+            let transmission = Duration::from_nanos(bytes * 1_000_000_000 / BYTES_PER_SECOND);
+            busy_until = busy_until.max(datagram.sent) + transmission;
+            sleep_until(busy_until + delay).await;
+            datagram.deliver().await;
+        }
+    });
+    entrance
+}
