@@ -9,7 +9,7 @@ use spinglass_testbed::Agent;
 
 use super::http::Http;
 use super::{Scene, failure, set, status, stdout};
-use crate::agents::wait_for;
+use crate::agents::{start_agent_with, wait_for};
 use crate::machines::require::{Need, require};
 
 /// The verdict and text of `doctor` about the store.
@@ -32,6 +32,20 @@ fn state_alone_makes_the_store_durable() {
     let agent = scene.durable_agent(0, &[]);
     assert_eq!(stdout(agent.ask(&["kv", "get", "colour"])), "blue\n");
     assert_eq!(status(&agent)["id"], id);
+}
+
+#[test]
+fn keepers_that_share_a_machine_tolerate_the_failure_of_an_agent_only() {
+    let first = start_agent_with("shared0", "/", &["--store-expect", "3"]);
+    let others =
+        ["shared1", "shared2"].map(|it| start_agent_with(it, "/", &["--seeds", &first.address]));
+    for agent in [&first].into_iter().chain(&others) {
+        agent.wait_for("/", "nmembers", "3");
+        set(agent, "ready", "yes");
+    }
+    let expected = "1 failure of an agent, but no failure of a machine";
+    wait_for("three keepers work", || first.text(&["kv", "status"]).contains(expected));
+    assert_eq!(status(&first)["tolerated_failures"], 0);
 }
 
 #[test]

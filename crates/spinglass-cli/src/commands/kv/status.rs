@@ -35,7 +35,12 @@ impl StoreStatus {
     }
 
     pub(crate) fn tolerance(&self) -> String {
+        let of_agents =
+            (self.keepers.saturating_sub(1) / 2).saturating_sub(self.failing_keepers.len());
         match self.tolerated_failures {
+            0 if self.usable && of_agents > 0 && (1..3).contains(&self.machines) => {
+                format!("{} of an agent, but no failure of a machine", count(of_agents, "failure"))
+            }
             0 => "no failure".into(),
             failures => count(failures, "failure"),
         }
