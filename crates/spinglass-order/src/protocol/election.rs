@@ -125,7 +125,8 @@ impl Protocol {
             out.send(life, self.ready.generation, Body::Claim(request));
         }
         let wait = if intent == Intent::Lead { self.vote_wait() } else { self.timeouts.claim_wait };
-        out.set_about(Timer::Claim, wait, self.timeouts.claim_spread);
+        // The random part grows with the wait, or candidates that have split a vote stay in step.
+        out.set_about(Timer::Claim, wait, self.timeouts.claim_spread.max(wait / 2));
     }
 
     /// Grants or refuses a vote.
@@ -182,6 +183,12 @@ impl Protocol {
             // It gets the time to open its term.
             let wait = self.vote_wait() + self.timeouts.claim_wait;
             out.set_about(Timer::Claim, wait, self.timeouts.claim_spread);
+        } else if matches!(self.role, Role::Candidate(Candidate { intent: Intent::Ask, .. }))
+            && (request.last, self.own) > (self.ready.at, from)
+        {
+            // Two pre-votes have crossed. If both went on, they would split the vote. So the one
+            // with the shorter log, or else the greater name, waits for its next timeout.
+            self.role = Role::Follower;
         }
         let VoteRequest { epoch: term, view, intent, .. } = request;
         let body = Body::Grant(Vote { epoch: term, view, claimer: from, intent });
