@@ -60,6 +60,10 @@ impl Tree {
         self.heads.iter().chain(&self.agents).copied().zip(self.sizes.iter().copied())
     }
 
+    pub(super) fn heads(&self) -> impl Iterator<Item = SocketAddr> {
+        self.heads.iter().copied()
+    }
+
     /// Whether this agent hands packets to any other.
     pub(crate) const fn hands_on(&self) -> bool {
         !self.heads.is_empty() || !self.agents.is_empty() || !self.spares.is_empty()

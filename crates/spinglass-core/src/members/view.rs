@@ -405,6 +405,23 @@ impl Members {
         headed.collect()
     }
 
+    /// For each head of another zone that this member hands a packet to, and that is among the
+    /// `unresponsive` addresses, another representative of that zone.
+    pub(crate) fn substitutes(
+        &mut self,
+        packet: &PacketKey,
+        shape: TreeShape,
+        unresponsive: &[SocketAddr],
+    ) -> Vec<SocketAddr> {
+        let substitute = |head: SocketAddr, view: &View| {
+            let row = view.zones.iter().find_map(|table| table.child(table.child_of(head)?))?;
+            row.contacts().iter().copied().find(|other| !unresponsive.contains(other))
+        };
+        let tree = self.tree(packet, shape);
+        let heads = tree.heads().filter(|head| unresponsive.contains(head));
+        heads.filter_map(|head| substitute(head, &self.view)).collect()
+    }
+
     /// Whether the group has as many members as two regions of this member's size, rounded.
     pub(crate) const fn has_other_regions(&self) -> bool {
         self.view.doublings > 0

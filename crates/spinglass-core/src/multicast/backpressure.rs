@@ -10,11 +10,12 @@
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use super::keep::TAIL_ROUNDS;
 use super::patience::round_trip_to;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::Dissemination;
-use crate::id::{MemberId, StreamId, TopicId};
+use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::rating::{PacketKey, Rating};
 use crate::time::Instant;
 use crate::transport::{Delay, Subtree, WINDOW_INITIAL, cost};
@@ -35,6 +36,8 @@ pub(super) struct Upstream {
     dropping_until: u32,
     /// The last two members that have forwarded new packets. No other one is believed.
     parents: [u32; 2],
+    /// The number after the last packet that they have forwarded.
+    forwarded: u64,
 }
 
 const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
@@ -42,7 +45,8 @@ const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
 }
 
 impl Upstream {
-    pub(super) const fn note_parent(&mut self, parent: MemberId) {
+    pub(super) const fn on_forwarded(&mut self, parent: MemberId, Sequence(sequence): Sequence) {
+        self.forwarded = sequence.saturating_add(1);
         if self.parents[0] != fingerprint(parent) {
             self.parents = [fingerprint(parent), self.parents[0]];
         }
@@ -174,6 +178,16 @@ impl Multicast {
         Some(stream.arrived + pause + round_trip_to(id.sender, cx)).filter(|until| *until > cx.now)
     }
 
+    /// Whether packets of a sender wait on their way here, and others have come lately.
+    pub(crate) fn is_arriving(&self, topic: TopicId, sender: MemberId) -> bool {
+        let ids =
+            self.streams.of_topic(topic).filter(|id| (id.topic, id.sender) == (topic, sender));
+        ids.filter_map(|id| self.streams.get(&id)).any(|stream| {
+            stream.upstream.delays(self.round)
+                && stream.newest.quiet_rounds(self.round) <= TAIL_ROUNDS
+        })
+    }
+
     /// Whether a stream's repairs compete with its new packets: in this member's socket, or on a
     /// full path. They are then requested sparingly, the oldest first.
     pub(super) fn is_congested(&self, stream: &Stream) -> bool {
@@ -189,9 +203,16 @@ impl Multicast {
             it.upstream.drops(self.round) || is_narrow && self.expected_until(&it.id, cx).is_some()
         };
         self.is_link_full = self.streams.active().any(is_late);
+        let reliable = self.starts.as_ref().map(|starts| &starts.skipping);
+        let due = cx.now + 2 * self.config.round;
         for stream in self.streams.active_mut().filter(|it| it.upstream.delays(self.round)) {
             // Its repairs take longer, too.
             stream.slept(1);
+            let is_reliable = reliable.is_some_and(|it| it.contains(&stream.id.topic.plain()));
+            if is_reliable && !stream.upstream.drops(self.round) {
+                // The parent's queue has all later packets, however long they take.
+                stream.expect_from(stream.upstream.forwarded, due, self.round);
+            }
         }
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         for (to, id, flow) in cx.paths.windows().into_iter().flat_map(|windows| windows.flows()) {

@@ -334,6 +334,7 @@ impl Multicast {
         self.loss.end_round();
         self.peers.on_round(round);
         self.follow_queues(cx);
+        self.find_stalled(cx);
         self.on_pace_round(cx);
         cx.stats.loss_ppm = self.loss.ppm;
         // A wait that reordering has lengthened shrinks again.
@@ -383,6 +384,11 @@ impl Multicast {
         let (least, most) = (self.config.give_up_rounds_min, self.config.give_up_rounds_max);
         self.give_up_rounds = rounds.clamp(least.into(), most.into());
         self.multicast_from = plan::crowd(count, loss).max(MULTICAST_REQUESTS_MIN);
+    }
+
+    /// Whether a topic's subscribers recover lost messages by themselves.
+    pub(crate) fn skips_stale(&self, topic: TopicId) -> bool {
+        self.starts.as_ref().is_some_and(|starts| starts.skipping.contains(&topic.plain()))
     }
 
     pub(crate) fn skip_stale(&mut self, topic: TopicId) {

@@ -32,6 +32,11 @@ const OVERTAKING_BYTES_MAX: usize = 2 << 10;
 const OVERTAKEN_TOPICS_MAX: usize = 256;
 /// Topics that are examined at once for one that is not blocked.
 const TURNS_TRIED: usize = 16;
+/// Maximum number of stalled topics. Further ones count against the shared limit. One turn must be
+/// left for the others.
+const STALLED_MAX: usize = TURNS_TRIED - 1;
+/// The longest burst that is also sent past an unresponsive member.
+const BYPASS_PACKETS_MAX: u64 = 4;
 /// Topics of the latest packets that are remembered, to draw the receivers that set the pace.
 const LATEST_TOPICS_MAX: usize = 64;
 
@@ -169,6 +174,32 @@ impl Multicast {
     /// Bytes of messages waiting to be sent.
     pub(crate) fn waiting(&self) -> usize {
         self.queue.bytes()
+    }
+
+    /// The same without those of stalled topics.
+    pub(crate) fn shared_waiting(&self) -> usize {
+        self.queue.shared_bytes(true) + self.queue.shared_bytes(false)
+    }
+
+    pub(crate) fn is_stalled(&self, topic: TopicId) -> bool {
+        self.queue.stalled_bytes(topic).is_some()
+    }
+
+    /// Checks that the queue has room for a message. The error is the limit.
+    pub(crate) fn check_room(&self, topic: TopicId, bytes: usize) -> Result<(), usize> {
+        let reserve = if topic.is_for_all() { self.urgent_bytes_max() } else { 0 };
+        let limit = self.queue_bytes_max() + reserve;
+        let waiting = self.queue.stalled_bytes(topic).unwrap_or_else(|| self.shared_waiting());
+        if waiting > 0 && waiting + bytes > limit { Err(limit) } else { Ok(()) }
+    }
+
+    /// Finds the topics that are stalled in this round.
+    pub(super) fn find_stalled(&mut self, cx: &mut Cx<'_>) {
+        let waiting = |topic| Some((topic, self.senders.get(&topic)?.waiting()));
+        let topics = self.queue.topics().take(OVERTAKEN_TOPICS_MAX);
+        let stalled = topics.filter(|topic| self.is_blocked(*topic, cx)).filter_map(waiting);
+        let stalled = stalled.take(STALLED_MAX).collect();
+        self.queue.set_stalled(stalled);
     }
 
     /// A topic with a few bytes that leave now, ahead of other topics' backlog.
@@ -318,7 +349,24 @@ impl Multicast {
                 cx.outbox.packets(id, Way::Tree { zones_only: true }, start, until);
             }
         }
+        self.bypass_unresponsive(id, start, until, cx);
         self.watch_tail(id, cx);
         self.make_room(id, cx.now);
+    }
+
+    /// Sends a few packets that others wait for to a second representative of a zone, if its head
+    /// has stopped answering. Repair would take a round trip more, for each step of an election.
+    fn bypass_unresponsive(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
+        let is_awaited = id.topic.is_for_all() || self.skips_stale(id.topic);
+        if !is_awaited || until - start > BYPASS_PACKETS_MAX {
+            return;
+        }
+        let unresponsive = cx.paths.unresponsive(cx.now);
+        if !unresponsive.is_empty() {
+            let (packet, shape) = (self.key(&id, start), self.config.tree_shape());
+            for to in cx.members.substitutes(&packet, shape, &unresponsive) {
+                cx.outbox.packets(id, Way::Repair(to), start, until);
+            }
+        }
     }
 }

@@ -115,7 +115,7 @@ impl Multicast {
         let bytes = rest.iter().map(|candidate| candidate.packet.bytes.len()).sum();
         stream.append(held, &last.packet.header, cx.now, self.round);
         stream.count_received(rest.len(), bytes);
-        stream.upstream.note_parent(last.from);
+        stream.upstream.on_forwarded(last.from, last.packet.header.sequence);
         self.buffered.packets += rest.len();
         self.buffered.bytes += bytes;
         cx.stats.packets_received += rest.len() as u64;
@@ -232,7 +232,7 @@ impl Multicast {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let accepted = stream.accept(&packet.header, held, age, cx.now, round);
         if *via == Via::Spread {
-            stream.upstream.note_parent(candidate.from);
+            stream.upstream.on_forwarded(candidate.from, packet.header.sequence);
         }
         self.buffered.packets += 1;
         self.buffered.bytes += packet.bytes.len();

@@ -1,6 +1,10 @@
 //! The topics with messages that wait to be sent, and whose turn it is.
+//!
+//! Topics share one limit on the bytes that wait. A topic that full paths hold back is *stalled*,
+//! and has that limit to itself, so that its backlog keeps no other topic's messages out.
 
 use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
 use core::ops::Bound;
 
 use super::{LEAF_HEADER_BYTES, proof_bytes};
@@ -11,6 +15,8 @@ pub(super) struct SendQueue {
     usual: Lane,
     /// Messages for all subscribers, which go first.
     urgent: Lane,
+    /// The stalled topics, and their bytes.
+    stalled: Vec<(TopicId, usize)>,
 }
 
 #[derive(Debug, Default)]
@@ -22,10 +28,14 @@ struct Lane {
 }
 
 impl Lane {
-    /// Each further topic needs a packet and a signature of its own, however short its messages.
     fn bytes(&self) -> usize {
-        self.bytes + self.topics.len().saturating_sub(1) * (LEAF_HEADER_BYTES + proof_bytes(1))
+        cost(self.topics.len(), self.bytes)
     }
+}
+
+/// Each further topic needs a packet and a signature of its own, however short its messages.
+const fn cost(topics: usize, bytes: usize) -> usize {
+    bytes + topics.saturating_sub(1) * (LEAF_HEADER_BYTES + proof_bytes(1))
 }
 
 impl SendQueue {
@@ -38,6 +48,27 @@ impl SendQueue {
         } else if before == 0 {
             lane.topics.insert(topic);
         }
+        self.stalled.retain_mut(|(stalled, bytes)| {
+            *bytes = if *stalled == topic { after } else { *bytes };
+            *bytes > 0
+        });
+    }
+
+    pub(super) fn set_stalled(&mut self, stalled: Vec<(TopicId, usize)>) {
+        self.stalled = stalled;
+    }
+
+    /// The bytes that wait on a topic, if it is stalled.
+    pub(super) fn stalled_bytes(&self, topic: TopicId) -> Option<usize> {
+        self.stalled.iter().find(|(stalled, _)| *stalled == topic).map(|(_, bytes)| *bytes)
+    }
+
+    /// The bytes of one lane's topics that are not stalled.
+    pub(super) fn shared_bytes(&self, is_urgent: bool) -> usize {
+        let lane = if is_urgent { &self.urgent } else { &self.usual };
+        let stalled = self.stalled.iter().filter(|(topic, _)| topic.is_for_all() == is_urgent);
+        let (topics, bytes) = stalled.fold((0, 0), |sum, (_, bytes)| (sum.0 + 1, sum.1 + bytes));
+        cost(lane.topics.len() - topics, lane.bytes - bytes)
     }
 
     pub(super) fn bytes(&self) -> usize {

@@ -297,7 +297,8 @@ impl Stream {
             *slot = Slot::Held(held);
         }
         let filled = self.holes.remove(&sequence);
-        if filled.is_some_and(|hole| hole.is_kept) && self.is_retained(sequence) {
+        if filled.is_some_and(|hole| hole.is_kept || self.is_replayed) && self.is_retained(sequence)
+        {
             self.fetched_round = round;
         }
         self.note_new(now, round);
@@ -594,6 +595,13 @@ impl Stream {
     /// Notes that this member has slept through some rounds, in which it could ask for nothing.
     pub(super) fn slept(&mut self, rounds: u16) {
         self.holes.values_mut().for_each(|hole| hole.slept = hole.slept.saturating_add(rounds));
+    }
+
+    /// Notes that the packets from a number on are on their way, and not missing before a time.
+    pub(super) fn expect_from(&mut self, from: u64, due: Instant, round: u32) {
+        for (_, hole) in self.holes.range_mut(from..) {
+            *hole = Hole::new(due, round, hole.load);
+        }
     }
 
     /// Gives up packets that have been missing for `rounds` in which this member was awake, or for

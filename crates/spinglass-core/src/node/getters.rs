@@ -172,9 +172,16 @@ impl Node {
         self.multicast.waiting()
     }
 
+    /// Those of these bytes that count against the limit of a topic that is not
+    /// [stalled](Self::is_stalled).
+    #[must_use]
+    pub fn shared_queue_bytes(&self) -> usize {
+        self.multicast.shared_waiting()
+    }
+
     /// The most bytes that may wait to be sent: those that leave in some milliseconds at the
     /// present pace, and never more than `multicast.send_queue_bytes`. An empty queue takes any
-    /// message.
+    /// message. Each stalled topic has this limit to itself.
     #[must_use]
     pub fn queue_bytes_max(&self) -> usize {
         self.multicast.queue_bytes_max()

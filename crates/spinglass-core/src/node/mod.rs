@@ -433,12 +433,8 @@ impl Node {
                 trust.check_publish(topic, &node.members).map_err(PublishError::Denied)?;
             }
             node.multicast.begin_pace(node.members.count(), now.monotonic);
-            let reserve = if topic.is_for_all() { node.multicast.urgent_bytes_max() } else { 0 };
-            let limit = node.multicast.queue_bytes_max() + reserve;
-            let waiting = node.multicast.waiting();
-            if waiting > 0 && waiting + draft.bytes() > limit {
-                return Err(PublishError::Full { limit });
-            }
+            let room = node.multicast.check_room(topic, draft.bytes());
+            room.map_err(|limit| PublishError::Full { limit })?;
             node.stats.messages_published += 1;
             node.multicast.publish(topic, draft, now.monotonic);
             Ok(())

@@ -122,6 +122,25 @@ impl Node {
         gaps
     }
 
+    /// Whether a topic's messages have waited for full paths when this round began, and still wait.
+    #[must_use]
+    pub fn is_stalled(&self, topic: TopicId) -> bool {
+        self.multicast.is_stalled(topic)
+    }
+
+    /// Whether the send queue has room for a message of this size.
+    #[must_use]
+    pub fn has_room(&self, topic: TopicId, bytes: usize) -> bool {
+        self.multicast.check_room(topic, bytes).is_ok()
+    }
+
+    /// Whether a member's packets on a topic are coming in over a full path, so that more of them
+    /// are on their way. Messages for all subscribers have a topic of their own.
+    #[must_use]
+    pub fn is_arriving(&self, topic: TopicId, sender: MemberId) -> bool {
+        self.multicast.is_arriving(topic, sender)
+    }
+
     /// The next packet of a stream to be delivered, if the stream is known. A replay sets it back.
     #[must_use]
     pub fn delivery_position(&self, stream: &StreamId) -> Option<Sequence> {

@@ -17,7 +17,7 @@ use crate::members::Introductions;
 use crate::multicast::{Cx, Held};
 use crate::security::crypto::Crypto;
 use crate::time::Instant;
-use crate::transport::{FlowId, Queued, Sent, cost};
+use crate::transport::{FlowId, Publisher, Queued, Sent, cost};
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort};
 use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
 use crate::wire::link::{Link, OVERHEAD_BYTES};
@@ -129,6 +129,8 @@ impl Node {
     ) {
         let is_own = flow.stream.sender == self.own.id();
         let rtt = if is_own { core::time::Duration::ZERO } else { self.path_table.longest() };
+        let publisher =
+            Publisher { rtt, is_reliable: self.multicast.skips_stale(flow.stream.topic) };
         for to in paths {
             let held = self.multicast.packets(&flow.stream);
             let queued = |sequence| Some(Queued::new(sequence, held(sequence)?.clone(), now));
@@ -136,7 +138,7 @@ impl Node {
                 (*to, port),
                 flow,
                 sequences.clone().filter_map(queued),
-                rtt,
+                publisher,
                 now,
             );
         }

@@ -73,6 +73,8 @@ struct Record {
     outlier: Option<(Duration, Instant)>,
     /// When it last got a sample, or a requested probe was sent.
     used: Option<Instant>,
+    /// When the probe or request was sent that gave the last sample.
+    answered: Instant,
     /// The share of recent probes that got no answer, in parts per million.
     probe_loss_ppm: u32,
 }
@@ -110,6 +112,18 @@ impl PathTable {
     /// Whether the last answers on most paths have waited in a long queue, as of the last round.
     pub(crate) fn has_long_queue(&self) -> bool {
         self.0.as_ref().is_some_and(|paths| paths.has_long_queue)
+    }
+
+    /// The addresses that have let a probe time out, and have answered nothing that was sent later.
+    pub(crate) fn unresponsive(&self, now: Instant) -> Vec<SocketAddr> {
+        let Some(paths) = &self.0 else { return Vec::new() };
+        let is_overdue = |probe: &&Probe| {
+            paths.records.get(&probe.to).is_some_and(|record| {
+                let timeout = record.rtt.map_or(RTT_MAX, |rtt| rtt.timeout() + NOISE);
+                record.answered < probe.sent && now.since(probe.sent) > timeout
+            })
+        };
+        paths.probes.iter().filter(is_overdue).map(|probe| probe.to).collect()
     }
 
     /// When a path was last measured or probed.
@@ -315,7 +329,7 @@ impl Record {
 
     fn add(&mut self, sent: Instant, now: Instant) {
         let sample = now.since(sent);
-        self.used = Some(now);
+        (self.used, self.answered) = (Some(now), self.answered.max(sent));
         let is_much_shorter = self.is_much_shorter(sample);
         let Some(rtt) = self.rtt.as_mut().filter(|_| !is_much_shorter) else {
             (self.rtt, self.samples, self.outlier) = (Some(Rtt::new(sample)), 1, None);

@@ -33,6 +33,8 @@ const FLOWS_FULL: usize = 64;
 /// A flow that needs this long to leave, and has so many datagrams, is too long.
 const QUEUE_TIME: Duration = Duration::from_secs(2);
 const QUEUE_DATAGRAMS: u64 = 32;
+/// A reliable flow may have this many bytes at any rate: half of a path's limit.
+const RELIABLE_BYTES: u64 = 4 << 20;
 /// The time that a publisher has to stop, beside two round trips.
 const STOP_TIME: Duration = Duration::from_millis(250);
 /// For how long a repair may wait, beside a round trip. Then another member is asked for it.
@@ -51,6 +53,14 @@ pub(crate) struct Sent {
     pub(crate) stream: Option<StreamId>,
     /// Whether it comes from the path's queue.
     pub(crate) has_waited: bool,
+}
+
+/// The source of a flow, as far as it decides how much of the flow may wait.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Publisher {
+    pub(crate) rtt: Duration,
+    /// Whether its receivers fetch what is dropped, so that dropping saves the path nothing.
+    pub(crate) is_reliable: bool,
 }
 
 /// A receiver's report on the subscribers behind it.
@@ -141,11 +151,16 @@ impl Window {
     }
 
     /// Notes that a request leaves. Returns the stream that it names: one whose subscribers are
-    /// blocked, if no data has been sent since the last request.
+    /// blocked, if no data has been sent since the last request. The streams that wait here take
+    /// turns with the one that was sent last, which would otherwise hide them.
     pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
         let is_poll = self.flight.unrequested() == 0;
         let blocked = self.blocked_reports(now).next().filter(|_| is_poll);
-        let stream = blocked.map(|report| report.stream).or(self.stream);
+        let is_hidden =
+            |id: &&FlowId| id.kind() == PacketKind::Spread && Some(id.stream) != self.stream;
+        let hidden = || self.queue.flows().map(|(id, _)| id).filter(is_hidden);
+        let waiting = hidden().nth(number as usize % (hidden().count() + 1)).map(|id| id.stream);
+        let stream = blocked.map(|report| report.stream).or(waiting).or(self.stream);
         self.flight.on_request(number, stream, now);
         stream
     }
@@ -176,17 +191,18 @@ impl Window {
         self.retries > 0 && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
     }
 
-    /// Adds a packet to the queue. Returns `false` if it is dropped. `rtt`: that to its publisher.
+    /// Adds a packet to the queue. Returns `false` if it is dropped.
     pub(super) fn push(
         &mut self,
         id: FlowId,
         port: Option<ReplyPort>,
         queued: Queued,
-        rtt: Duration,
+        Publisher { rtt, is_reliable }: Publisher,
     ) -> bool {
         let rate = self.bbr.bandwidth();
         let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
-        let bytes = bytes.max(QUEUE_DATAGRAMS * self.datagram);
+        let bytes =
+            bytes.max(if is_reliable { RELIABLE_BYTES } else { QUEUE_DATAGRAMS * self.datagram });
         self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt })
     }
 

@@ -10,7 +10,7 @@ use core::time::Duration;
 
 use super::frames::{Answer, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
-use super::window::{Sent, Step, Window};
+use super::window::{Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
@@ -124,19 +124,19 @@ impl Windows {
         self.window(to, now).on_sent(sent, now)
     }
 
-    /// Lets packets wait for a path. `rtt`: the round trip to their publisher.
+    /// Lets packets wait for a path.
     pub(crate) fn enqueue(
         &mut self,
         (to, port): (SocketAddr, Option<ReplyPort>),
         flow: FlowId,
         packets: impl Iterator<Item = Queued>,
-        rtt: Duration,
+        publisher: Publisher,
         now: Instant,
     ) {
         let has_room = self.queued < QUEUED_BYTES_MAX || flow.stream.topic.is_for_all();
         let window = self.window(to, now);
         let before = window.queue.bytes();
-        let added = packets.map(|queued| has_room && window.push(flow, port, queued, rtt));
+        let added = packets.map(|queued| has_room && window.push(flow, port, queued, publisher));
         let dropped = added.filter(|is_added| !is_added).count() as u64;
         self.queued += window.queue.bytes() - before;
         self.dropped += dropped;

@@ -455,6 +455,12 @@ impl Protocol {
         matches!(self.role, Role::Sequencer(_))
     }
 
+    /// Whether this member is the leader, or has heard from one lately.
+    #[must_use]
+    pub const fn has_leader(&self) -> bool {
+        self.has_leader
+    }
+
     /// Whether nothing new can be delivered, since no sequencer is heard.
     #[must_use]
     pub const fn is_paused(&self) -> bool {

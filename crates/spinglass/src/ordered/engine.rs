@@ -11,7 +11,7 @@ use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::placement::Profile;
 use spinglass_order::{
     Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
-    RoundTrips, Settings, View, ViewMember,
+    Settings, View, ViewMember,
 };
 
 use super::application::OrderedView;
@@ -23,6 +23,7 @@ use super::position::Position;
 use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
 use super::rights::Right;
+use super::round_trips::Reading;
 use super::snapshot_transfer::{SnapshotTransfer, core_id};
 use super::snapshot_writer::Saved;
 use super::wal_buffer::{WalBuffer, Write};
@@ -39,7 +40,7 @@ const SUPERSEDED_MAX: usize = 8;
 /// Bytes of packets sent in one answer. The asker asks again for the rest.
 const ANSWER_BYTES: usize = 1 << 20;
 /// A larger answer may still be in flight when its request is repeated.
-const LARGE_ANSWER_BYTES: usize = 64 << 10;
+pub(super) const LARGE_ANSWER_BYTES: usize = 64 << 10;
 /// The time for which large answers are remembered.
 const LARGE_ANSWERS_KEPT: Duration = Duration::from_secs(40);
 /// Maximum responses per second. Further requesters retry at another member.
@@ -69,6 +70,7 @@ pub(super) struct Engine {
     next: u64,
     /// The position of the last delivered message.
     position: Position,
+    paths: Reading,
     lacking: Option<MissingPayloads>,
     /// Earlier requests whose responses have not ended. The first message of a response often makes
     /// the protocol want another sender's, and the rest is still needed.
@@ -170,6 +172,7 @@ impl Engine {
             restored: restored.filter(|_| is_inside),
             next,
             position: Position::default(),
+            paths: Reading::default(),
             lacking: None,
             superseded: VecDeque::new(),
             supplier: None,
@@ -196,8 +199,9 @@ impl Engine {
         self.member.yield_when_paused();
     }
 
-    pub(super) fn set_round_trips(&mut self, round_trips: RoundTrips) {
-        self.member.set_round_trips(round_trips);
+    pub(super) fn set_paths(&mut self, reading: Reading) {
+        self.member.set_round_trips(reading.round_trips);
+        self.paths = reading;
     }
 
     /// The time for a request and its response, if either needs one repair.
@@ -765,7 +769,14 @@ impl Engine {
             self.lacking = None;
             return;
         }
-        if self.announced.is_some_and(|(it, until)| it == (sender, rest.from) && now < until) {
+        // A copy would only take the link from the original. A later message shows that this is lost.
+        let later = Packets { from: rest.from, until: u64::MAX };
+        let is_on_its_way = self.paths.arriving.contains(&core_id(sender))
+            && self.payloads.some(sender, later).next().is_none();
+        let is_announced =
+            self.announced.is_some_and(|(it, until)| it == (sender, rest.from) && now < until);
+        let is_answered = self.paths.is_response_arriving && lacking.asked.is_some();
+        if is_on_its_way || is_announced || is_answered {
             (lacking.first, lacking.deadline) = (rest.from, deadline);
             return;
         }

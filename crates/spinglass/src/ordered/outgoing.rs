@@ -88,9 +88,11 @@ impl Outgoing {
         self.payload.push_back((number, message));
     }
 
-    /// Queues a snapshot chunk.
+    /// Queues a snapshot chunk, or a part of a large response, if there is space.
     pub(super) fn part(&mut self, group: &Group, part: Draft) {
-        self.parts.add(group, part);
+        if self.parts.bytes < BYTES_MAX {
+            self.parts.add(group, part);
+        }
     }
 
     /// Adds a control message, if there is space.
@@ -125,7 +127,7 @@ impl Outgoing {
     fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
-        let (capacity, is_free) = inbox.capacity();
+        let (capacity, is_free) = inbox.capacity(group.topic());
         self.capacity = capacity;
         if !is_free {
             return None;

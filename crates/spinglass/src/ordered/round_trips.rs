@@ -1,8 +1,9 @@
-//! Has the core measure the paths that an ordered group's timeouts depend on.
+//! Has the core measure the paths that an ordered group's timeouts depend on, and report the
+//! transfers that are still under way.
 
 use std::time::Duration;
 
-use spinglass_core::{Driver, MemberId, Now};
+use spinglass_core::{Driver, MemberId, Now, TopicId};
 use spinglass_order::{Protocol, RoundTrips};
 
 use super::snapshot_transfer::core_id;
@@ -17,7 +18,18 @@ const IDLE_PROBE_INTERVAL: Duration = Duration::from_secs(15);
 pub(super) struct RoundTripMeter {
     next_reading: Duration,
     next_probe: Duration,
+    has_leader: bool,
     peers: Peers,
+}
+
+/// The state of a member's paths.
+#[derive(Debug, Default)]
+pub(super) struct Reading {
+    pub(super) round_trips: RoundTrips,
+    /// The members whose messages are coming in over a full path, while this one lacks some.
+    pub(super) arriving: Vec<MemberId>,
+    /// Whether a large response does.
+    pub(super) is_response_arriving: bool,
 }
 
 /// The members that one member waits for.
@@ -30,30 +42,43 @@ struct Peers {
 }
 
 impl RoundTripMeter {
-    /// The present round trips, if a reading is due.
+    /// A new reading, if one is due. The topics are those of the group's messages, and of large
+    /// responses to this member.
     pub(super) async fn read(
         &mut self,
         now: Duration,
         protocol: &Protocol,
+        [messages, responses]: [TopicId; 2],
         shared: &Shared,
-    ) -> Option<RoundTrips> {
-        if now < self.next_reading {
+    ) -> Option<Reading> {
+        // The probes then show at once which keepers are gone.
+        let had_leader = std::mem::replace(&mut self.has_leader, protocol.has_leader());
+        if now < self.next_reading && (self.has_leader || !had_leader) {
             return None;
         }
         let peers = Peers::of(protocol);
-        let is_busy = protocol.latest().at.index > protocol.committed() || protocol.is_paused();
+        let is_busy = protocol.latest().at.index > protocol.committed() || !protocol.has_leader();
         // A group may have any number of learners, which must not all probe its keepers.
         let probes =
             !protocol.is_learner() && (is_busy || now >= self.next_probe || peers != self.peers);
         (self.next_reading, self.peers) = (now + READ_INTERVAL, peers.clone());
-        let (round_trips, is_complete) =
-            shared.act(move |driver, now| peers.measure(driver, now, probes)).await?;
+        let is_behind = protocol.latest().at.index > protocol.delivered().at.index;
+        let members = protocol.latest().members.iter().take_while(|_| is_behind);
+        let mut members: Vec<MemberId> = members.map(|member| core_id(member.life)).collect();
+        let read = move |driver: &mut Driver, now| {
+            let (round_trips, is_complete) = peers.measure(driver, now, probes);
+            let node = driver.node();
+            let is_response_arriving = members.iter().any(|it| node.is_arriving(responses, *it));
+            members.retain(|member| node.is_arriving(messages, *member));
+            (Reading { round_trips, arriving: members, is_response_arriving }, is_complete)
+        };
+        let (reading, is_complete) = shared.act(read).await?;
         if probes {
             // A probe may be lost, or a keeper's address not be known yet.
             let pause = if is_complete { IDLE_PROBE_INTERVAL } else { READ_INTERVAL * 4 };
             self.next_probe = now + pause;
         }
-        Some(round_trips)
+        Some(reading)
     }
 }
 

@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_core::{Draft, MemberId, Message};
+use spinglass_core::{Draft, MemberId, Message, TopicId};
 use spinglass_order::message::{Join, To};
 use spinglass_order::placement::Profile;
 use spinglass_order::{Generation, Incarnation, Input, Life, Packets};
@@ -19,7 +19,7 @@ use super::application::{
 };
 use super::builder::is_wide;
 use super::control::ControlMessage;
-use super::engine::{Engine, Step};
+use super::engine::{Engine, LARGE_ANSWER_BYTES, Step};
 use super::gate::Progress;
 use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
@@ -130,6 +130,8 @@ pub(super) struct Task {
     start: Instant,
     group: Group,
     log: Group,
+    /// The topic by which this member is reached.
+    own_topic: TopicId,
     /// The topics by which single members are reached.
     members: BTreeMap<MemberId, Group>,
     /// The payload's topic, the log's, and this member's own.
@@ -183,7 +185,9 @@ impl Task {
     ) -> Self {
         let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
+        let own_topic = log.for_member(core_id(engine.member().protocol().own())).topic();
         Self {
+            own_topic,
             engine,
             options,
             rights: Rights::default(),
@@ -254,8 +258,9 @@ impl Task {
 
     async fn learn_round_trips(&mut self) {
         let (now, protocol) = (self.now(), self.engine.member().protocol());
-        if let Some(round_trips) = self.meter.read(now, protocol, self.group.shared()).await {
-            self.engine.set_round_trips(round_trips);
+        let topics = [self.group.topic(), self.own_topic];
+        if let Some(reading) = self.meter.read(now, protocol, topics, self.group.shared()).await {
+            self.engine.set_paths(reading);
         }
     }
 
@@ -649,11 +654,25 @@ impl Task {
     /// Publishes all that waits, as far as there is space. Returns this member's own messages that
     /// left.
     fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
+        // Large payloads are not urgent: heartbeats and votes would wait behind them. A large
+        // response lies between its announcement and its end.
+        let mut is_large = false;
         while let Some((to, control)) = self.engine.poll_control() {
+            let is_bulk = is_large
+                || matches!(&control, ControlMessage::Payload(.., it) if it.len() > LARGE_ANSWER_BYTES);
             match to {
                 To::All => self.outgoing.control(&self.log, self.draft(&control)),
+                To::One(life) if is_bulk => {
+                    let group = self.member(core_id(life)).clone();
+                    self.outgoing.part(&group, self.draft(&control));
+                }
                 To::One(life) => self.post_to(core_id(life), &control),
             }
+            is_large = match control {
+                ControlMessage::Wait(..) => true,
+                ControlMessage::Payload(..) => is_large,
+                _ => false,
+            };
         }
         if self.outgoing.is_empty()
             && self.engine.is_sending_snapshot()

@@ -136,6 +136,8 @@ struct State {
     core_bytes: usize,
     /// The topic, and the bytes of it, that may still come before the task has to wake up.
     gathering: Option<(TopicId, usize)>,
+    /// The topics whose further messages are refused, since earlier ones wait in the task.
+    parked: Vec<TopicId>,
     commands: VecDeque<Command>,
     commands_taken: u64,
     /// The sleeping task.
@@ -225,13 +227,14 @@ pub(crate) struct Capacity {
     pub(crate) bytes: usize,
     /// Bytes that urgent messages may add beyond that.
     pub(crate) urgent_bytes: usize,
-    /// Whether the send queue is empty: then it accepts a message of any size.
+    /// Whether the send queue is empty, apart from stalled topics: then it accepts a message of any
+    /// size.
     pub(crate) empty: bool,
     /// Maximum bytes that may wait there.
     pub(crate) most: usize,
     /// Whether messages have waited there for the pace all the time.
     pub(crate) is_slow: bool,
-    /// Bytes that wait there.
+    /// Bytes that wait there, or are parked.
     pub(crate) waiting: usize,
     /// The topic whose messages wait there for each other, and the bytes that may join them.
     pub(crate) gathering: Option<(TopicId, usize)>,
@@ -266,6 +269,9 @@ impl Inbox {
         if state.closed {
             return Err(Refused::Closed);
         }
+        if state.parked.contains(&topic) {
+            return Err(Refused::Full(draft));
+        }
         let (most, bytes) = (state.bytes_max(by), draft.bytes());
         let added = if topic.is_for_all() {
             state.urgent.add(topic, draft, URGENT_BYTES_MAX)
@@ -278,12 +284,22 @@ impl Inbox {
         added.map_err(Refused::Full)
     }
 
-    /// The byte limit for a blocking caller, and whether the queue is below it.
-    pub(crate) fn capacity(&self) -> (usize, bool) {
+    /// Names the topics whose messages are [parked](super::parked).
+    pub(crate) fn set_parked(&self, topics: impl Iterator<Item = TopicId>) {
+        let topics: Vec<TopicId> = topics.collect();
+        let former = std::mem::replace(&mut self.lock().parked, topics.clone());
+        if former.iter().any(|topic| !topics.contains(topic)) {
+            self.space.notify_waiters();
+        }
+    }
+
+    /// The byte limit for a blocking caller, and whether the queue is below it and takes a topic.
+    pub(crate) fn capacity(&self, topic: TopicId) -> (usize, bool) {
         let state = self.lock();
         let (most, Lane { messages, bytes, .. }) =
             (state.bytes_max(Caller::Blocking), &state.messages);
-        (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
+        let is_free = *bytes < most && messages.len() < INBOX_MESSAGES_MAX;
+        (most, is_free && !state.parked.contains(&topic))
     }
 
     /// Bytes that wait here and in the core, and the most that may wait there.
@@ -543,7 +559,7 @@ mod tests {
         let inbox = Inbox::default();
         let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Blocking).is_ok();
         assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);
-        assert_eq!(inbox.capacity(), (16 << 10, false));
+        assert_eq!(inbox.capacity(TOPIC), (16 << 10, false));
         publish(&inbox, TOPIC, vec![0; 100 << 10].into()).unwrap();
     }
 }

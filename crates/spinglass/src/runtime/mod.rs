@@ -11,6 +11,7 @@ pub(crate) mod incarnation;
 pub(crate) mod layer;
 pub(crate) mod linger;
 mod naming;
+mod parked;
 pub(crate) mod record;
 pub(crate) mod state_file;
 pub(crate) mod state_lock;

@@ -6,6 +6,7 @@ use spinglass_core::{Driver, Now, TopicId};
 
 use super::exchange::Exchange;
 use super::inbox::Mark;
+use super::parked::Parked;
 
 /// Topics without a handle whose last messages may still wait in the inbox.
 #[derive(Debug, Default)]
@@ -13,14 +14,27 @@ pub(super) struct Releases(Option<(BTreeSet<TopicId>, Mark)>);
 
 impl Releases {
     /// Lets the core forget those whose messages and commands it has got. It must have got all that
-    /// were taken from the inbox.
-    pub(super) fn apply(&mut self, exchange: &Exchange, driver: &mut Driver, now: Now) {
+    /// were taken from the inbox, except the parked ones.
+    pub(super) fn apply(
+        &mut self,
+        exchange: &Exchange,
+        parked: &Parked,
+        driver: &mut Driver,
+        now: Now,
+    ) {
+        let mut later = BTreeSet::new();
         if let Some((topics, _)) = self.0.take_if(|(_, mark)| exchange.inbox.has_passed(*mark)) {
-            let unnamed = topics.into_iter().filter(|topic| !exchange.names.is_named(*topic));
-            unnamed.for_each(|topic| driver.release_topic(now, topic));
+            for topic in topics.into_iter().filter(|topic| !exchange.names.is_named(*topic)) {
+                if parked.contains(topic.plain()) || parked.contains(topic.for_all()) {
+                    later.insert(topic);
+                } else {
+                    driver.release_topic(now, topic);
+                }
+            }
         }
         if self.0.is_none() {
-            let topics = exchange.names.take_released();
+            let mut topics = exchange.names.take_released();
+            topics.append(&mut later);
             self.0 = (!topics.is_empty()).then(|| (topics, exchange.inbox.mark()));
         }
     }

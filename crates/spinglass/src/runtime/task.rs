@@ -36,6 +36,7 @@ use crate::runtime::inbox::{self, Act, Capacity, Command, Inspect};
 use crate::runtime::layer::{self, Layers};
 use crate::runtime::linger::Linger;
 use crate::runtime::naming::Releases;
+use crate::runtime::parked::Parked;
 use crate::runtime::state_file::StateFile;
 use crate::runtime::status::NodeStatus;
 use crate::security::{self, Renewal, Rules};
@@ -84,6 +85,7 @@ pub(crate) struct Task {
     owes_yield: bool,
     /// Messages on their way from the inbox to the core.
     messages: VecDeque<(TopicId, Draft)>,
+    parked: Parked,
     commands: VecDeque<Command>,
     releases: Releases,
     flushes: Vec<oneshot::Sender<()>>,
@@ -159,6 +161,7 @@ impl Task {
             alarm_at: None,
             owes_yield: false,
             messages: VecDeque::new(),
+            parked: Parked::default(),
             commands: VecDeque::new(),
             releases: Releases::default(),
             flushes: Vec::new(),
@@ -232,7 +235,8 @@ impl Task {
             own: readable(&self.host.own, cx),
             multicast: self.host.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
             relay: self.host.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
-            inbox: self.exchange.inbox.poll(self.capacity(), cx),
+            inbox: self.exchange.inbox.poll(self.capacity(), cx)
+                || self.parked.ready(self.driver.node()).is_some(),
             layers: self.layers.poll(cx),
             due: self.poll_due(cx),
             writable: self.driver.is_blocked() && self.host.poll_writable(cx).is_ready(),
@@ -274,7 +278,8 @@ impl Task {
 
     fn capacity(&self) -> Capacity {
         let node = self.driver.node();
-        let (waiting, most) = (node.send_queue_bytes(), node.queue_bytes_max());
+        let (shared, most) = (node.shared_queue_bytes(), node.queue_bytes_max());
+        let waiting = node.send_queue_bytes() + self.parked.bytes();
         let is_slow = node.is_held_back();
         let gathering = node.gathering().filter(|_| !is_slow);
         let none =
@@ -283,9 +288,9 @@ impl Task {
             return none;
         }
         // Urgent messages are accepted even when the queue is full.
-        let bytes = most.saturating_sub(waiting);
-        let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
-        Capacity { bytes, urgent_bytes, empty: waiting == 0, ..none }
+        let bytes = most.saturating_sub(shared);
+        let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(shared) - bytes;
+        Capacity { bytes, urgent_bytes, empty: shared == 0, ..none }
     }
 
     // --- a turn
@@ -401,22 +406,7 @@ impl Task {
                 self.driver.keep(now, *topic, *keep);
             }
         }
-        while let Some((topic, draft)) = self.messages.front() {
-            let allows = |text: &str| self.exchange.may_subscribe(text);
-            Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, allows);
-            // A message waits for capacity. The handle has checked all else, but the rules may have
-            // changed since.
-            let published = self.driver.publish(now, *topic, draft.clone());
-            if matches!(published, Err(PublishError::Full { .. })) {
-                break;
-            }
-            if let Err(error) = published
-                && !std::mem::replace(&mut self.has_refused, true)
-            {
-                tracing::warn!(%error, "a message is refused after it was queued, and is lost");
-            }
-            self.messages.pop_front();
-        }
+        self.publish_messages(now);
         while let Some(command) = self.commands.pop_front() {
             if self.on_command(command, now) == Turn::Stop {
                 return Turn::Stop;
@@ -426,6 +416,45 @@ impl Task {
         Turn::Again
     }
 
+    /// Gives the core the messages that it has room for, the parked ones first.
+    fn publish_messages(&mut self, now: Now) {
+        let mut has_parked = self.parked.topics().next().is_some();
+        while let Some((topic, draft)) = self.parked.ready(self.driver.node())
+            && self.publish(now, topic, draft)
+        {
+            self.parked.pop(topic);
+        }
+        while let Some((topic, draft)) = self.messages.pop_front() {
+            if !self.parked.contains(topic) && self.publish(now, topic, draft.clone()) {
+                continue;
+            }
+            if !self.parked.contains(topic) && !self.node().is_stalled(topic) {
+                self.messages.push_front((topic, draft));
+                break;
+            }
+            self.parked.push(topic, draft);
+            has_parked = true;
+        }
+        if has_parked {
+            self.exchange.inbox.set_parked(self.parked.topics());
+        }
+    }
+
+    /// Returns `false` if the core has no room for a message. The handle has checked all else, but
+    /// the rules may have changed since.
+    fn publish(&mut self, now: Now, topic: TopicId, draft: Draft) -> bool {
+        let allows = |text: &str| self.exchange.may_subscribe(text);
+        Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(topic, allows);
+        match self.driver.publish(now, topic, draft) {
+            Err(PublishError::Full { .. }) => return false,
+            Err(error) if !std::mem::replace(&mut self.has_refused, true) => {
+                tracing::warn!(%error, "a message is refused after it was queued, and is lost");
+            }
+            _ => (),
+        }
+        true
+    }
+
     fn name_topics(&mut self) {
         self.exchange.names.take_named().iter().for_each(|text| _ = self.driver.topic(text));
     }
@@ -433,7 +462,7 @@ impl Task {
     fn release_topics(&mut self, now: Now) {
         if self.messages.is_empty() {
             self.name_topics();
-            self.releases.apply(&self.exchange, &mut self.driver, now);
+            self.releases.apply(&self.exchange, &self.parked, &mut self.driver, now);
         }
     }
 
@@ -584,6 +613,7 @@ impl Task {
     fn unsent(&self) -> usize {
         let (bytes, any) = self.exchange.inbox.waiting();
         let held: usize = self.messages.iter().map(|(_, draft)| draft.bytes() + 1).sum();
+        let held = held + self.parked.bytes();
         self.driver.node().send_queue_bytes() + held + bytes.max(usize::from(any))
     }
 

@@ -5,12 +5,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use spinglass_core::{Draft, MESSAGE_BYTES_MAX, MemberId};
+use spinglass_core::{Draft, MESSAGE_BYTES_MAX, MemberId, Node as CoreNode, TopicId};
 use tokio::sync::{Notify, oneshot};
 
 use super::codec;
 use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
-use super::server::LONG_POLL;
+use super::server::{LONG_POLL, URGENT_BYTES};
 use super::snapshot::Snapshot;
 use super::state::State;
 use crate::env::{self, Instant, Scoped};
@@ -30,6 +30,9 @@ const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
 const CALL_ROUND_TRIPS: u32 = 4;
 /// The time for which a change is still sent to its server. No other server may get it.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The time for which a transfer extends these. A change's last copy then still reaches its server
+/// while that has the result.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(40);
 
 type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
 
@@ -37,6 +40,8 @@ type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
 #[derive(Debug)]
 pub(super) struct Client {
     calls: Group,
+    /// The topic of large answers.
+    answers: TopicId,
     next: AtomicU64,
     waiting: Mutex<Waiting>,
     /// Notified when a server becomes suspect.
@@ -46,9 +51,11 @@ pub(super) struct Client {
 
 impl Client {
     pub(super) fn new(node: &NodeHandle, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
-        let answers = node.topic(ANSWERS).for_member(own).subscribe();
+        let topic = node.topic(ANSWERS).for_member(own);
+        let answers = topic.subscribe();
         Arc::new_cyclic(|client| Self {
             calls: node.topic(CALLS),
+            answers: topic.topic(),
             // Calls of this agent's earlier runs must not be taken for later ones.
             next: AtomicU64::new(env::random() >> 1),
             waiting: Mutex::default(),
@@ -139,13 +146,22 @@ impl Remote {
         let (caller, mut answered) = oneshot::channel();
         self.client.waiting().insert(id, (self.server, caller));
         let _pending = Pending(&self.client, id);
-        let (begun, mut wait) = (Instant::now(), RESEND_AFTER);
+        let (first_sent, mut wait) = (Instant::now(), RESEND_AFTER);
+        let (mut begun, mut is_in_transit) = (first_sent, false);
         loop {
-            self.calls.publish(draft.clone()).await.map_err(|_| self.suspect())?;
+            if !is_in_transit {
+                self.calls.publish(draft.clone()).await.map_err(|_| self.suspect())?;
+            }
             match env::timeout(wait, &mut answered).await {
                 Some(Ok(Answer::Failed) | Err(_)) => break,
                 Some(Ok(answer)) => return Ok(answer),
                 None => (),
+            }
+            is_in_transit =
+                first_sent.elapsed() < TRANSFER_TIMEOUT && self.is_in_transit(&call, &draft).await;
+            if is_in_transit {
+                begun = Instant::now();
+                continue;
             }
             let timeout = self.calls.shared().timeout_of(self.server).await;
             let patience = patience + timeout * CALL_ROUND_TRIPS;
@@ -157,6 +173,18 @@ impl Remote {
             wait = (2 * wait).min(4 * RESEND_AFTER).max(timeout);
         }
         Err(self.suspect())
+    }
+
+    /// Whether a large call is still leaving, or a large answer is still arriving, over a full path.
+    /// A copy would only delay it.
+    async fn is_in_transit(&self, call: &Call, draft: &Draft) -> bool {
+        let is_large = draft.payload.len() > URGENT_BYTES;
+        let may_be_large = matches!(call, Call::See(_) | Call::Page { .. } | Call::Changes { .. });
+        let (calls, answers, server) = (self.calls.topic(), self.client.answers, self.server);
+        let check = move |node: &CoreNode| {
+            is_large && node.is_sending(calls) || may_be_large && node.is_arriving(answers, server)
+        };
+        (is_large || may_be_large) && self.calls.shared().inspect(check).await == Some(true)
     }
 
     /// Reads a part of the state. Returns also whether there is more.

@@ -37,7 +37,7 @@ const PINNED_FOR: Duration = Duration::from_secs(30);
 /// Callers whose topic is remembered. When there are more, all are forgotten.
 const CALLERS_MAX: usize = 4_096;
 /// Answers up to this size overtake other messages.
-const URGENT_BYTES: usize = 32 << 10;
+pub(super) const URGENT_BYTES: usize = 32 << 10;
 
 /// A caller, and the number of its call or snapshot.
 type Id = (MemberId, u64);

@@ -222,7 +222,7 @@ impl Multicast {
     pub(crate) fn urgent_bytes_max(&self) -> usize {
         let most = self.queue_bytes_max();
         // One large message may exceed the limit, and take minutes to leave.
-        most / URGENT_PART + (self.waiting() - self.queue.urgent_bytes()).saturating_sub(most)
+        most / URGENT_PART + self.queue.shared_bytes(false).saturating_sub(most)
     }
 
     /// Prepares to publish. `members`: how many the group has.

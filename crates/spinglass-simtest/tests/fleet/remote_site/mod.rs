@@ -2,6 +2,8 @@
 
 mod handover;
 mod idle_traffic;
+mod leader_crash;
+mod narrow_link;
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -9,7 +11,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::env::simulated::{self, Process, Simulation, net};
-use spinglass::{GroupKeys, Node, SigningKey, Store, StoreOptions, VotingRole};
+use spinglass::{Builder, GroupKeys, Node, SigningKey, Store, StoreOptions, VotingRole};
 use tokio::sync::oneshot;
 
 use crate::network::{HEADER_BYTES, LOCAL_DELAY, ip_of};
@@ -19,12 +21,16 @@ const REMOTE: usize = 0;
 /// The machine that all agents have as their seed.
 const SEED: usize = 1;
 
-/// A network without loss, which counts the bytes on the remote site's link.
-#[derive(Clone)]
+/// The remote site's link. Both directions share its rate, and its queue has no limit.
+#[derive(Clone, Default)]
 struct Link {
     round_trip: Duration,
+    byte_time: Duration,
     /// Both directions, with the headers of IPv4 and UDP.
     bytes: Rc<Cell<usize>>,
+    busy_until: Duration,
+    /// A machine that is cut off from all others.
+    cut_off: Rc<Cell<Option<usize>>>,
 }
 
 impl net::Network for Link {
@@ -35,19 +41,50 @@ impl net::Network for Link {
         bytes: usize,
         arrivals: &mut Vec<Duration>,
     ) {
+        if self.cut_off.get().is_some_and(|it| [from.ip(), to.ip()].contains(&ip_of(it))) {
+            return;
+        }
         if (from.ip() == ip_of(REMOTE)) == (to.ip() == ip_of(REMOTE)) {
             return arrivals.push(now + LOCAL_DELAY);
         }
         self.bytes.set(self.bytes.get() + bytes + HEADER_BYTES);
-        arrivals.push(now + self.round_trip / 2);
+        self.busy_until = self.busy_until.max(now) + self.byte_time * (bytes + HEADER_BYTES) as u32;
+        arrivals.push(self.busy_until + self.round_trip / 2);
     }
 }
 
 fn simulation(seed: u64, machines: usize, round_trip: Duration) -> (Simulation, Link) {
-    let (simulation, link) = (Simulation::new(seed), Link { round_trip, bytes: Rc::default() });
+    let link = Link { round_trip, ..Link::default() };
+    (simulation_with(seed, machines, &link), link)
+}
+
+fn simulation_with(seed: u64, machines: usize, link: &Link) -> Simulation {
+    let simulation = Simulation::new(seed);
     simulation.set_network(link.clone());
     (0..machines).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
-    (simulation, link)
+    simulation
+}
+
+fn builder(machine: usize) -> Builder {
+    let address_of = |machine| SocketAddr::from((ip_of(machine), spinglass::PORT));
+    Node::builder()
+        .name(format!("a{machine}"))
+        .region(if machine == REMOTE { "/remote" } else { "/central" })
+        .group_key(GroupKeys::from_key([7; 32]))
+        .signing_key(SigningKey::from_seed([machine as u8 + 1; 32]))
+        .seeds([address_of(SEED)])
+        .bind(address_of(machine))
+}
+
+/// Runs a process on a machine.
+fn spawn<T: 'static>(
+    machine: usize,
+    run: impl Future<Output = T> + 'static,
+) -> oneshot::Receiver<T> {
+    let (done, result) = oneshot::channel();
+    let run = async move { drop(done.send(run.await)) };
+    Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::spawn(run));
+    result
 }
 
 /// Starts a node and its store, which run until `work` has its result. Without a role the node is a
@@ -57,24 +94,22 @@ fn start<T: 'static>(
     role: Option<VotingRole>,
     work: impl AsyncFnOnce(&Store) -> T + 'static,
 ) -> oneshot::Receiver<T> {
-    let address_of = |machine| SocketAddr::from((ip_of(machine), spinglass::PORT));
-    let (done, result) = oneshot::channel();
-    let run = async move {
-        let mut builder = Node::builder()
-            .name(format!("a{machine}"))
-            .region(if machine == REMOTE { "/remote" } else { "/central" })
-            .group_key(GroupKeys::from_key([7; 32]))
-            .signing_key(SigningKey::from_seed([machine as u8 + 1; 32]))
-            .seeds([address_of(SEED)])
-            .bind(address_of(machine));
+    start_node(machine, role, async |_, store| work(store).await)
+}
+
+fn start_node<T: 'static>(
+    machine: usize,
+    role: Option<VotingRole>,
+    work: impl AsyncFnOnce(&Node, &Store) -> T + 'static,
+) -> oneshot::Receiver<T> {
+    spawn(machine, async move {
+        let mut builder = builder(machine);
         let mut options = StoreOptions::default().machine(&machine.to_string());
         if let Some(role) = role {
             builder = builder.state_file("/simulated/state");
             options = options.agent().role(role);
         }
         let node = builder.start().await.unwrap();
-        drop(done.send(work(&Store::with_options(&node, options)).await));
-    };
-    Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::spawn(run));
-    result
+        work(&node, &Store::with_options(&node, options)).await
+    })
 }

@@ -1,0 +1,60 @@
+//! The leader fails, and the remaining quorum spans a long path.
+
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+use spinglass::env::{sleep, timeout};
+use spinglass::{Locked, VotingRole};
+
+use super::{REMOTE, SEED, simulation, start};
+
+const S: Duration = Duration::from_secs(1);
+const CRASH: Duration = Duration::from_secs(40);
+
+/// The time until the survivors can write, and whether both have kept their locks.
+fn run(seed: u64, round_trip: Duration) -> (Duration, bool) {
+    let (simulation, link) = simulation(seed, 3, round_trip);
+    simulation.block_on(async move {
+        drop(start(SEED, Some(VotingRole::Auto), async |store| {
+            sleep(10 * S).await;
+            store.set("key", "value", None).await.unwrap();
+            std::future::pending::<()>().await;
+        }));
+        let survivors = [REMOTE, 2].map(|machine| {
+            start(machine, Some(VotingRole::Auto), async move |store| {
+                sleep(20 * S).await;
+                let lock = store.lock(&machine.to_string(), false, None).await.unwrap();
+                let Locked::Held(guard) = lock else { panic!("the lock is free") };
+                sleep(CRASH + S / 100 - time()).await;
+                let write = async {
+                    while store.set("key", "other", None).await.is_err() {
+                        sleep(S / 10).await;
+                    }
+                };
+                timeout(20 * S, write).await;
+                let took = time() - CRASH;
+                let is_kept = timeout(CRASH + 30 * S - time(), guard.lost()).await.is_none();
+                // The other survivor needs this one.
+                sleep(CRASH + 31 * S - time()).await;
+                (took, is_kept)
+            })
+        });
+        sleep(CRASH).await;
+        link.cut_off.set(Some(SEED));
+        let [remote, central] = survivors;
+        let (remote, central) = (remote.await.unwrap(), central.await.unwrap());
+        (remote.0.max(central.0), remote.1 && central.1)
+    })
+}
+
+#[test]
+fn the_survivors_elect_a_leader_in_time_to_keep_their_locks() {
+    let mut is_well = true;
+    for (seed, round_trip_ms) in (0..).zip([2, 80, 80, 300, 300, 300, 600, 600]) {
+        let (took, are_kept) = run(seed, Duration::from_millis(round_trip_ms));
+        println!("at {round_trip_ms} ms: writes after {took:?}, locks kept: {are_kept}");
+        // At 600 ms an election takes about as long as a holder waits for a renewal.
+        is_well &= took < 8 * S && (are_kept || round_trip_ms > 300);
+    }
+    assert!(is_well);
+}

@@ -1,0 +1,149 @@
+//! Large transfers to the remote site, over 1 Mbit/s, while the data centre uses the store.
+
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+use spinglass::env::sleep;
+use spinglass::{Event, Keep, Node, Start, Store, Subscription, VotingRole};
+
+use super::{Link, REMOTE, SEED, simulation_with, start_node};
+
+const MS: Duration = Duration::from_millis(1);
+const S: Duration = Duration::from_secs(1);
+const BYTE_TIME: Duration = Duration::from_micros(8);
+/// The time at which the transfer begins.
+const START: Duration = Duration::from_secs(40);
+const MEGABYTE: usize = 1_000_000;
+
+#[derive(Debug)]
+struct Outcome {
+    /// The time of the transfer, and the bytes on the link, as multiples of what its payload needs.
+    time: f64,
+    bytes: f64,
+    slowest_local_write: Duration,
+}
+
+impl Outcome {
+    fn is_well(&self) -> bool {
+        self.time < 2.0 && self.bytes < 2.0 && self.slowest_local_write < 500 * MS
+    }
+}
+
+/// The seed sends so many bytes, and the remote agent waits for them.
+fn run(
+    (role, bytes): (VotingRole, usize),
+    send: impl AsyncFnOnce(&Node, &Store) + 'static,
+    receive: impl AsyncFnOnce(&Node, &Store) + 'static,
+) -> Outcome {
+    let link = Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() };
+    let outcome = simulation_with(1, 3, &link).block_on(async move {
+        let counted = link.bytes.clone();
+        let remote = start_node(REMOTE, Some(role), async move |node, store| {
+            sleep(20 * S).await;
+            store.get("small").await.unwrap();
+            receive(node, store).await;
+            (time() - START, counted.get())
+        });
+        drop(start_node(2, Some(VotingRole::Auto), async |_, store| {
+            sleep(15 * S).await;
+            store.get("small").await.unwrap();
+            std::future::pending::<()>().await;
+        }));
+        let local = start_node(SEED, Some(VotingRole::Auto), async move |node, store| {
+            sleep(10 * S).await;
+            store.set("small", "value", None).await.unwrap();
+            sleep(START - time()).await;
+            link.bytes.set(0);
+            let mut slowest_local_write = Duration::ZERO;
+            let write = async {
+                sleep(500 * MS).await;
+                loop {
+                    let begun = time();
+                    store.set("small", "value", None).await.unwrap();
+                    slowest_local_write = slowest_local_write.max(time() - begun);
+                    sleep(500 * MS).await;
+                }
+            };
+            let (took, carried) = tokio::select! {
+                biased;
+                (result, ()) = async { tokio::join!(remote, send(node, store)) } => result.unwrap(),
+                () = write => unreachable!(),
+            };
+            let time = took.div_duration_f64(BYTE_TIME * bytes as u32);
+            Outcome { time, bytes: carried as f64 / bytes as f64, slowest_local_write }
+        });
+        local.await.unwrap()
+    });
+    println!("{bytes} bytes to a {role:?}: {outcome:?}");
+    outcome
+}
+
+fn write_and_read(role: VotingRole, count: usize, bytes: usize) -> Outcome {
+    let write = async move |_: &Node, store: &Store| {
+        for number in (0..count).rev() {
+            store.set(&format!("large{number}"), vec![7; bytes], None).await.unwrap();
+        }
+    };
+    let read = async |_: &Node, store: &Store| {
+        sleep(START - time()).await;
+        while !matches!(store.get("large0").await, Ok(Some(_))) {
+            assert!(time() < START + 120 * S, "the remote agent does not serve");
+            sleep(200 * MS).await;
+        }
+    };
+    run((role, count * bytes), write, read)
+}
+
+#[test]
+fn a_remote_keeper_catches_up_after_large_writes_and_delays_no_local_one() {
+    let cases = [(1, MEGABYTE), (20, 100_000), (200, 10_000)];
+    let is_well = |(count, bytes)| write_and_read(VotingRole::Auto, count, bytes).is_well();
+    assert_eq!(cases.map(is_well), [true; 3]);
+}
+
+#[test]
+fn a_remote_client_reads_a_large_value_and_delays_no_local_write() {
+    assert!(write_and_read(VotingRole::Client, 1, MEGABYTE).is_well());
+}
+
+#[test]
+fn a_topic_that_waits_for_the_link_delays_no_write() {
+    let publish = async |node: &Node, _: &Store| {
+        let topic = node.topic("bulk");
+        for number in 0..3 {
+            topic.publish(vec![number; MEGABYTE]).await.unwrap();
+        }
+    };
+    let receive = async |node: &Node, _: &Store| receive(node.topic("bulk").subscribe(), 3).await;
+    assert!(run((VotingRole::Auto, 3 * MEGABYTE), publish, receive).is_well());
+}
+
+/// They are only seconds old, so they are recent as well as retained.
+#[test]
+fn a_late_subscriber_gets_large_retained_messages() {
+    let publish = async |node: &Node, _: &Store| {
+        let topic = node.topic("map");
+        topic.keep(Keep::Last(25));
+        for number in 0..5 {
+            topic.publish(vec![number; MEGABYTE / 2]).await.unwrap();
+        }
+        sleep(20 * S).await;
+    };
+    let receive = async |node: &Node, _: &Store| {
+        sleep(START + 7 * S - time()).await;
+        receive(node.topic("map").subscribe_from(Start::Buffered), 5).await;
+    };
+    assert!(run((VotingRole::Auto, 5 * MEGABYTE / 2), publish, receive).time < 3.0);
+}
+
+/// Waits for so many numbered messages, without a gap.
+async fn receive(mut subscription: Subscription, count: u8) {
+    let mut numbers = Vec::new();
+    while numbers.len() < count.into() {
+        match subscription.next().await.unwrap() {
+            Event::Message(message) => numbers.push(message.payload[0]),
+            event => assert!(!matches!(event, Event::Gap(_)), "{event:?}"),
+        }
+    }
+    assert!(numbers.into_iter().eq(0..count));
+}

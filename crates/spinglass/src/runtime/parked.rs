@@ -1,0 +1,43 @@
+//! Messages of stalled topics, which the task has taken from the inbox and the core has no room for.
+//!
+//! They wait here so that other topics' messages get past them. The inbox refuses further messages
+//! of these topics meanwhile, which bounds them.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use spinglass_core::{Draft, Node as CoreNode, TopicId};
+
+#[derive(Debug, Default)]
+pub(super) struct Parked(BTreeMap<TopicId, VecDeque<Draft>>);
+
+impl Parked {
+    pub(super) fn topics(&self) -> impl Iterator<Item = TopicId> {
+        self.0.keys().copied()
+    }
+
+    pub(super) fn contains(&self, topic: TopicId) -> bool {
+        self.0.contains_key(&topic)
+    }
+
+    /// The bytes of the messages. An empty one counts as one.
+    pub(super) fn bytes(&self) -> usize {
+        self.0.values().flatten().map(|draft| draft.bytes() + 1).sum()
+    }
+
+    pub(super) fn push(&mut self, topic: TopicId, draft: Draft) {
+        self.0.entry(topic).or_default().push_back(draft);
+    }
+
+    /// The next message of a topic, if the core has room for it.
+    pub(super) fn ready(&self, node: &CoreNode) -> Option<(TopicId, Draft)> {
+        let mut first = self.0.iter().filter_map(|(topic, drafts)| Some((*topic, drafts.front()?)));
+        let ready = first.find(|(topic, draft)| node.has_room(*topic, draft.bytes()));
+        ready.map(|(topic, draft)| (topic, draft.clone()))
+    }
+
+    /// Removes the next message of a topic.
+    pub(super) fn pop(&mut self, topic: TopicId) {
+        self.0.get_mut(&topic).and_then(VecDeque::pop_front);
+        self.0.retain(|_, drafts| !drafts.is_empty());
+    }
+}
