@@ -137,7 +137,7 @@ fn bind() -> io::Result<std::net::UdpSocket> {
     Ok(socket)
 }
 
-/// Spawns the tasks of the links and of the proxies. `members` has the ports that they are bound to.
+/// Spawns the tasks of the links and of the proxies. `members` has the members' own ports.
 fn connect(
     runtime: &Runtime,
     proxies: Vec<std::net::UdpSocket>,

@@ -769,7 +769,7 @@ impl Engine {
             self.lacking = None;
             return;
         }
-        // A copy would only take the link from the original. A later message shows that this is lost.
+        // A copy would only take the link from the original, unless a later message shows its loss.
         let later = Packets { from: rest.from, until: u64::MAX };
         let is_on_its_way = self.paths.arriving.contains(&core_id(sender))
             && self.payloads.some(sender, later).next().is_none();

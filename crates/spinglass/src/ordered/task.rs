@@ -658,8 +658,10 @@ impl Task {
         // response lies between its announcement and its end.
         let mut is_large = false;
         while let Some((to, control)) = self.engine.poll_control() {
-            let is_bulk = is_large
-                || matches!(&control, ControlMessage::Payload(.., it) if it.len() > LARGE_ANSWER_BYTES);
+            let is_bulk = match &control {
+                ControlMessage::Payload(.., bytes) => is_large || bytes.len() > LARGE_ANSWER_BYTES,
+                _ => is_large,
+            };
             match to {
                 To::All => self.outgoing.control(&self.log, self.draft(&control)),
                 To::One(life) if is_bulk => {

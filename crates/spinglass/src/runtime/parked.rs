@@ -1,4 +1,4 @@
-//! Messages of stalled topics, which the task has taken from the inbox and the core has no room for.
+//! Messages of stalled topics that have left the inbox, and for which the core has no room.
 //!
 //! They wait here so that other topics' messages get past them. The inbox refuses further messages
 //! of these topics meanwhile, which bounds them.

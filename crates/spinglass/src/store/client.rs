@@ -175,7 +175,7 @@ impl Remote {
         Err(self.suspect())
     }
 
-    /// Whether a large call is still leaving, or a large answer is still arriving, over a full path.
+    /// Whether a large call is still leaving, or a large answer still arriving, over a full path.
     /// A copy would only delay it.
     async fn is_in_transit(&self, call: &Call, draft: &Draft) -> bool {
         let is_large = draft.payload.len() > URGENT_BYTES;
