@@ -290,6 +290,10 @@ impl Task {
         // Urgent messages are accepted even when the queue is full.
         let bytes = most.saturating_sub(shared);
         let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(shared) - bytes;
+        // The parked messages of a topic that is stalled no longer are next in the shared queue.
+        if self.parked.topics().any(|topic| !node.is_stalled(topic)) {
+            return Capacity { urgent_bytes: bytes + urgent_bytes, ..none };
+        }
         Capacity { bytes, urgent_bytes, empty: shared == 0, ..none }
     }
 

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
-use spinglass::env::sleep;
+use spinglass::env::{sleep, timeout};
 use spinglass::{Event, Keep, Node, Start, Store, Subscription, VotingRole};
 
-use super::{Link, REMOTE, SEED, simulation_with, start_node};
+use super::{Link, REMOTE, SEED, builder, simulation_with, spawn, start_node};
 
 const MS: Duration = Duration::from_millis(1);
 const S: Duration = Duration::from_secs(1);
@@ -116,6 +116,34 @@ fn a_topic_that_waits_for_the_link_delays_no_write() {
     };
     let receive = async |node: &Node, _: &Store| receive(node.topic("bulk").subscribe(), 3).await;
     assert!(run((VotingRole::Auto, 3 * MEGABYTE), publish, receive).is_well());
+}
+
+/// The pace keeps the shared send queue from ever running empty.
+#[test]
+fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
+    let link = Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() };
+    let has_arrived = simulation_with(1, 3, &link).block_on(async {
+        drop(spawn(2, async {
+            let node = builder(2).start().await.unwrap();
+            let mut local = node.topic("local").subscribe();
+            while local.next().await.is_some() {}
+        }));
+        drop(spawn(SEED, async {
+            let node = builder(SEED).pace(400_000, 64 << 10).start().await.unwrap();
+            let (local, bulk) = (node.topic("local"), node.topic("bulk"));
+            sleep(20 * S).await;
+            for number in 0..3 {
+                bulk.publish(vec![number; MEGABYTE / 2]).await.unwrap();
+            }
+            while local.publish(vec![0; 1_000]).await.is_ok() {}
+        }));
+        let remote = spawn(REMOTE, async {
+            let node = builder(REMOTE).start().await.unwrap();
+            timeout(50 * S, receive(node.topic("bulk").subscribe(), 3)).await.is_some()
+        });
+        remote.await.unwrap()
+    });
+    assert!(has_arrived);
 }
 
 /// They are only seconds old, so they are recent as well as retained.
