@@ -68,7 +68,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.utilization() > 0.1 || plan.longest_burst() > Duration::from_secs(1),
         promises: &[LinkLoad],
-        failing_seed: Some(12_382),
+        failing_seed: Some(2242),
     },
     Exclusion {
         name: "MQTT sessions",
@@ -96,7 +96,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| plan.features.mqtt_roaming,
         promises: &[MqttOrder],
-        failing_seed: Some(4441),
+        failing_seed: Some(35_352),
     },
     Exclusion {
         name: "workers that end",
