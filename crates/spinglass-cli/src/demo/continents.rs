@@ -98,10 +98,9 @@ impl Continents {
 
     /// Starts the links and the members, and waits until all know all.
     pub(super) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
-        let proxies = (0..count).map(|_| bind()).collect::<io::Result<Vec<_>>>();
-        let proxies = proxies.context("cannot open a port on loopback: try fewer --members")?;
-        let advertised = proxies.iter().map(std::net::UdpSocket::local_addr);
-        let advertised = advertised.collect::<io::Result<Vec<_>>>()?;
+        let (proxies, advertised) = bind(count)?;
+        // A member reports only the address that it advertises, so its own port is chosen here.
+        let (_, members) = bind(count)?;
         let setup = Setup {
             seeds: advertised.first().copied().into_iter().collect(),
             datagram_bytes: Some(spinglass::DATAGRAM_BYTES_PATH),
@@ -109,12 +108,11 @@ impl Continents {
             fixed_port: true,
             ..setup.clone()
         };
-        let mut processes = Processes::start_advertising(&advertised, &setup).await?;
         let runtime = Builder::new_current_thread().enable_all().build()?;
-        let counters = connect(&runtime, proxies, &processes.addresses())?;
+        let counters = connect(&runtime, proxies, &members)?;
         let (stop, stopped) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || runtime.block_on(stopped));
-        processes.await_all_known().await?;
+        let processes = Processes::start_advertising(&members, &advertised, &setup).await?;
         Ok((Self { _stop: stop, counters }, processes))
     }
 
@@ -129,12 +127,17 @@ impl Continents {
     }
 }
 
-fn bind() -> io::Result<std::net::UdpSocket> {
-    let socket = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
-    socket.set_nonblocking(true)?;
-    // The system may allow less.
-    let _ = SockRef::from(&socket).set_recv_buffer_size(SOCKET_BUFFER_BYTES);
-    Ok(socket)
+/// Opens so many ports on loopback.
+fn bind(count: usize) -> Result<(Vec<std::net::UdpSocket>, Vec<SocketAddr>)> {
+    let open = |_| {
+        let socket = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
+        socket.set_nonblocking(true)?;
+        // The system may allow less.
+        let _ = SockRef::from(&socket).set_recv_buffer_size(SOCKET_BUFFER_BYTES);
+        socket.local_addr().map(|address| (socket, address))
+    };
+    let sockets: io::Result<_> = (0..count).map(open).collect();
+    sockets.context("cannot open a port on loopback: try fewer --members")
 }
 
 /// Spawns the tasks of the links and of the proxies. `members` has the members' own ports.

@@ -222,23 +222,26 @@ impl Processes {
         Ok(processes)
     }
 
-    /// Starts a member for each address, which it advertises, and waits until all receive.
-    pub(crate) async fn start_advertising(addresses: &[SocketAddr], setup: &Setup) -> Result<Self> {
+    /// Like [`Self::start`], for members that are `bound` to addresses and advertise others.
+    pub(crate) async fn start_advertising(
+        bound: &[SocketAddr],
+        advertised: &[SocketAddr],
+        setup: &Setup,
+    ) -> Result<Self> {
         let (sender, reports) = mpsc::channel(REPORTS_MAX);
-        let mut processes = Self::empty(reports);
-        for (index, address) in addresses.iter().enumerate() {
-            let (arguments, setup) =
-                ([format!("--advertise={address}").into()], Setup { index, ..setup.clone() });
-            processes
-                .spawn(&Launcher::default(), &arguments, index, &setup, sender.clone())
-                .await?;
+        let (mut processes, launcher) = (Self::empty(reports), Launcher::default());
+        for (index, (bind, address)) in bound.iter().zip(advertised).enumerate() {
+            let arguments = [format!("--advertise={address}").into()];
+            let setup = Setup { index, bind: Some(*bind), ..setup.clone() };
+            processes.spawn(&launcher, &arguments, index, &setup, sender.clone()).await?;
         }
-        processes.await_bound(addresses.len()).await?;
+        processes.await_bound(bound.len()).await?;
+        processes.await_all_known().await?;
         Ok(processes)
     }
 
     /// Waits until all members know all.
-    pub(crate) async fn await_all_known(&mut self) -> Result<()> {
+    async fn await_all_known(&mut self) -> Result<()> {
         let (count, peers) = (self.count(), self.addresses());
         self.order_all(&Order::Await { members: count, peers }).await?;
         self.gather(count, MEET_TIME, |report| matches!(report, Report::Ready).then_some(()))
