@@ -3,6 +3,7 @@
 //! Topics share one limit on the bytes that wait. A topic that full paths hold back is *stalled*,
 //! and has that limit to itself, so that its backlog keeps no other topic's messages out.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::ops::Bound;
@@ -15,9 +16,13 @@ pub(super) struct SendQueue {
     usual: Lane,
     /// Messages for all subscribers, which go first.
     urgent: Lane,
-    /// The stalled topics, and their bytes.
-    stalled: Vec<(TopicId, usize)>,
+    /// Boxed, since most members never have any.
+    stalled: Option<Box<Stalled>>,
 }
+
+/// The stalled topics, and their bytes.
+#[derive(Debug)]
+struct Stalled(Vec<(TopicId, usize)>);
 
 #[derive(Debug, Default)]
 struct Lane {
@@ -48,25 +53,30 @@ impl SendQueue {
         } else if before == 0 {
             lane.topics.insert(topic);
         }
-        self.stalled.retain_mut(|(stalled, bytes)| {
+        let Some(Stalled(all)) = self.stalled.as_deref_mut() else { return };
+        all.retain_mut(|(stalled, bytes)| {
             *bytes = if *stalled == topic { after } else { *bytes };
             *bytes > 0
         });
     }
 
     pub(super) fn set_stalled(&mut self, stalled: Vec<(TopicId, usize)>) {
-        self.stalled = stalled;
+        self.stalled = (!stalled.is_empty()).then(|| Box::new(Stalled(stalled)));
+    }
+
+    fn stalled(&self) -> impl Iterator<Item = &(TopicId, usize)> {
+        self.stalled.iter().flat_map(|stalled| &stalled.0)
     }
 
     /// The bytes that wait on a topic, if it is stalled.
     pub(super) fn stalled_bytes(&self, topic: TopicId) -> Option<usize> {
-        self.stalled.iter().find(|(stalled, _)| *stalled == topic).map(|(_, bytes)| *bytes)
+        self.stalled().find(|(stalled, _)| *stalled == topic).map(|(_, bytes)| *bytes)
     }
 
     /// The bytes of one lane's topics that are not stalled.
     pub(super) fn shared_bytes(&self, is_urgent: bool) -> usize {
         let lane = if is_urgent { &self.urgent } else { &self.usual };
-        let stalled = self.stalled.iter().filter(|(topic, _)| topic.is_for_all() == is_urgent);
+        let stalled = self.stalled().filter(|(topic, _)| topic.is_for_all() == is_urgent);
         let (topics, bytes) = stalled.fold((0, 0), |sum, (_, bytes)| (sum.0 + 1, sum.1 + bytes));
         cost(lane.topics.len() - topics, lane.bytes - bytes)
     }
