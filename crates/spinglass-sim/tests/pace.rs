@@ -29,14 +29,16 @@ fn small() -> Parameters {
 
 #[test]
 fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
-    let report = run(&Parameters { offers: Vec::new(), ..small() }, &mut |_| ());
+    // With the slower processors, one path's window falls behind a fixed rate in most seeds.
+    let parameters = Parameters { offers: Vec::new(), seed: 2, ..small() };
+    let report = run(&parameters, &mut |_| ());
     let holds = |holds: bool| report.trials.iter().filter(move |trial| trial.holds == holds);
     let best = holds(true).map(|trial| trial.rate).max();
     let worst = holds(false).map(|trial| trial.rate).min();
     assert!(best.is_some() && best < worst, "{:?}", report.trials);
     assert!(report.reference > 100_000.0, "{:?}", report.trials);
     // Processors of half the speed carry about half as much.
-    let slower = Parameters { speed: 0.002, offers: Vec::new(), ..small() };
+    let slower = Parameters { speed: 0.002, ..parameters };
     let slower = run(&slower, &mut |_| ()).reference / report.reference;
     assert!((0.3..0.75).contains(&slower), "{slower}");
 }

@@ -3,11 +3,12 @@
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
+use core::time::Duration;
 
 use super::claims::{Ask, Source, Waits};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
 use super::keep::TAIL_ROUNDS;
-use super::peers::{SILENT_AFTER, Verdict};
+use super::peers::{SILENT_AFTER, Verdict, rounds_later};
 use super::slot::{Held, Hole};
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
@@ -299,13 +300,22 @@ impl Multicast {
     /// Sends the digest's sender old packets that it lacks; it will pull the young ones.
     fn push(&mut self, to: &Peer, entry: &Entry, cx: &mut Cx<'_>) {
         let Some(stream) = self.streams.get(&entry.stream) else { return };
-        let (round, idle) = (self.round, u32::from(self.config.idle_rounds));
+        // Over a long path, a digest is some rounds old, and as many later ones will lack the same
+        // packets before these arrive. About one of them is answered.
+        let has_other_ways = self.config.solicit_on_arrival && to.port.is_none();
+        let round_trip =
+            if has_other_ways { cx.paths.expected(to.address) } else { Duration::ZERO };
+        let stale_rounds = rounds_later(0, round_trip, self.config.round);
+        if stale_rounds > 0 && self.rng.below(u64::from(stale_rounds) + 1) > 0 {
+            return;
+        }
+        let (round, idle) = (self.round, u32::from(self.config.idle_rounds) + stale_rounds);
         // First those above its highest number, then those below: the newest first.
         // While packets still reach it, the next ones are on their way.
         let is_flowing = self.config.solicit_on_arrival && u32::from(entry.quiet) < HINT_ROUNDS;
         let beyond = core::iter::once(entry.high..stream.high()).filter(|_| !is_flowing);
         let sieve = entry.sieve();
-        let old: Vec<u64> = beyond
+        let mut old: Vec<u64> = beyond
             .chain(entry.missing.iter().cloned())
             .flat_map(|range| stream.held_falling(range))
             .filter(|(sequence, held)| {
@@ -315,6 +325,11 @@ impl Multicast {
             .map(|(sequence, _)| sequence)
             .take(DIGEST_PACKETS_MAX)
             .collect();
+        if let Some(gossip) = cx.paths.gossip_mut().filter(|_| !old.is_empty() && to.port.is_none())
+        {
+            let packets = (old.len(), stream.packet_bytes());
+            old.truncate(gossip.spend_on_pushes(to.address, packets, cx.now));
+        }
         for sequence in old {
             self.repair(to, entry.stream, sequence, 0, cx);
         }

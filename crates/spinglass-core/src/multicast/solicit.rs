@@ -1,5 +1,6 @@
 //! Solicits missing packets: chooses which members to ask, for how many, and when again.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -15,8 +16,7 @@ use crate::interest::rating::too_small;
 use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::frame::ReplyPort;
-use crate::wire::frame::types::Frame;
-use crate::wire::outbox::{Content, Route};
+use crate::wire::outbox::{Content, PacketRequest, Route};
 
 /// Packets that one solicitation asks for; further ones go to another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
@@ -43,6 +43,12 @@ impl Multicast {
     /// Whether a packet is known to exist, but has not arrived.
     pub(crate) fn is_missing(&self, stream: &StreamId, sequence: u64) -> bool {
         self.streams.get(stream).is_some_and(|stream| stream.holes().contains_key(&sequence))
+    }
+
+    /// Whether any packet of a request has not arrived yet.
+    pub(crate) fn still_lacks(&self, Solicit { stream, wanted, .. }: &Solicit) -> bool {
+        let (high, _) = self.reach_of(stream);
+        wanted.iter().cloned().flatten().any(|it| it >= high || self.is_missing(stream, it))
     }
 
     /// Schedules a check of a gap that was just seen.
@@ -403,18 +409,19 @@ impl Multicast {
         if wanted.is_empty() {
             return;
         }
-        cx.stats.solicits_sent += 1;
         if self.peers.is_silent(to) && self.config.solicit_on_arrival {
             // It may be farther away than expected, and refuse the requests as late.
             cx.refresh_path(to);
         }
         self.peers.asked(to);
-        cx.stats.packets_solicited += falling.len() as u64;
         // Queues spoil the estimates of others' rounds.
         let round = if self.pace.is_recovering() { 0 } else { round };
-        let solicit = Frame::Solicit(Solicit { round, stream, wanted });
+        let solicit = Solicit { round, stream, wanted };
+        let packet_bytes = self.streams.get(&stream).map_or(0, Stream::packet_bytes);
         let route = Route { to: Some(to), port, epoch: None };
-        cx.outbox.add(route, Content::of(&[solicit], true));
+        let is_for_holes = falling.first().is_some_and(|it| self.is_missing(&stream, *it));
+        let request = PacketRequest { solicit, packet_bytes, is_for_holes };
+        cx.outbox.add(route, Content::Solicit(Box::new(request)));
     }
 
     /// Notes that a member has sent a packet that it was asked for at a time.

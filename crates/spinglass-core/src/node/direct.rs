@@ -1,6 +1,7 @@
 //! Direct datagrams: bytes of the host for one other member, signed and not repaired.
 //!
 //! A seal proves only membership. The signature proves the sender, and names the recipient.
+//! They share the congestion window of their path with its packets.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -11,11 +12,12 @@ use crate::Reject;
 use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
 use crate::security::crypto::Signature;
-use crate::time::Now;
+use crate::time::{Instant, Now};
+use crate::transport::{Sent, cost, frame_cost};
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::Frame;
 use crate::wire::link::LONG_HEADER_BYTES;
-use crate::wire::outbox::Content;
+use crate::wire::outbox::{Content, Route};
 use crate::wire::{Malformed, Put as _, Reader};
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass direct v1";
@@ -52,8 +54,18 @@ impl Node {
             - size_of::<(MemberId, Signature)>()
     }
 
-    /// Sends one signed datagram to a member. One above the [limit](Self::direct_bytes_max) is
-    /// dropped.
+    /// Bytes of direct datagrams that the path to an address takes now, from a connection that has
+    /// `in_flight` bytes unacknowledged. A host that sends more delays its own datagrams, and loses
+    /// those that wait for seconds. The room grows with received datagrams and timeouts.
+    #[must_use]
+    pub fn direct_room(&self, now: Now, address: SocketAddr, in_flight: usize) -> usize {
+        let path = (address, self.config.get().link.datagram_bytes);
+        let room = self.path_table.direct_room(path, in_flight as u64, now.monotonic);
+        usize::try_from(room).unwrap_or(usize::MAX)
+    }
+
+    /// Sends one signed datagram to a member, once its path has [room](Self::direct_room). One
+    /// above the [limit](Self::direct_bytes_max) is dropped.
     pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
         self.input(now, |node| {
             if payload.len() > node.direct_bytes_max() {
@@ -63,8 +75,32 @@ impl Node {
             node.stats.signatures_made += 1;
             let mut bytes = Vec::new();
             Frame::Direct(SignedDirect { to, signature, payload }).encode(&mut bytes);
-            node.outbox.post(None).later(address, Content::Frames { bytes, asks: false });
+            if windows!(node).admits(address, 0, now.monotonic) {
+                node.post_direct(address, bytes, false, now.monotonic);
+            } else {
+                windows!(node).enqueue_direct(address, bytes, now.monotonic);
+            }
         });
+    }
+
+    /// Sends the first direct datagram that waits for a path.
+    pub(super) fn release_direct(&mut self, to: SocketAddr, now: Instant) {
+        if let Some(frame) = windows!(self).pop_direct(to) {
+            self.post_direct(to, frame, true, now);
+        }
+    }
+
+    fn post_direct(&mut self, to: SocketAddr, frame: Vec<u8>, has_waited: bool, now: Instant) {
+        let sent = Sent { bytes: frame_cost(&frame), stream: None, has_waited };
+        // A new path is measured before a burst makes a queue on it.
+        let needs_request = windows!(self).is_new(to) | windows!(self).on_sent(to, sent, now);
+        self.outbox.add(Route::to(to), Content::Frames { bytes: frame, asks: false });
+        if needs_request {
+            // Written at once: the request covers what was counted before it, and no more.
+            let mut bytes = Vec::new();
+            self.write_ack_request(to, now, &mut bytes);
+            self.outbox.add(Route::to(to), Content::Frames { bytes, asks: true });
+        }
     }
 
     /// The next direct datagram that has arrived. Recordings leave this call out.
@@ -78,6 +114,9 @@ impl Node {
         direct: &SignedDirect<'_>,
     ) -> Result<(), Reject> {
         let SignedDirect { to, signature, payload } = *direct;
+        if let Some(windows) = self.path_table.windows_mut() {
+            windows.on_received(sender, cost(size_of::<(MemberId, Signature)>() + payload.len()));
+        }
         // A sender may not know yet that the address has passed to another member.
         if to != self.own.id() {
             return Ok(());

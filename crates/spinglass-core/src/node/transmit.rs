@@ -44,7 +44,7 @@ impl Node {
         self.clock.wall_ms = self.clock.host(now).wall_ms;
         loop {
             buffer.clear();
-            let made = if let Some(envelope) = self.outbox.pop_control() {
+            let made = if let Some(envelope) = self.next_control(now.monotonic) {
                 self.write_control(envelope, now.monotonic, buffer)
             } else if let Some(run) = self.outbox.first_run() {
                 self.write_run(run, segments_max.max(1), now.monotonic, buffer)
@@ -69,6 +69,48 @@ impl Node {
         }
     }
 
+    /// The next control message that may leave.
+    fn next_control(&mut self, now: Instant) -> Option<Envelope> {
+        loop {
+            let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip())?;
+            let admitted = match envelope.gossip_path().zip(self.path_table.gossip_mut()) {
+                Some((to, gossip)) => gossip.admit(to, envelope, now),
+                None => Some(envelope),
+            };
+            if admitted.is_some() {
+                return admitted;
+            }
+        }
+    }
+
+    /// The next message that has waited for its path's credit, has it now, and is still of use.
+    fn next_waiting_gossip(&mut self) -> Option<Envelope> {
+        let gossip = self.path_table.gossip_mut()?;
+        core::iter::from_fn(|| gossip.pop_ready()).find(|envelope| match &envelope.content {
+            Content::Solicit(request) => self.multicast.still_lacks(&request.solicit),
+            _ => true,
+        })
+    }
+
+    /// Spends a path's credit on a datagram of gossip and the bytes that it requests. Adds a probe
+    /// to it if one is due.
+    fn count_gossip(
+        &mut self,
+        to: SocketAddr,
+        requested: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) {
+        let bytes = buffer.len() + requested;
+        let number = self.path_table.gossip_mut().and_then(|it| it.on_sent(to, bytes, now));
+        let Some(number) = number else { return };
+        if buffer.len() + FRAME_HEADER_BYTES + size_of_val(&number) <= self.control_bytes_max() {
+            Frame::Probe(number).encode(buffer);
+        } else {
+            self.outbox.add_first(Route::to(to), Content::of(&[Frame::Probe(number)], true));
+        }
+    }
+
     /// Does what is due on a path whose data waits. `None`: nothing is, and the timer is set.
     fn write_due(
         &mut self,
@@ -79,6 +121,10 @@ impl Node {
         match self.path_table.windows_mut()?.poll(now) {
             Due::Send(to, flow, bytes) => {
                 Some(self.write_queued((to, flow, bytes), segments_max, now, buffer))
+            }
+            Due::SendDirect(to) => {
+                self.release_direct(to, now);
+                Some(None)
             }
             Due::Request(to) => {
                 let route = Route::to(to);
@@ -112,6 +158,7 @@ impl Node {
         now: Instant,
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
+        let (gossip_path, requested) = (envelope.gossip_path(), envelope.content.requested_bytes());
         let Envelope { mut route, content } = envelope;
         match &content {
             Content::Announce => return Some(self.write_announcement(route, buffer)),
@@ -166,6 +213,7 @@ impl Node {
         }
         self.write_reply_port(route, &content, buffer);
         self.write_content(to, route, content, now, buffer);
+        gossip_path.into_iter().for_each(|to| self.count_gossip(to, requested, now, buffer));
         self.link.seal(&begun, buffer, &mut *self.crypto);
         Some(route.transmit(buffer.len()))
     }
@@ -196,6 +244,11 @@ impl Node {
                 if let Some(rest) = written.filter(|it| *it > 0).and_then(|it| streams.get(it..)) {
                     self.outbox.add_first(route, Content::Tails(rest.into()));
                 }
+            }
+            Content::Solicit(request) => {
+                self.stats.solicits_sent += 1;
+                self.stats.packets_solicited += request.solicit.packets() as u64;
+                Frame::Solicit(request.solicit).encode(buffer);
             }
             Content::Records(records) => self.write_records(&records, buffer),
             Content::TableDigest => {

@@ -72,7 +72,9 @@ impl Node {
         if dropped > 0 {
             self.multicast.limit_stats_mut().packets_dropped += dropped;
         }
-        self.path_table.on_round(self.multicast.has_any_part(), now);
+        let pace = &self.multicast.pace;
+        let is_overloaded = pace.is_recovering() || pace.overload.is_busy();
+        self.path_table.on_round(self.multicast.has_any_part(), is_overloaded, now);
     }
 
     /// Whether packets that this member has published still wait for the window of a path.

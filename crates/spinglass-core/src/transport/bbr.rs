@@ -191,6 +191,11 @@ impl Bbr {
         bytes_in(self.min_rtt.unwrap_or_default(), self.bandwidth())
     }
 
+    /// The window that the measured rate and round trip justify.
+    pub(super) fn estimated_window(&self) -> u64 {
+        2 * self.product() + bytes_in(ACK_ALLOWANCE, self.bandwidth()).min(ALLOWANCE_BYTES_MAX)
+    }
+
     /// Notes that data waits although the pacing rate would let it leave.
     pub(super) const fn on_window_full(&mut self) {
         self.round.is_window_full = true;
@@ -228,9 +233,7 @@ impl Bbr {
         }
         self.follow_flight(sample, now);
         let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
-        let allowance = bytes_in(ACK_ALLOWANCE, self.bandwidth()).min(ALLOWANCE_BYTES_MAX);
-        let light = self.light_window(sample.rtt, is_path_limited);
-        let target = light.max(2 * self.product() + allowance);
+        let target = self.light_window(sample.rtt, is_path_limited).max(self.estimated_window());
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
     }
 
@@ -313,7 +316,12 @@ impl Bbr {
         match (self.phase, self.is_prompt(rtt)) {
             (Phase::Startup, true) if self.round.is_window_full => prompt,
             (Phase::Startup, true) => self.window.clamp(light, prompt),
-            (Phase::Startup, false) if !is_path_limited => self.window.clamp(light, prompt),
+            (Phase::Startup, false) if is_path_limited => 0,
+            // Only the estimate lets a window grow that may be filling a queue.
+            (Phase::Startup, false) if self.round.is_window_full || self.has_much_loss() => {
+                self.window.min(prompt)
+            }
+            (Phase::Startup, false) => self.window.clamp(light, prompt),
             _ => 0,
         }
     }
@@ -321,7 +329,11 @@ impl Bbr {
     /// Whether the path shows neither a queue nor loss. Its window then suffices: pacing would only
     /// split bursts, which costs processor time.
     fn is_prompt(&self, rtt: Duration) -> bool {
-        rtt < 2 * ACK_ALLOWANCE && self.loss_ppm.is_none_or(|ppm| ppm < LITTLE_LOSS_PPM)
+        rtt < 2 * ACK_ALLOWANCE && !self.has_much_loss()
+    }
+
+    fn has_much_loss(&self) -> bool {
+        self.loss_ppm.is_some_and(|ppm| ppm >= LITTLE_LOSS_PPM)
     }
 
     /// Whether more was lost than chance explains.

@@ -2,8 +2,10 @@
 //! derives, and their congestion windows, which limit all data that is sent.
 
 mod bbr;
+mod direct_queue;
 mod flight;
 mod frames;
+mod gossip;
 mod path_table;
 mod queue;
 mod rtt;
@@ -11,6 +13,7 @@ mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
+pub(crate) use direct_queue::frame_cost;
 pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;

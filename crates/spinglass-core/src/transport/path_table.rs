@@ -15,7 +15,9 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::frames::Answer;
-use super::rtt::{RTT_MAX, Rtt};
+use super::gossip::GossipCredit;
+use super::rtt::{RTT_INITIAL, RTT_MAX, Rtt};
+use super::window::Window;
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
@@ -53,12 +55,15 @@ struct Paths {
     is_in_use: bool,
     /// The time up to which the budget of requested probes is spent.
     spent_until: Instant,
+    /// Whether this member's own sockets overflow. Delay and loss are then not those of its paths.
+    is_overloaded: bool,
     usual: Duration,
     longest: Duration,
     has_long_queue: bool,
     /// The number of requested probes so far.
     requested: u64,
     windows: Option<Box<Windows>>,
+    gossip: GossipCredit,
 }
 
 #[derive(Debug, Default)]
@@ -181,6 +186,25 @@ impl PathTable {
         windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
     }
 
+    /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
+    pub(crate) fn direct_room(
+        &self,
+        (to, datagram_bytes): (SocketAddr, usize),
+        in_flight: u64,
+        now: Instant,
+    ) -> u64 {
+        match self.windows().and_then(|windows| windows.get(to)) {
+            Some(window) => window.direct_room(in_flight, now),
+            None => Window::new(datagram_bytes as u64, now).direct_room(in_flight, now),
+        }
+    }
+
+    /// The credit for gossip, if this member takes part in any topic, and keeps up with them.
+    pub(crate) fn gossip_mut(&mut self) -> Option<&mut GossipCredit> {
+        let paths = self.0.as_mut().filter(|paths| paths.is_in_use && !paths.is_overloaded)?;
+        Some(&mut paths.gossip)
+    }
+
     /// Takes an acknowledgment.
     pub(crate) fn on_ack(&mut self, from: SocketAddr, answer: Answer, now: Instant) {
         let Some(paths) = &mut self.0 else { return };
@@ -191,13 +215,15 @@ impl PathTable {
     }
 
     /// Begins a round. `is_in_use`: whether this member takes part in any topic.
-    pub(crate) fn on_round(&mut self, is_in_use: bool, now: Instant) {
+    pub(crate) fn on_round(&mut self, is_in_use: bool, is_overloaded: bool, now: Instant) {
         self.0.take_if(|paths| !is_in_use && paths.records.is_empty() && paths.windows.is_none());
         if !is_in_use && self.0.is_none() {
             return;
         }
         let paths = self.0.get_or_insert_default();
-        paths.is_in_use = is_in_use;
+        (paths.is_in_use, paths.is_overloaded) = (is_in_use, is_overloaded);
+        let timeout = |to| paths.records.get(&to)?.rtt.map(|rtt| rtt.timeout() + NOISE);
+        paths.gossip.on_round(|to| timeout(to).unwrap_or(RTT_INITIAL), now);
         paths.windows.take_if(|windows| !windows.on_round(now));
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
@@ -261,16 +287,20 @@ impl PathTable {
         outbox: &mut Post<'_>,
     ) {
         let Some(paths) = &mut self.0 else { return };
+        let shortest = paths.records.get(&from).and_then(|record| Some(record.rtt?.min()));
+        let is_queued = |sent| now.since(sent) > shortest.unwrap_or_default() + NOISE;
+        if let Some(sent) = paths.gossip.on_answer(from, number, is_queued) {
+            return paths.on_timed_answer(from, sent, now);
+        }
         let position = paths.probes.iter().position(|it| (it.number, it.to) == (number, from));
         let probe = position.and_then(|position| paths.probes.remove(position));
         let Some(Probe { sent, .. }) = probe.filter(|it| now.since(it.sent) <= RTT_MAX) else {
             return;
         };
-        let longest = paths.longest;
+        let (longest, had_outlier) = (paths.longest, paths.record(from).outlier.is_some());
+        paths.on_timed_answer(from, sent, now);
         let record = paths.record(from);
         record.count_probe(false);
-        let had_outlier = record.outlier.is_some();
-        record.add(sent, now);
         let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
         record.is_measured &= is_open;
         let needs_more = record.is_measured
@@ -299,6 +329,13 @@ impl PathTable {
 }
 
 impl Paths {
+    fn on_timed_answer(&mut self, from: SocketAddr, sent: Instant, now: Instant) {
+        self.record(from).add(sent, now);
+        if now.since(sent) <= NOISE {
+            self.gossip.restore(from);
+        }
+    }
+
     fn probe(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
         self.record(to).used = Some(now);
         self.requested += 1;
@@ -453,7 +490,7 @@ mod tests {
         let mut member = Member::new();
         (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
         assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
-        member.table.on_round(true, member.now);
+        member.table.on_round(true, false, member.now);
         assert_eq!((member.table.expected(address(99)), member.table.longest()), (MS(70), MS(80)));
         (100..2_000).for_each(|port| _ = member.repair(port, MS(5)));
         assert_eq!(member.table.0.unwrap().records.len(), RECORDS_MAX);
@@ -463,7 +500,7 @@ mod tests {
     fn one_late_answer_does_not_make_a_path_the_longest() {
         let mut member = Member::new();
         member.repair(1, MS(300));
-        member.table.on_round(true, member.now);
+        member.table.on_round(true, false, member.now);
         assert_eq!(member.table.longest(), Duration::ZERO);
     }
 
@@ -481,7 +518,7 @@ mod tests {
         let Member { mut table, mut outbox, now } = Member::new();
         table.on_probe_sent(address(1), 7, now);
         table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));
-        table.on_round(false, now);
+        table.on_round(false, false, now);
         assert!(table.0.is_none());
     }
 }

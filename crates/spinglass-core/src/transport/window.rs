@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::bbr::{Bbr, bytes_in, time_for};
+use super::direct_queue::DirectQueue;
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::queue::{FairQueue, FlowId, Limit, Queued};
@@ -28,6 +29,10 @@ const SILENCE: Duration = Duration::from_secs(1);
 const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
 /// A flow that needs this long to leave holds its publisher back.
 const FULL_TIME: Duration = Duration::from_millis(25);
+/// Direct datagrams may wait for as long, or this many of them.
+const DIRECT_DATAGRAMS: u64 = 2;
+/// The datagrams that a connection may have in flight before the estimates justify more.
+const CONNECTION_DATAGRAMS: u64 = 5;
 /// From this many waiting flows on, all streams are held back.
 const FLOWS_FULL: usize = 64;
 /// A flow that needs this long to leave, and has so many datagrams, is too long.
@@ -77,6 +82,7 @@ pub(super) struct Window {
     bbr: Bbr,
     flight: Flight,
     pub(super) queue: FairQueue,
+    pub(super) directs: DirectQueue,
     /// The time up to which the pacing rate is spent.
     paced_until: Instant,
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
@@ -97,6 +103,7 @@ impl Window {
             bbr: Bbr::new(datagram, now),
             flight: Flight::new(now),
             queue: FairQueue::default(),
+            directs: DirectQueue::default(),
             paced_until: Instant::START,
             retries: 0,
             first_retry: now,
@@ -128,6 +135,20 @@ impl Window {
         let Some(rate) = self.bbr.pacing_rate() else { return room };
         let credit = now.since(self.paced_until).min(BURST_TIME);
         room.min(bytes_in(credit, rate).max(u64::from(!credit.is_zero())))
+    }
+
+    pub(super) fn has_waiting_data(&self) -> bool {
+        !self.queue.is_empty() || !self.directs.is_empty()
+    }
+
+    /// Bytes of direct datagrams that would leave now or soon, for a connection that has so many
+    /// `in_flight`. It does not get the spare window of a light path: unlike a burst of packets, it
+    /// would keep that full.
+    pub(super) fn direct_room(&self, in_flight: u64, now: Instant) -> u64 {
+        let soon = bytes_in(FULL_TIME, self.bbr.bandwidth()).max(DIRECT_DATAGRAMS * self.datagram);
+        let room = self.allowance(now).saturating_add(soon).saturating_sub(self.directs.bytes());
+        let most = self.bbr.estimated_window().max(CONNECTION_DATAGRAMS * self.datagram);
+        room.min(most.saturating_sub(in_flight))
     }
 
     /// Counts data. Returns whether a request for an acknowledgment must follow it.
@@ -208,8 +229,13 @@ impl Window {
 
     /// Drops packets that have waited for too long. Returns how many.
     pub(super) fn expire(&mut self, now: Instant) -> u64 {
-        let forwarded = if self.is_silent(now) { now - SILENT_QUEUE_TIME } else { Instant::START };
-        self.queue.expire(forwarded, now - (REPAIR_TIME + self.rtt()))
+        let repairs = now - (REPAIR_TIME + self.rtt());
+        let (forwarded, directs) = match self.is_silent(now) {
+            true => (now - SILENT_QUEUE_TIME, repairs),
+            false => (Instant::START, repairs - QUEUE_TIME),
+        };
+        self.directs.expire(directs);
+        self.queue.expire(forwarded, repairs)
     }
 
     /// Whether a stream's packets wait here for long enough to keep the path busy.
@@ -241,33 +267,34 @@ impl Window {
 
     /// Whether nothing waits here, and no subscriber behind the receiver is blocked.
     pub(super) fn is_clear(&self, now: Instant) -> bool {
-        self.queue.is_empty() && self.blocked_reports(now).next().is_none()
+        !self.has_waiting_data() && self.blocked_reports(now).next().is_none()
     }
 
     /// The next step of a path that is not clear.
     pub(super) fn poll(&mut self, now: Instant) -> Step {
         let mut ready = None;
-        if let Some(flow) = self.queue.next() {
-            let rate = self.bbr.pacing_rate();
-            let step = rate.map(|rate| STEP_TIME.min(time_for(self.queue.bytes(), rate)));
+        if self.has_waiting_data() {
+            let (rate, bytes) = (self.bbr.pacing_rate(), self.queue.bytes() + self.directs.bytes());
+            let step = rate.map(|rate| STEP_TIME.min(time_for(bytes, rate)));
             let at = step.map_or(now, |step| self.paced_until + step);
             if self.flight.bytes() >= self.bbr.window() {
                 self.bbr.on_window_full();
             } else if at <= now {
-                return Step::Send(flow, self.allowance(now));
+                let flow = self.queue.next().filter(|_| !self.directs.has_turn());
+                return flow.map_or(Step::SendDirect, |flow| Step::Send(flow, self.allowance(now)));
             } else {
                 ready = Some(at);
             }
         }
         let is_open = self.flight.has_open_request();
-        let wait = match (is_open, self.queue.is_empty(), ready) {
+        let wait = match (is_open, self.has_waiting_data(), ready) {
             (true, ..) => {
                 let first = self.bbr.smoothed_rtt().map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
                 let backoff = first.max(RETRY_MIN) * (1 << self.retries.min(8));
                 backoff.min(REQUEST_INTERVAL)
             }
             // The window is full.
-            (false, false, None) => Duration::ZERO,
+            (false, true, None) => Duration::ZERO,
             // The publisher learns from these answers when it may go on.
             (false, ..) if self.blocked_reports(now).next().is_some() => FULL_TIME / 2,
             (false, ..) => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
@@ -286,6 +313,8 @@ impl Window {
 pub(super) enum Step {
     /// Send about this many bytes of a flow.
     Send(FlowId, u64),
+    /// Send the first direct datagram.
+    SendDirect,
     /// Ask for an acknowledgment.
     Request,
     Wait(Instant),

@@ -45,6 +45,8 @@ pub(crate) struct Windows {
 pub(crate) enum Due {
     /// Send about this many bytes of a flow.
     Send(SocketAddr, FlowId, u64),
+    /// Send the first direct datagram.
+    SendDirect(SocketAddr),
     /// Ask for an acknowledgment.
     Request(SocketAddr),
     /// Nothing, until this time if there is one.
@@ -116,7 +118,7 @@ impl Windows {
     /// Whether a datagram may leave at once, after `bytes_before` that go with it.
     pub(crate) fn admits(&mut self, to: SocketAddr, bytes_before: u64, now: Instant) -> bool {
         let window = self.window(to, now);
-        window.queue.is_empty() && window.allowance(now) > bytes_before
+        !window.has_waiting_data() && window.allowance(now) > bytes_before
     }
 
     /// Counts data. Returns whether a request for an acknowledgment must follow it.
@@ -143,6 +145,16 @@ impl Windows {
         self.busy.insert(to);
     }
 
+    /// Lets the frame of a direct datagram wait for a path.
+    pub(crate) fn enqueue_direct(&mut self, to: SocketAddr, frame: Vec<u8>, now: Instant) {
+        self.window(to, now).directs.push(frame, now);
+        self.busy.insert(to);
+    }
+
+    pub(crate) fn pop_direct(&mut self, to: SocketAddr) -> Option<Vec<u8>> {
+        self.windows.get_mut(&to)?.directs.pop()
+    }
+
     pub(crate) fn flow(&self, to: SocketAddr, flow: &FlowId) -> Option<&Flow> {
         self.get(to)?.queue.flow(flow)
     }
@@ -161,6 +173,7 @@ impl Windows {
                 other.port == own.port && first.eq(others)
             };
             window.queue.next() == Some(flow)
+                && !window.directs.has_turn()
                 && window.allowance(now) * 2 > bytes.min(total)
                 && window.queue.flow(&flow).is_some_and(is_same)
         };
@@ -174,7 +187,9 @@ impl Windows {
         let Some(window) = self.windows.get_mut(&to) else { return };
         let before = window.queue.bytes();
         window.queue.pop(flow, count);
-        self.queued = self.queued.saturating_sub(before - window.queue.bytes());
+        let bytes = before - window.queue.bytes();
+        window.directs.begin_turn(bytes);
+        self.queued = self.queued.saturating_sub(bytes);
     }
 
     pub(crate) fn poll(&mut self, now: Instant) -> Due {
@@ -184,6 +199,7 @@ impl Windows {
         for to in &self.busy {
             match windows.get_mut(to).map(|window| window.poll(now)) {
                 Some(Step::Send(flow, bytes)) => return Due::Send(*to, flow, bytes),
+                Some(Step::SendDirect) => return Due::SendDirect(*to),
                 Some(Step::Request) => return Due::Request(*to),
                 Some(Step::Wait(until)) => next = Some(next.map_or(until, |it| it.min(until))),
                 None => (),

@@ -12,6 +12,7 @@ use crate::event::{Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
 use crate::members::MemberRecord;
 use crate::members::path;
+use crate::multicast::Solicit;
 use crate::node::origin::Peer;
 use crate::security::crypto::Epoch;
 use crate::security::equivocation::Exhibit;
@@ -36,6 +37,16 @@ const FRAMES_BYTES: usize = 96;
 pub(crate) struct Envelope {
     pub(crate) route: Route,
     pub(crate) content: Content,
+}
+
+impl Envelope {
+    /// The path whose credit it needs, if it is gossip about packets. An answer to a member that
+    /// has named a port needs none: that member is flooded, and loses the probes to its address.
+    pub(crate) fn gossip_path(&self) -> Option<SocketAddr> {
+        use Content::{Digest, Solicit, Tail, Tails};
+        let is_gossip = matches!(self.content, Digest | Tail(_) | Tails(_) | Solicit(..));
+        self.route.to.filter(|_| is_gossip && self.route.port.is_none())
+    }
 }
 
 /// How a control message travels.
@@ -66,6 +77,16 @@ impl Route {
     }
 }
 
+/// A request for packets, with what decides how it waits for its path.
+#[derive(Debug)]
+pub(crate) struct PacketRequest {
+    pub(crate) solicit: Solicit,
+    /// The size of the stream's packets; 0 if it is not known.
+    pub(crate) packet_bytes: usize,
+    /// Whether later packets prove that these exist. Then it is repeated until they are given up.
+    pub(crate) is_for_holes: bool,
+}
+
 /// The content of a control message.
 #[derive(Debug)]
 pub(crate) enum Content {
@@ -79,6 +100,8 @@ pub(crate) enum Content {
     Tail(StreamId),
     /// A digest of those of these quiet streams that the destination subscribes to.
     Tails(Box<[StreamId]>),
+    /// A request for packets.
+    Solicit(Box<PacketRequest>),
     /// As many of these records as fit.
     Records(Vec<Arc<MemberRecord>>),
     /// A digest of the table.
@@ -122,6 +145,12 @@ impl Content {
         Self::Exhibits { exhibits, introduced: false }
     }
 
+    /// The bytes of the packets that it requests.
+    pub(crate) fn requested_bytes(&self) -> usize {
+        let Self::Solicit(request) = self else { return 0 };
+        request.solicit.packets() * request.packet_bytes
+    }
+
     /// Whether it may be answered, so that the port for answers is worth sending with it. Messages
     /// that fill their datagrams have no room for that.
     pub(crate) const fn asks(&self) -> bool {
@@ -129,6 +158,7 @@ impl Content {
             Self::Frames { asks, .. } => *asks,
             Self::Digest
             | Self::Tail(_)
+            | Self::Solicit(..)
             | Self::TableDigest
             | Self::Probe(_)
             | Self::AckRequest

@@ -15,7 +15,8 @@ fn a_direct_datagram_is_accepted_only_unchanged_and_by_its_recipient() {
         let (sender, outside) = &mut group.nodes[0];
         sender.send_direct(now, ids[1], address(1), &payload);
         sender.drain(now, outside);
-        let (_, mut bytes) = outside.sent.pop().unwrap();
+        // A request for an acknowledgment may follow it.
+        let (_, mut bytes) = outside.sent.drain(..).max_by_key(|(_, bytes)| bytes.len()).unwrap();
         assert!(bytes.len() <= 1200);
         let header_bytes = if bytes[0] & 0x80 == 0 { 16 } else { 44 };
         let (header, sealed) = bytes.split_at_mut(header_bytes);

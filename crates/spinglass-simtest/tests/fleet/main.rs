@@ -91,6 +91,17 @@ fn every_promise_holds_over_long_paths() {
     }
 }
 
+/// Their links have 256 kbit/s, which is less than the load needs. Without congestion control for
+/// gossip, they are offered six to ten times their rates.
+#[test]
+fn gossip_does_not_multiply_the_load_of_an_overloaded_link() {
+    let options = Options { is_logged: false, is_thorough: true };
+    for report in for_each([23, 25, 47].into_iter(), |seed| run::run(seed, options)) {
+        println!("{report}");
+        assert!(report.peak_load < 4.0, "{report}");
+    }
+}
+
 /// Both members of an ordered topic leave it at the same time, and one publishes again.
 #[test]
 fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {

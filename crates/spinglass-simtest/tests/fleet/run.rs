@@ -29,6 +29,8 @@ pub(crate) struct Report {
     findings: Vec<Finding>,
     /// A hash of all that has happened.
     pub(crate) trace: u64,
+    /// The highest load that a link was offered for ten seconds, as a multiple of its rate.
+    pub(crate) peak_load: f64,
     simulated: Duration,
     is_thorough: bool,
 }
@@ -51,7 +53,7 @@ pub(crate) fn run(seed: u64, Options { is_logged, is_thorough }: Options) -> Rep
     let plan = plan(seed);
     let world = World::new(plan.clone(), is_thorough);
     let played = catch_unwind(AssertUnwindSafe(|| play(seed, &world)));
-    let mut findings = world.findings();
+    let (mut findings, peak_load) = (world.findings(), world.network.peak_load());
     let (trace, simulated) = played.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
         let detail = text.or_else(|| panic.downcast_ref().cloned()).unwrap_or_default();
@@ -60,7 +62,7 @@ pub(crate) fn run(seed: u64, Options { is_logged, is_thorough }: Options) -> Rep
         std::mem::forget(world);
         (0, Duration::ZERO)
     });
-    Report { seed, plan, findings, trace, simulated, is_thorough }
+    Report { seed, plan, findings, trace, peak_load, simulated, is_thorough }
 }
 
 /// Members whose clocks are no further off accept each other's rows without a correction.
@@ -264,6 +266,7 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "seed {}, {} s: {}", self.seed, self.simulated.as_secs(), self.plan)?;
+        write!(formatter, " peak_load={:.1}", self.peak_load)?;
         self.findings.iter().try_for_each(|finding| {
             write!(formatter, "\n  {finding} [{}]", self.cause(finding).unwrap_or("FAILED"))
         })

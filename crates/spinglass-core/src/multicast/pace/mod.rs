@@ -133,7 +133,7 @@ impl Pace {
     }
 
     /// Whether they have overrun it lately.
-    pub(super) fn is_recovering(&self) -> bool {
+    pub(crate) fn is_recovering(&self) -> bool {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
     }
 
