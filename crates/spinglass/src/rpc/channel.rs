@@ -1,4 +1,5 @@
-//! One end of a connection: acknowledgments, retransmission and congestion control.
+//! One end of a connection: acknowledgments and retransmission. Congestion control is that of the
+//! path, in the core.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -8,7 +9,7 @@ use spinglass_core::Instant;
 use spinglass_core::wire::Malformed;
 
 use super::framing::{Assembler, WINDOW_MAX, Writer};
-use super::wire::{Body, Message, Packet};
+use super::wire::{Body, HEADER_BYTES_MAX, Message, Packet};
 
 /// An acknowledgment or a receipt waits this long for a reply, to share its signature.
 const ACK_DELAY: Duration = Duration::from_millis(5);
@@ -20,10 +21,8 @@ const RTO_INITIAL: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_millis(500);
 /// A segment is lost once a packet that was sent this many later has arrived.
 const REORDERING: u64 = 3;
-const WINDOW_MIN: f32 = 4.0;
-const WINDOW_INITIAL: f32 = 10.0;
-/// The window shrinks while round trips take this much longer than the shortest one.
-const QUEUE_MAX: Duration = Duration::from_millis(50);
+/// A channel that waits for room on its path checks it at least this often.
+const ROOM_RECHECK: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
@@ -35,7 +34,6 @@ enum State {
 
 #[derive(Debug, Clone, Copy)]
 struct Rtt {
-    min: Duration,
     smoothed: Duration,
     deviation: Duration,
 }
@@ -53,9 +51,8 @@ pub(super) struct Channel {
     /// Numbers and times of the packets whose round trips are being measured.
     timed: VecDeque<(u64, Instant)>,
     rtt: Option<Rtt>,
-    window: f32,
-    /// The last packet that was sent before the window shrank; zero during the slow start.
-    reduced_at: u64,
+    /// When it last had a segment to send, and its path no room.
+    blocked_at: Option<Instant>,
     timeouts: u32,
     /// The start of the retransmission timer, and of the wait for any acknowledgment.
     timer: Instant,
@@ -76,8 +73,7 @@ impl Channel {
             echo: 0,
             timed: VecDeque::new(),
             rtt: None,
-            window: WINDOW_INITIAL,
-            reduced_at: 0,
+            blocked_at: None,
             timeouts: 0,
             timer: now,
             waiting_since: now,
@@ -142,79 +138,67 @@ impl Channel {
         let echoed = self.timed.partition_point(|(number, _)| *number <= echo);
         let last = self.timed.drain(..echoed).next_back().filter(|(number, _)| *number == echo);
         let Some(sample) = last.map(|(_, at)| now.since(at)) else { return };
-        let rtt = self.rtt.unwrap_or(Rtt { min: sample, smoothed: sample, deviation: sample / 2 });
+        let rtt = self.rtt.unwrap_or(Rtt { smoothed: sample, deviation: sample / 2 });
         self.rtt = Some(Rtt {
-            min: rtt.min.min(sample),
             smoothed: (rtt.smoothed * 7 + sample) / 8,
             deviation: (rtt.deviation * 3 + rtt.smoothed.abs_diff(sample)) / 4,
         });
-        if sample > rtt.min + QUEUE_MAX {
-            self.reduce(echo);
-        }
     }
 
     fn on_acknowledgment(&mut self, packet: &Packet, now: Instant) {
         let patience = self.rtt.map_or(RTO_INITIAL, |it| it.smoothed + it.smoothed / 4);
-        let is_window_used = self.sent.len() as f32 * 2.0 >= self.window;
-        let (mut acknowledged, mut last_lost) = (0.0, 0);
+        let mut has_progressed = false;
         for (index, (_, state)) in (self.first..).zip(&mut self.sent) {
             let is_set = |bit| bit < WINDOW_MAX as u64 && packet.received >> bit & 1 == 1;
             if *state != State::Acknowledged && index.checked_sub(packet.next).is_none_or(is_set) {
-                (*state, acknowledged) = (State::Acknowledged, acknowledged + 1.0);
+                (*state, has_progressed) = (State::Acknowledged, true);
             } else if let State::InFlight(number, at) = *state
                 && number + if now.since(at) > patience { 1 } else { REORDERING } <= packet.echo
             {
-                (*state, last_lost) = (State::Lost, last_lost.max(number));
+                *state = State::Lost;
             }
         }
         while self.sent.front().is_some_and(|(_, state)| *state == State::Acknowledged) {
             self.sent.pop_front();
             self.first += 1;
         }
-        if acknowledged > 0.0 {
+        if has_progressed {
             (self.timeouts, self.timer, self.waiting_since) = (0, now, now);
         }
-        if is_window_used {
-            let step = if self.reduced_at == 0 { 1.0 } else { 1.0 / self.window };
-            self.window = (self.window + acknowledged * step).min(WINDOW_MAX as f32);
-        }
-        self.reduce(last_lost);
-    }
-
-    /// Shrinks the window because of a packet, once per round trip.
-    fn reduce(&mut self, number: u64) {
-        if number > self.reduced_at {
-            (self.window, self.reduced_at) = (WINDOW_MIN.max(self.window * 0.7), self.number);
-        }
-    }
-
-    fn has_room(&self) -> bool {
-        let in_flight = self.sent.iter().filter(|(_, state)| matches!(state, State::InFlight(..)));
-        (in_flight.count() as f32) < self.window
     }
 
     /// The place in `sent` of the segment to send now.
-    fn next_segment(&mut self, bytes_max: usize, now: Instant) -> Option<usize> {
+    fn next_segment(&mut self, bytes_max: usize, has_room: bool, now: Instant) -> Option<usize> {
         if self.sent.is_empty() {
             (self.timer, self.waiting_since) = (now, now);
         } else if now >= self.timer + self.rto() {
             (self.timer, self.timeouts) = (now, self.timeouts + 1);
+            // This needs no room: all that seems to be in flight may be lost.
             return Some(0);
         }
-        self.has_room().then_some(())?;
-        if let Some(lost) = self.sent.iter().position(|(_, state)| *state == State::Lost) {
-            return Some(lost);
+        let lost = self.sent.iter().position(|(_, state)| *state == State::Lost);
+        let is_due = self.send_at.is_some_and(|at| at.min(self.ack_at.unwrap_or(at)) <= now);
+        let has_data = lost.is_some() || is_due && self.sent.len() < WINDOW_MAX;
+        self.blocked_at = (has_data && !has_room).then_some(now);
+        if !has_data || !has_room {
+            return None;
         }
-        let is_due = self.send_at? <= now || self.ack_at.is_some_and(|at| at <= now);
-        (is_due && self.sent.len() < WINDOW_MAX).then_some(())?;
-        self.sent.push_back((self.writer.segment(bytes_max), State::Lost));
-        self.send_at = self.send_at.filter(|_| self.writer.bytes() > 0);
-        Some(self.sent.len() - 1)
+        lost.or_else(|| {
+            self.sent.push_back((self.writer.segment(bytes_max), State::Lost));
+            self.send_at = self.send_at.filter(|_| self.writer.bytes() > 0);
+            Some(self.sent.len() - 1)
+        })
     }
 
-    /// The next packet to send. The caller fills in its kind and its connection.
-    pub(super) fn poll(&mut self, segment_bytes: usize, now: Instant) -> Option<Packet> {
-        let place = self.next_segment(segment_bytes, now);
+    /// The next packet to send. The caller fills in its kind and its connection. A segment needs
+    /// `room` on the path, and uses it up.
+    pub(super) fn poll(
+        &mut self,
+        segment_bytes: usize,
+        room: &mut usize,
+        now: Instant,
+    ) -> Option<Packet> {
+        let place = self.next_segment(segment_bytes, *room > 0, now);
         if place.is_none() && self.ack_at.is_none_or(|at| at > now) {
             return None;
         }
@@ -224,6 +208,7 @@ impl Channel {
                 self.timed.pop_front();
             }
             self.timed.push_back((self.number, now));
+            *room = room.saturating_sub(HEADER_BYTES_MAX + self.sent[place].0.len());
             self.sent[place].1 = State::InFlight(self.number, now);
             (self.first + place as u64, self.sent[place].0.clone())
         });
@@ -232,10 +217,22 @@ impl Channel {
         Some(Packet { number: *number, echo: *echo, next, received, segment, ..Packet::default() })
     }
 
+    /// The bytes of the segments that are neither acknowledged nor known to be lost.
+    pub(super) fn in_flight(&self) -> usize {
+        let in_flight = self.sent.iter().filter(|(_, state)| matches!(state, State::InFlight(..)));
+        in_flight.map(|(segment, _)| HEADER_BYTES_MAX + segment.len()).sum()
+    }
+
+    /// Whether it waits for room on its path.
+    pub(super) const fn is_blocked(&self) -> bool {
+        self.blocked_at.is_some()
+    }
+
     /// When to poll again, once [`poll`](Self::poll) has returned nothing.
     pub(super) fn due(&self) -> Option<Instant> {
         let timeout = (!self.sent.is_empty()).then(|| self.timer + self.rto());
-        let send = self.send_at.filter(|_| self.has_room() && self.sent.len() < WINDOW_MAX);
+        let recheck = self.blocked_at.map(|at| at + ROOM_RECHECK);
+        let send = recheck.or_else(|| self.send_at.filter(|_| self.sent.len() < WINDOW_MAX));
         [timeout, send, self.ack_at].into_iter().flatten().min()
     }
 }

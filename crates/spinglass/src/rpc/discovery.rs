@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::{Driver, Instant};
+use spinglass_core::{Driver, Instant, Node as CoreNode, Now};
 
 use super::directory::{ATTRIBUTE, Advert, Directory};
 use crate::{RowKind, Table, Value, ZonePath};
@@ -13,7 +13,11 @@ pub(super) const MARKER_TOPIC: &str = "&queues";
 /// Other regions are asked again after this time, and their answer is trusted for that one.
 const FAR_REFRESH: Duration = Duration::from_secs(2);
 const FAR_TRUSTED: Duration = Duration::from_secs(5);
+/// The time for that query, beside so many round trips.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
+const QUERY_ROUND_TRIPS: u32 = 4;
+/// The round trip that is assumed of another region until it is measured, as in RFC 9002.
+const RTT_INITIAL: Duration = Duration::from_millis(333);
 /// How long a new node waits for its table.
 const JOIN_TIME: Duration = Duration::from_secs(3);
 
@@ -25,6 +29,8 @@ pub(super) struct Discovery {
     far: Vec<Arc<Advert>>,
     far_at: Option<Instant>,
     is_asking: bool,
+    /// The round trip to the farthest region, as of the last query.
+    far_round_trip: Duration,
     is_joined: bool,
     has_regions: bool,
     pub(super) has_far_queues: bool,
@@ -88,6 +94,16 @@ impl Discovery {
         self.is_joined && self.revision.is_some() && self.knows_far(now)
     }
 
+    /// The round trip to the farthest worker that a request may go to.
+    pub(super) fn round_trip(&mut self, node: &CoreNode, now: Now) -> Duration {
+        if self.is_asking {
+            let paths = node.zone_paths(now).into_iter();
+            let all = paths.map(|(_, path)| path.rtt.map_or(RTT_INITIAL, |rtt| rtt.smoothed()));
+            self.far_round_trip = all.max().unwrap_or_default();
+        }
+        self.far_round_trip.max(node.longest_rtt())
+    }
+
     /// Whether the caller must now run [`query`], and report its result.
     pub(super) fn begin_query(&mut self, now: Instant) -> bool {
         let is_due = self.has_regions && self.far_at.is_none_or(|at| now >= at + FAR_REFRESH);
@@ -112,10 +128,15 @@ impl Discovery {
 }
 
 /// The workers outside a region, and whether some may be missing.
-pub(super) async fn query(table: Table, region: ZonePath) -> (Vec<Arc<Advert>>, bool) {
+pub(super) async fn query(
+    table: Table,
+    region: ZonePath,
+    round_trip: Duration,
+) -> (Vec<Arc<Advert>>, bool) {
     let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
     let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
-    let Ok(hosts) = table.look_up(&ZonePath::root(), &sql, QUERY_TIMEOUT).await else {
+    let timeout = QUERY_TIMEOUT + round_trip * QUERY_ROUND_TRIPS;
+    let Ok(hosts) = table.query_in(&ZonePath::root(), &sql, timeout).await else {
         return (Vec::new(), true);
     };
     let rows = hosts

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use spinglass_core::rules::Action;
 use spinglass_core::{Instant, MemberId, Prng};
 
+use super::channel::Channel;
 use super::client::Client;
 use super::server::Server;
 use super::wire::{HEADER_BYTES_MAX, Kind, Packet};
@@ -19,13 +20,24 @@ pub(super) struct Cx<'a> {
     pub(super) packet_bytes: usize,
     /// Whether the rules allow a member an action.
     pub(super) allows: &'a dyn Fn(MemberId, &Action<'_>) -> bool,
+    /// The bytes that the path to a member takes now, from a connection with so many in flight.
+    pub(super) room: &'a dyn Fn(Remote, usize) -> usize,
+    /// Set if a connection waits for that. The host then polls again once there may be more.
+    pub(super) is_blocked: bool,
     /// Packets to send, also to this member itself.
     pub(super) out: Vec<(Remote, Packet)>,
 }
 
 impl Cx<'_> {
-    pub(super) const fn segment_bytes(&self) -> usize {
-        self.packet_bytes - HEADER_BYTES_MAX
+    /// Sends a channel's packets, with this kind, connection and token.
+    pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: (Kind, u64, u64)) {
+        let segment_bytes = self.packet_bytes - HEADER_BYTES_MAX;
+        let mut room = (self.room)(to, channel.in_flight());
+        let (kind, connection, token) = header;
+        while let Some(packet) = channel.poll(segment_bytes, &mut room, self.now) {
+            self.out.push((to, Packet { kind, connection, token, ..packet }));
+        }
+        self.is_blocked |= channel.is_blocked();
     }
 }
 

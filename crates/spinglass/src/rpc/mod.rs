@@ -43,8 +43,11 @@ pub(crate) use self::service::{RpcLayer, Service};
 pub use self::wire::reencode;
 pub use self::worker::{Job, Worker, WorkerBuilder};
 
-/// The default timeout of a request.
+/// The default timeout of a request on a local network. Five round trips of the longest path are
+/// added to it.
 pub const TIMEOUT_DEFAULT: Duration = Duration::from_secs(2);
+/// The longest default timeout.
+pub const TIMEOUT_DEFAULT_MAX: Duration = Duration::from_secs(10);
 /// The longest timeout of a request.
 pub const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
 /// The default number of jobs that a worker holds.

@@ -55,7 +55,8 @@ pub struct Replies {
 pub struct Request {
     topic: Group,
     content: Draft,
-    timeout: Duration,
+    /// `None` for the default.
+    timeout: Option<Duration>,
     retries: bool,
 }
 
@@ -67,12 +68,7 @@ pub struct RequestAll(Request);
 impl Group {
     /// Asks one of the workers that [serve](Self::serve) this topic. Subscribers see nothing of it.
     pub fn request(&self, message: impl Into<Draft>) -> Request {
-        Request {
-            topic: self.clone(),
-            content: message.into(),
-            timeout: TIMEOUT_DEFAULT,
-            retries: false,
-        }
+        Request { topic: self.clone(), content: message.into(), timeout: None, retries: false }
     }
 
     /// Asks every member that serves this topic, and waits until all have answered or timed out.
@@ -82,9 +78,10 @@ impl Group {
 }
 
 impl Request {
-    /// The time to wait for the reply, over all attempts. Default: 2 s.
+    /// The time to wait for the reply, over all attempts. Default: 2 s and five round trips of the
+    /// longest path, up to 10 s.
     pub fn timeout(self, timeout: Duration) -> Self {
-        Self { timeout, ..self }
+        Self { timeout: Some(timeout), ..self }
     }
 
     /// Sends the request to another worker if one stops or falls silent after accepting it.
@@ -92,26 +89,27 @@ impl Request {
         Self { retries: true, ..self }
     }
 
-    /// Checks the request, and returns its deadline.
+    /// Checks the request, and returns the time from which its timeout counts.
     fn check(&self) -> Result<Instant, RpcError> {
         let name = self.topic.name();
         check_topic(name)?;
         if Pattern::has_wildcards(name) {
             return Err(RpcError::Invalid(format!("{name:?} is a pattern: name a single topic")));
-        } else if self.timeout.is_zero() || self.timeout > TIMEOUT_MAX {
+        } else if self.timeout.is_some_and(|it| it.is_zero() || it > TIMEOUT_MAX) {
             return Err(RpcError::Invalid(
                 "the timeout must be above zero, and at most 24 h".into(),
             ));
         }
         self.content.check()?;
         self.topic.may_publish().map_err(|_| RpcError::Denied(format!("publish {name}")))?;
-        Ok(self.topic.shared().rpc.clock.monotonic() + self.timeout)
+        Ok(self.topic.shared().rpc.clock.monotonic())
     }
 
-    fn start(&self, deadline: Instant, target: Option<MemberId>) -> Result<Call<'_>, RpcError> {
-        let (shared, terms) =
-            (self.topic.shared(), Terms { deadline, retries: self.retries, target });
-        let (caller, result) = oneshot::channel();
+    fn start(&self, begun: Instant, target: Option<MemberId>) -> Result<Call<'_>, RpcError> {
+        let deadline = begun + self.timeout.unwrap_or(TIMEOUT_DEFAULT);
+        let default_since = self.timeout.is_none().then_some(begun);
+        let terms = Terms { deadline, default_since, retries: self.retries, target };
+        let (shared, (caller, result)) = (self.topic.shared(), oneshot::channel());
         shared.rpc.change(|state, now| {
             if state.is_closed {
                 return Err(RpcError::Closed);
@@ -138,27 +136,28 @@ impl IntoFuture for Request {
 }
 
 impl RequestAll {
-    /// The time to wait for replies. Default: 2 s.
+    /// The time to wait for replies. Default: as for [one worker](Request::timeout).
     pub fn timeout(self, timeout: Duration) -> Self {
         Self(self.0.timeout(timeout))
     }
 
     /// The members to ask, and whether others may exist. Half of the time is left for replies.
-    async fn responders(&self, deadline: Instant) -> Result<(BTreeSet<Responder>, bool), RpcError> {
+    async fn responders(&self, begun: Instant) -> Result<(BTreeSet<Responder>, bool), RpcError> {
         let Request { topic, timeout, .. } = &self.0;
         loop {
             let found = topic.shared().rpc.change(|state, now| {
                 let (client, is_complete) =
                     (&mut state.endpoint.client, state.discovery.is_complete(now));
                 client.wants_far = true;
+                let timeout = timeout.unwrap_or_else(|| client.default_timeout());
                 let workers = client.directory.workers(topic.name(), GroupId::RESPONDERS);
                 let members: BTreeSet<_> = workers.map(|(_, it)| it.member.clone()).collect();
                 match members.is_empty() {
                     _ if state.is_closed => Some(Err(RpcError::Closed)),
                     true if is_complete => Some(Err(RpcError::NoResponders)),
-                    true => (now >= deadline).then_some(Err(RpcError::Timeout)),
+                    true => (now >= begun + timeout).then_some(Err(RpcError::Timeout)),
                     false if is_complete => Some(Ok((members, state.discovery.is_partial))),
-                    false => (now + *timeout / 2 >= deadline).then_some(Ok((members, true))),
+                    false => (now >= begun + timeout / 2).then_some(Ok((members, true))),
                 }
             });
             if let Some(found) = found {
@@ -175,10 +174,9 @@ impl IntoFuture for RequestAll {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let deadline = self.0.check()?;
-            let (members, is_partial) = self.responders(deadline).await?;
-            let calls: Vec<_> =
-                members.iter().map(|it| self.0.start(deadline, Some(it.id))).collect();
+            let begun = self.0.check()?;
+            let (members, is_partial) = self.responders(begun).await?;
+            let calls: Vec<_> = members.iter().map(|it| self.0.start(begun, Some(it.id))).collect();
             let mut all = Replies { is_partial, ..Replies::default() };
             for (member, call) in members.into_iter().zip(calls) {
                 match async { call?.reply().await }.await {

@@ -301,11 +301,7 @@ impl Server {
         let mut due = self.sweep_at;
         self.active.retain(|id| {
             let Some(it) = self.connections.get_mut(id) else { return false };
-            while let Some(packet) = it.channel.poll(cx.segment_bytes(), cx.now) {
-                let packet =
-                    Packet { kind: Kind::ToClient, connection: id.1, token: it.token, ..packet };
-                cx.out.push(((id.0, it.address), packet));
-            }
+            cx.transmit(&mut it.channel, (id.0, it.address), (Kind::ToClient, id.1, it.token));
             let next = it.channel.due().filter(|_| cx.now < it.heard + QUIET_AFTER);
             next.map(|next| due = due.min(next)).is_some()
         });

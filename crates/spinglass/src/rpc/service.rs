@@ -42,6 +42,8 @@ pub(super) struct State {
     reported: (u64, Option<Instant>),
     /// Whether a handle has changed something since the last turn.
     is_changed: bool,
+    /// Whether a connection waits for room on its path, which any turn may bring.
+    is_blocked: bool,
     due: Option<Instant>,
     task: Option<Waker>,
 }
@@ -68,6 +70,7 @@ impl Service {
             is_publisher_waiting: false,
             reported: (0, None),
             is_changed: false,
+            is_blocked: false,
             due: None,
             task: None,
         };
@@ -181,31 +184,40 @@ impl Service {
         Self::refresh(shared, &mut state, driver, now.monotonic);
         let node = driver.node();
         let allows = |member, action: &Action<'_>| node.allows(member, action) == Some(true);
+        let room = |(member, address), in_flight| match member == node.id() {
+            true => usize::MAX,
+            false => node.direct_room(now, address, in_flight),
+        };
+        state.endpoint.client.round_trip = state.discovery.round_trip(node, now);
         let mut cx = Cx {
             now: now.monotonic,
             packet_bytes: node.direct_bytes_max(),
             allows: &allows,
+            room: &room,
+            is_blocked: false,
             out: Vec::new(),
         };
-        let is_due = state.due.is_some_and(|due| due <= cx.now);
+        let is_due = state.is_blocked || state.due.is_some_and(|due| due <= cx.now);
         if std::mem::take(&mut state.is_changed) || is_due || !received.is_empty() {
             cx.now = shared.rpc.clock.monotonic();
             for it in received {
                 state.endpoint.receive((it.sender, it.address), &it.payload.into(), &mut cx);
             }
             state.due = state.endpoint.poll(&mut cx);
+            state.is_blocked = cx.is_blocked;
             while let Some(at) = cx.out.iter().position(|((to, _), _)| *to == node.id()) {
                 let (own, packet) = cx.out.remove(at);
                 state.endpoint.receive(own, &packet.encode().into(), &mut cx);
                 state.is_changed = true;
             }
         }
-        if std::mem::take(&mut state.endpoint.client.wants_far)
-            && state.discovery.begin_query(cx.now)
-        {
+        let is_asking = std::mem::take(&mut state.endpoint.client.wants_far)
+            && state.discovery.begin_query(cx.now);
+        if is_asking {
             let table = Table::new(Arc::clone(shared), status.subscribe());
-            let (query, shared) =
-                (discovery::query(table, node.table().region().clone()), Arc::clone(shared));
+            let round_trip = state.discovery.round_trip(node, now);
+            let query = discovery::query(table, node.table().region().clone(), round_trip);
+            let shared = Arc::clone(shared);
             env::spawn(async move {
                 let result = query.await;
                 shared.rpc.change(|state, now| state.discovery.on_result(result, now));
@@ -214,6 +226,9 @@ impl Service {
         state.notify(shared, cx.now);
         let (due, out) = (state.due, cx.out);
         drop(state);
+        if is_asking {
+            driver.measure_zones(now);
+        }
         out.into_iter()
             .for_each(|((to, address), it)| driver.send_direct(now, to, address, &it.encode()));
         due

@@ -3,7 +3,9 @@
 mod handover;
 mod idle_traffic;
 mod leader_crash;
+mod many_topics;
 mod narrow_link;
+mod requests;
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -14,6 +16,7 @@ use spinglass::env::simulated::{self, Process, Simulation, net};
 use spinglass::{Builder, GroupKeys, Node, SigningKey, Store, StoreOptions, VotingRole};
 use tokio::sync::oneshot;
 
+use crate::dice;
 use crate::network::{HEADER_BYTES, LOCAL_DELAY, ip_of};
 
 /// The machine at the remote site. All others are in the data centre.
@@ -21,14 +24,20 @@ const REMOTE: usize = 0;
 /// The machine that all agents have as their seed.
 const SEED: usize = 1;
 
-/// The remote site's link. Both directions share its rate, and its queue has no limit.
+/// The remote site's link. Its queue has no limit.
 #[derive(Clone, Default)]
 struct Link {
     round_trip: Duration,
     byte_time: Duration,
     /// Both directions, with the headers of IPv4 and UDP.
     bytes: Rc<Cell<usize>>,
-    busy_until: Duration,
+    /// Whether each direction has the rate. If not, both share it.
+    is_duplex: bool,
+    busy_until: [Duration; 2],
+    /// The longest wait in the queue.
+    longest_wait: Rc<Cell<Duration>>,
+    /// The share of datagrams that are lost at random.
+    loss: f64,
     /// A machine that is cut off from all others.
     cut_off: Rc<Cell<Option<usize>>>,
 }
@@ -48,8 +57,11 @@ impl net::Network for Link {
             return arrivals.push(now + LOCAL_DELAY);
         }
         self.bytes.set(self.bytes.get() + bytes + HEADER_BYTES);
-        self.busy_until = self.busy_until.max(now) + self.byte_time * (bytes + HEADER_BYTES) as u32;
-        arrivals.push(self.busy_until + self.round_trip / 2);
+        let busy_until =
+            &mut self.busy_until[usize::from(self.is_duplex && to.ip() == ip_of(REMOTE))];
+        self.longest_wait.set(self.longest_wait.get().max(busy_until.saturating_sub(now)));
+        *busy_until = now.max(*busy_until) + self.byte_time * (bytes + HEADER_BYTES) as u32;
+        arrivals.extend((!dice::chance(self.loss)).then_some(*busy_until + self.round_trip / 2));
     }
 }
 
@@ -60,6 +72,7 @@ fn simulation(seed: u64, machines: usize, round_trip: Duration) -> (Simulation, 
 
 fn simulation_with(seed: u64, machines: usize, link: &Link) -> Simulation {
     let simulation = Simulation::new(seed);
+    dice::reseed(seed);
     simulation.set_network(link.clone());
     (0..machines).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
     simulation

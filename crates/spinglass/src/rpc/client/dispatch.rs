@@ -119,6 +119,7 @@ impl Client {
 
     fn send(&mut self, id: CallId, member: MemberId, entry: Entry, now: Instant) {
         self.detach(id, now);
+        self.extend(id);
         let (Some(call), Some(peer)) = (self.calls.get_mut(&id), self.peers.get_mut(&member))
         else {
             return;

@@ -17,7 +17,7 @@ use self::peer::Peer;
 use super::directory::{Directory, Entry, GroupId, QueuePolicy};
 use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
-use super::{Reply, RpcError, RpcStats};
+use super::{Reply, RpcError, RpcStats, TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX};
 
 /// Open calls of one queue group, or requests, and their bytes.
 pub(super) const BACKLOG_MAX: usize = 16_384;
@@ -34,6 +34,9 @@ const BUSY_DOUBLINGS_MAX: u32 = 4;
 const ABSENCE: Duration = Duration::from_millis(250);
 /// Workers that may end with one call in hand. The call itself may be what ends them.
 const LOSSES_MAX: u32 = 4;
+/// Round trips that are added to the default timeout: two to find the worker, one to connect, one
+/// for the job, and one for a retransmission.
+const DEFAULT_ROUND_TRIPS: u32 = 5;
 
 pub(super) type CallId = u64;
 /// Calls with the same first matching entry and the same target wait in one lane.
@@ -43,6 +46,8 @@ type LaneKey = (Result<Entry, GroupId>, Option<MemberId>);
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Terms {
     pub(super) deadline: Instant,
+    /// When it was made, if it has the default timeout. That follows the round trip.
+    pub(super) default_since: Option<Instant>,
     pub(super) retries: bool,
     pub(super) target: Option<MemberId>,
 }
@@ -59,6 +64,7 @@ struct Call {
     work: Work,
     /// A published message has none.
     deadline: Option<Instant>,
+    default_since: Option<Instant>,
     retries: bool,
     target: Option<MemberId>,
     place: Place,
@@ -87,6 +93,8 @@ pub(super) struct Client {
     pub(super) is_complete: bool,
     /// Set when a call has found no worker in the region. The host clears it.
     pub(super) wants_far: bool,
+    /// The round trip to the farthest worker. The host sets it.
+    pub(super) round_trip: Duration,
     calls: BTreeMap<CallId, Call>,
     deadlines: BTreeSet<(Instant, CallId)>,
     lanes: BTreeMap<LaneKey, Lane>,
@@ -106,6 +114,7 @@ impl Client {
             directory: Directory::default(),
             is_complete: false,
             wants_far: false,
+            round_trip: Duration::ZERO,
             calls: BTreeMap::new(),
             deadlines: BTreeSet::new(),
             lanes: BTreeMap::new(),
@@ -202,6 +211,7 @@ impl Client {
         let call = Call {
             work: Work { id, topic: Arc::clone(topic), group, again: false, content },
             deadline: terms.map(|it| it.deadline),
+            default_since: terms.and_then(|it| it.default_since),
             retries: terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient,
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
@@ -210,6 +220,21 @@ impl Client {
         self.calls.insert(id, call);
         self.enqueue(id, now);
         id
+    }
+
+    pub(super) fn default_timeout(&self) -> Duration {
+        (TIMEOUT_DEFAULT + self.round_trip * DEFAULT_ROUND_TRIPS).min(TIMEOUT_DEFAULT_MAX)
+    }
+
+    /// Moves the deadline of a call with the default timeout, if round trips have proved longer.
+    fn extend(&mut self, id: CallId) -> Option<()> {
+        let (timeout, call) = (self.default_timeout(), self.calls.get_mut(&id)?);
+        let later = call.default_since? + timeout;
+        let former = call.deadline.filter(|deadline| *deadline < later)?;
+        call.deadline = Some(later);
+        self.deadlines.remove(&(former, id));
+        self.deadlines.insert((later, id));
+        Some(())
     }
 
     fn enqueue(&mut self, id: CallId, now: Instant) {
@@ -339,6 +364,9 @@ impl Client {
     pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let now = cx.now;
         while let Some(&(_, id)) = self.deadlines.first().filter(|(deadline, _)| *deadline <= now) {
+            if self.extend(id).is_some() {
+                continue;
+            }
             let is_busy =
                 matches!(self.calls[&id].place, Place::Waiting(key) if self.lanes[&key].is_busy);
             self.finish(id, Err(if is_busy { RpcError::Busy } else { RpcError::Timeout }), now);

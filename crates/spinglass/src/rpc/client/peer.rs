@@ -10,7 +10,7 @@ use super::CallId;
 use crate::rpc::channel::Channel;
 use crate::rpc::directory::{Advert, Entry};
 use crate::rpc::endpoint::Cx;
-use crate::rpc::wire::{Body, Kind, Packet};
+use crate::rpc::wire::{Body, Kind};
 
 /// The interval of pings while jobs are open.
 const PING_INTERVAL: Duration = Duration::from_millis(200);
@@ -113,11 +113,8 @@ impl Peer {
         if self.ping_at().is_some_and(|at| at <= cx.now) {
             self.channel.send(0, Body::Ping, cx.now);
         }
-        while let Some(packet) = self.channel.poll(cx.segment_bytes(), cx.now) {
-            let Self { connection, token, .. } = *self;
-            let packet = Packet { kind: Kind::ToServer, connection, token, ..packet };
-            cx.out.push(((self.advert.member.id, self.advert.address), packet));
-        }
+        let to = (self.advert.member.id, self.advert.address);
+        cx.transmit(&mut self.channel, to, (Kind::ToServer, self.connection, self.token));
         self.channel.due().into_iter().chain(self.ping_at()).min()
     }
 }

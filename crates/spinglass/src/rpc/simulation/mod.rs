@@ -2,8 +2,6 @@
 
 mod world;
 
-use std::time::Duration;
-
 use self::world::{World, ms};
 use super::RpcError;
 
@@ -13,7 +11,7 @@ const RETRY: Option<(u64, bool)> = Some((2000, true));
 fn chaos(seed: u64) -> (usize, usize) {
     let mut world = World::new(seed, &[0, 1, 3, 64]);
     (world.delay, world.jitter_us) = (ms(200 >> world.rng.below(9)), 30_000 >> world.rng.below(12));
-    world.replay_ppm = 50_000;
+    (world.replay_ppm, world.blocked_ppm) = (50_000, 500_000 >> world.rng.below(12));
     for _ in 0..100 {
         let (at, number) = (world.rng.index(4), world.rng.below(12));
         match world.rng.below(24) {
@@ -28,7 +26,7 @@ fn chaos(seed: u64) -> (usize, usize) {
             kind => _ = world.call(at, 8000 >> number, [ONCE, RETRY, None][kind as usize % 3]),
         }
     }
-    world.loss_ppm = 0;
+    (world.loss_ppm, world.blocked_ppm) = (0, 0);
     for at in 0..4 {
         (world.members[at].side, world.members[at].job_time) = (0, ms(1));
         world.set_serving(at, true);
@@ -149,22 +147,6 @@ fn a_request_that_timed_out_in_a_partition_does_not_run_after_it() {
     world.members[1].side = 0;
     world.run(ms(5000));
     assert_eq!((world.check(), world.members[1].jobs), ((1, 0), 1));
-}
-
-#[test]
-fn a_large_request_crosses_slow_lossy_and_long_links() {
-    // Microseconds per byte, per cent of loss, and milliseconds each way.
-    for (byte_us, loss, delay, limit_ms) in
-        [(64, 0, 1, 150_000), (2, 0, 10, 5500), (0, 20, 1, 12_000), (0, 0, 100, 7000)]
-    {
-        let mut world = World::new(1, &[0, 1]);
-        (world.byte_time, world.loss_ppm, world.delay) =
-            (Duration::from_micros(byte_us), loss * 10_000, ms(delay));
-        world.call(0, 1_000_000, Some((limit_ms, false)));
-        world.run(ms(limit_ms));
-        let case = format!("{limit_ms}: {} packets, queue {:?}", world.packets, world.queue_max);
-        assert!(world.check() == (0, 0) && world.queue_max < ms(700), "{case}");
-    }
 }
 
 #[test]

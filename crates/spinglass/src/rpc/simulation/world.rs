@@ -15,6 +15,7 @@ use crate::rpc::wire::Outcome;
 use crate::rpc::{Responder, RpcError};
 
 const PACKET_BYTES: usize = 829;
+const ROOM_BYTES: usize = 48 * 1200;
 const QUEUE: GroupId = GroupId::decode(2);
 
 pub(super) const fn ms(ms: u64) -> Duration {
@@ -59,10 +60,8 @@ pub(super) struct World {
     pub(super) replay_ppm: u32,
     pub(super) delay: Duration,
     pub(super) jitter_us: u64,
-    /// The time that a byte takes on a medium that all share, and the longest wait for it.
-    pub(super) byte_time: Duration,
-    pub(super) queue_max: Duration,
-    medium_free: Instant,
+    /// The share of steps in which a member's paths have no room.
+    pub(super) blocked_ppm: u32,
     flying: BTreeMap<(Instant, u64), (usize, usize, Bytes)>,
     pub(super) packets: u64,
 }
@@ -92,9 +91,7 @@ impl World {
             replay_ppm: 0,
             delay: Duration::from_micros(200),
             jitter_us: 1,
-            byte_time: Duration::ZERO,
-            queue_max: Duration::ZERO,
-            medium_free: Instant::START,
+            blocked_ppm: 0,
             flying: BTreeMap::new(),
             packets: 0,
         };
@@ -149,7 +146,8 @@ impl World {
         let (client, topic) = (&mut self.members[sender].endpoint.client, &"a/b".into());
         let id = match request {
             Some((timeout, retries)) => {
-                let terms = Terms { deadline: now + ms(timeout), retries, target: None };
+                let deadline = now + ms(timeout);
+                let terms = Terms { deadline, default_since: None, retries, target: None };
                 client.request(topic, payload.clone().into(), terms, now).unwrap()
             }
             None => client.publish(topic, QUEUE, payload.clone().into(), now).unwrap(),
@@ -186,7 +184,15 @@ impl World {
 
     fn step(&mut self, at: usize, packet: Option<(usize, Bytes)>) {
         let (now, member) = (self.now, &mut self.members[at]);
-        let mut cx = Cx { now, packet_bytes: PACKET_BYTES, allows: &|_, _| true, out: Vec::new() };
+        let is_blocked = self.blocked_ppm > 0 && self.rng.chance_ppm(self.blocked_ppm);
+        let mut cx = Cx {
+            now,
+            packet_bytes: PACKET_BYTES,
+            allows: &|_, _| true,
+            room: &|_, in_flight| if is_blocked { 0 } else { ROOM_BYTES.saturating_sub(in_flight) },
+            is_blocked: false,
+            out: Vec::new(),
+        };
         if let Some((from, bytes)) = packet {
             member.endpoint.receive(remote(from), &bytes, &mut cx);
         }
@@ -217,10 +223,7 @@ impl World {
     fn transmit(&mut self, from: usize, to: usize, bytes: Bytes) {
         assert!(bytes.len() <= PACKET_BYTES);
         self.packets += 1;
-        self.queue_max = self.queue_max.max(self.medium_free.since(self.now));
-        self.medium_free = self.medium_free.max(self.now) + self.byte_time * bytes.len() as u32;
-        let arrival =
-            self.medium_free + self.delay + Duration::from_micros(self.rng.below(self.jitter_us));
+        let arrival = self.now + self.delay + Duration::from_micros(self.rng.below(self.jitter_us));
         if self.rng.chance_ppm(self.replay_ppm) {
             let later = arrival + ms(60_000 >> self.rng.below(16));
             self.flying.insert((later, !self.packets), (from, to, bytes.clone()));
