@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::Draft;
-use spinglass::rpc::{Replies, Reply, Responder, RpcError, RpcStats, Worker};
+use spinglass::rpc::{Replies, Reply, Request, RequestAll, Responder, RpcError, RpcStats, Worker};
 
 use crate::json::row_to_json;
 use crate::types::ValueInfo;
@@ -24,8 +24,24 @@ impl Agent {
         timeout: Duration,
         retry: bool,
     ) -> Result<Reply> {
+        self.request_within(caller, topic, message, Some(timeout), retry).await
+    }
+
+    /// The same. Without a timeout, it waits for the default one, which follows the round trip.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or there is no reply.
+    pub async fn request_within(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Draft,
+        timeout: Option<Duration>,
+        retry: bool,
+    ) -> Result<Reply> {
         caller.authorize(Permission::Write)?;
-        let request = self.node()?.topic(topic).request(message).timeout(timeout);
+        let request = self.node()?.topic(topic).request(message);
+        let request = timeout.into_iter().fold(request, Request::timeout);
         Ok(if retry { request.retry() } else { request }.await?)
     }
 
@@ -40,9 +56,23 @@ impl Agent {
         message: Draft,
         timeout: Duration,
     ) -> Result<Replies> {
+        self.request_all_within(caller, topic, message, Some(timeout)).await
+    }
+
+    /// The same. Without a timeout, it waits for the default one, which follows the round trip.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or no member serves the topic.
+    pub async fn request_all_within(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Draft,
+        timeout: Option<Duration>,
+    ) -> Result<Replies> {
         caller.authorize(Permission::Write)?;
-        let request = self.node()?.topic(topic).request_all(message).timeout(timeout);
-        Ok(request.await?)
+        let request = self.node()?.topic(topic).request_all(message);
+        Ok(timeout.into_iter().fold(request, RequestAll::timeout).await?)
     }
 
     /// Starts a worker for the requests on a topic or a pattern or, in the queue group `queue`, for

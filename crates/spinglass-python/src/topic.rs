@@ -52,14 +52,16 @@ impl Topic {
         Ok(self.target.runtime.call(async move { Ok(topic.publish(content.0).await?) }))
     }
 
-    fn request(&self, content: Content, timeout: Seconds, retry: bool) -> Result<Call> {
-        let request = self.single()?.request(content.0).timeout(timeout.0);
+    fn request(&self, content: Content, timeout: Option<Seconds>, retry: bool) -> Result<Call> {
+        let request = self.single()?.request(content.0);
+        let request = timeout.into_iter().fold(request, |request, it| request.timeout(it.0));
         let request = if retry { request.retry() } else { request };
         Ok(self.target.runtime.call(async { Ok(reply_fields(request.await?)) }))
     }
 
-    fn request_all(&self, content: Content, timeout: Seconds) -> Result<Call> {
-        let request = self.single()?.request_all(content.0).timeout(timeout.0);
+    fn request_all(&self, content: Content, timeout: Option<Seconds>) -> Result<Call> {
+        let request = self.single()?.request_all(content.0);
+        let request = timeout.into_iter().fold(request, |request, it| request.timeout(it.0));
         Ok(self.target.runtime.call(async { Ok(replies_fields(request.await?)) }))
     }
 

@@ -17,6 +17,9 @@ pub(crate) struct Call {
     pub(crate) headers: Vec<(String, Wire)>,
     pub(crate) payload: Hex,
     pub(crate) timeout: Duration,
+    /// Whether the user has named none. Released agents then wait for `timeout`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_default_timeout: bool,
     pub(crate) retry: bool,
     pub(crate) all: bool,
 }

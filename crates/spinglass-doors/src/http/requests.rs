@@ -8,7 +8,6 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::Value;
-use spinglass::rpc::TIMEOUT_DEFAULT;
 use spinglass_agent::escape;
 use spinglass_agent::json::row_to_json;
 use spinglass_agent::requests::RepliesInfo;
@@ -45,17 +44,17 @@ pub(super) async fn request(
     if all && retry {
         return Err(bad_request("retry= applies to a request to one worker, not to all="));
     }
-    let timeout = timeout.as_deref().map_or(Ok(TIMEOUT_DEFAULT), parse_duration)?;
+    let timeout = timeout.as_deref().map(parse_duration).transpose()?;
     let message = draft(body?, &given)?;
     let _permit = api.requests.try_acquire().map_err(|_| {
         let detail = format!("{OPEN_MAX} requests wait for replies already: try again later");
         Problem::new(StatusCode::TOO_MANY_REQUESTS, detail)
     })?;
     if all {
-        let replies = api.agent.request_all(&caller, &topic, message, timeout).await?;
+        let replies = api.agent.request_all_within(&caller, &topic, message, timeout).await?;
         return Ok(Json(RepliesInfo::from(replies)).into_response());
     }
-    let reply = api.agent.request(&caller, &topic, message, timeout, retry).await?;
+    let reply = api.agent.request_within(&caller, &topic, message, timeout, retry).await?;
     let headers = [
         ("spinglass-worker", escape::header(&reply.worker.name).into_owned()),
         (HEADERS, ascii_json(&row_to_json(&reply.headers).into())),

@@ -83,11 +83,12 @@ class Topic(Handle[M]):
         *,
         json: Any = ...,
         headers: Values | None = None,
-        timeout: float = 2.0,
+        timeout: float | None = None,
         retry: bool = False,
     ) -> Reply:
         """Ask one of the workers that serve this topic.
 
+        The default `timeout` is 2 s and five round trips of the longest path, up to 10 s.
         With `retry`, another worker gets the request if one stops after accepting it.
         Raises `NoResponders`, `Busy`, `Timeout`, `WorkerLost` or `RequestFailed`.
         """
@@ -101,7 +102,7 @@ class Topic(Handle[M]):
         *,
         json: Any = ...,
         headers: Values | None = None,
-        timeout: float = 2.0,
+        timeout: float | None = None,
     ) -> Replies:
         """Ask every node that serves this topic, and wait until all have answered or timed out."""
         call = self._native.request_all(content(payload, json, headers), timeout)

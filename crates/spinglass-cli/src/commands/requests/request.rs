@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use spinglass::Value;
-use spinglass::rpc::TIMEOUT_MAX;
+use spinglass::rpc::{TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX, TIMEOUT_MAX};
 use spinglass_agent::escape::plain;
 use spinglass_agent::requests::{RepliesInfo, ReplyInfo};
 use spinglass_agent::types::ValueInfo;
@@ -43,9 +43,9 @@ pub(crate) struct RequestCommand {
     /// Ask every member that serves the topic, and fail unless all reply
     #[arg(long, conflicts_with = "retry")]
     all: bool,
-    /// How long to wait for replies, such as 500ms or 1m
-    #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_timeout)]
-    timeout: Duration,
+    /// How long to wait for replies, such as 500ms or 1m [default: 2s and five round trips]
+    #[arg(long, value_name = "DURATION", value_parser = parse_timeout)]
+    timeout: Option<Duration>,
     /// Ask another worker if the first one stops; the request may then run twice
     #[arg(long)]
     retry: bool,
@@ -76,12 +76,14 @@ pub(crate) async fn request(options: &RequestCommand, format: Format) -> Result<
         topic: topic.clone(),
         headers,
         payload,
-        timeout: *timeout,
+        timeout: timeout.unwrap_or(TIMEOUT_DEFAULT),
+        is_default_timeout: timeout.is_none(),
         retry: *retry,
         all: *all,
     });
+    let limit = timeout.unwrap_or(TIMEOUT_DEFAULT_MAX);
     if let Some(link) = to_agent(client, join, &request).await? {
-        return print_answer(link, *timeout, format).await;
+        return print_answer(link, limit, format).await;
     }
     if let Some(socket) = client.stale_socket().filter(|_| !join.configures_member()) {
         bail!(Code::NoAgent.with(format!(
@@ -91,7 +93,7 @@ pub(crate) async fn request(options: &RequestCommand, format: Format) -> Result<
     }
     let member = OwnMember::start(join).await?;
     member.meet().await?;
-    let result = print_answer(member.link(request)?, *timeout, format).await;
+    let result = print_answer(member.link(request)?, limit, format).await;
     member.leave().await;
     result
 }

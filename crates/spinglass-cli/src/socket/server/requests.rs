@@ -34,16 +34,17 @@ pub(super) async fn call(agent: &Agent, call: Call, mut client: Client) -> Resul
 }
 
 async fn ask(agent: &Agent, call: Call) -> Result<Answer> {
-    let Call { topic, headers, payload, timeout, retry, all } = call;
+    let Call { topic, headers, payload, timeout, is_default_timeout, retry, all } = call;
+    let timeout = (!is_default_timeout).then_some(timeout);
     let (owner, mut message) = (&Caller::owner(), Draft::from(payload.bytes()?));
     for (name, value) in headers {
         message =
             message.header(&name, value.value()?).map_err(|it| Error::invalid(it.to_string()))?;
     }
     Ok(if all {
-        Answer::Replies(agent.request_all(owner, &topic, message, timeout).await?.into())
+        Answer::Replies(agent.request_all_within(owner, &topic, message, timeout).await?.into())
     } else {
-        Answer::Reply(agent.request(owner, &topic, message, timeout, retry).await?.into())
+        Answer::Reply(agent.request_within(owner, &topic, message, timeout, retry).await?.into())
     })
 }
 
