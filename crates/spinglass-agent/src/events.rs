@@ -1,6 +1,7 @@
 //! Events about members, for logs and clients.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use spinglass::env;
 use spinglass::{DownReason, Event, Node, Subscription, Table};
@@ -13,6 +14,8 @@ use crate::types::iso_8601;
 const TOPIC: &str = "&events";
 /// The released `target` of these log lines, by which operators filter them.
 const LOG_TARGET: &str = "spinglass_doors::events";
+/// How often the table is read while a machine has no name. A failure takes longer to detect.
+const NAME_REFRESH: Duration = Duration::from_secs(1);
 
 /// An event about a member.
 #[derive(Debug, Clone)]
@@ -70,7 +73,14 @@ async fn log(mut subscription: Subscription, table: Option<Table>) {
                 names.remove(&member);
             }
         }
-        if subscription.next_batch(&mut events).await == 0 {
+        // A machine's first row may not have its host name yet.
+        let lacks_name = names.iter().any(|(id, name)| id.starts_with(name.as_str()));
+        let next = subscription.next_batch(&mut events);
+        let count = match lacks_name {
+            true => env::timeout(NAME_REFRESH, next).await,
+            false => Some(next.await),
+        };
+        if count == Some(0) {
             return;
         }
     }
