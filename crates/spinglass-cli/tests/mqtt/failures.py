@@ -264,7 +264,11 @@ def lost_messages_are_reported():
         b.cut()
         publisher.publish_all(("data", f"{number:1000}") for number in range(100))
         wait_for_partition([a], [b])
-        publisher.publish_all(("data", f"{number:50000}") for number in range(100, 500))
+        # An acknowledged message may still be in the send queue, which can hold all of these.
+        witness = a.connect().subscribe("data", options=0)
+        for start in range(100, 500, 20):
+            publisher.publish_all(("data", f"{it:50000}") for it in range(start, start + 20))
+            equal(len(witness.drain(publisher)), 20)
         b.heal()
         wait_for_fleet(a, b)
         numbers = [int(text) for text in texts(subscriber.drain(publisher))]
