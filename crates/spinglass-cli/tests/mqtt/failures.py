@@ -268,7 +268,7 @@ def lost_messages_are_reported():
         witness = a.connect().subscribe("data", options=0)
         for start in range(100, 500, 20):
             publisher.publish_all(("data", f"{it:50000}") for it in range(start, start + 20))
-            equal(len(witness.drain(publisher)), 20)
+            equal([witness.message().topic for _ in range(20)], ["data"] * 20)
         b.heal()
         wait_for_fleet(a, b)
         numbers = [int(text) for text in texts(subscriber.drain(publisher))]
