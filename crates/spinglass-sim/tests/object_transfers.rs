@@ -215,6 +215,18 @@ fn shallow_queues_seldom_overflow() {
     }
 }
 
+/// The fetcher takes loss without delay for chance, and requests 3.6 Mbit/s at least.
+#[test]
+fn a_narrow_link_with_a_shallow_queue_is_not_flooded() {
+    for seed in seeds() {
+        for rtt_ms in [80, 300] {
+            let mut group = Group::new(2, MB, uplink(path(rtt_ms), MBIT, 25), seed);
+            let outcome = group.fetch(&format!("narrow link at {rtt_ms} ms"), 1..2);
+            assert!(outcome.seconds < 25.0 && outcome.overhead < 1.4);
+        }
+    }
+}
+
 /// Fixed budgets of 64 KiB took 4 s for a megabyte, without any loss.
 #[test]
 fn random_loss_and_jitter_do_not_stall_a_transfer() {

@@ -97,7 +97,7 @@ const PIECE: u8 = 27;
 impl Observer for Budgets {
     fn event(&mut self, _: Instant, _: usize, _: u64, _: &Event) {}
 
-    fn sent(&mut self, at: Instant, agent: usize, node: &Node, _: &Transmit, segments: &[u8]) {
+    fn sent(&mut self, at: Instant, agent: usize, node: &Node, run: &Transmit, segments: &[u8]) {
         let round = at.as_nanos() / 100_000_000;
         // The simulated seal encrypts nothing. The sender's record follows a long header.
         let (_, header) = Header::parse(segments).unwrap();
@@ -105,7 +105,7 @@ impl Observer for Budgets {
         let frame = if segments[header] == RECORD { header + 3 + record } else { header };
         match segments[frame] {
             PIECE => {
-                assert!(segments.len() <= 1200, "{} bytes", segments.len());
+                assert!(run.segment_bytes <= 1200, "{} bytes", run.segment_bytes);
                 *self.served.entry((agent, round)).or_default() += segments.len();
             }
             // A cumulative count: the last one of a round remains.

@@ -57,7 +57,6 @@ impl Node {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
                 self.on_ack(from, Answer { number, counts: None, is_busy: false }, now);
                 self.multicast.on_probe_answer(from, number);
-                self.objects.on_probe_answer(from.address, number, now);
                 let agent = RowKey::of_hash(Hash(from.id.0));
                 let was_asked = self.detector.on_answer(number, agent, &mut self.table);
                 if was_asked {

@@ -13,7 +13,7 @@ use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
 use crate::security::crypto::Signature;
 use crate::time::{Instant, Now};
-use crate::transport::{Sent, cost, frame_cost};
+use crate::transport::{Sent, Unicast, cost, frame_cost};
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::Frame;
 use crate::wire::link::LONG_HEADER_BYTES;
@@ -78,19 +78,18 @@ impl Node {
             if windows!(node).admits(address, 0, now.monotonic) {
                 node.post_direct(address, bytes, false, now.monotonic);
             } else {
-                windows!(node).enqueue_direct(address, bytes, now.monotonic);
+                windows!(node).enqueue_direct(address, Unicast::Frame(bytes), now.monotonic);
             }
         });
     }
 
-    /// Sends the first direct datagram that waits for a path.
-    pub(super) fn release_direct(&mut self, to: SocketAddr, now: Instant) {
-        if let Some(frame) = windows!(self).pop_direct(to) {
-            self.post_direct(to, frame, true, now);
-        }
-    }
-
-    fn post_direct(&mut self, to: SocketAddr, frame: Vec<u8>, has_waited: bool, now: Instant) {
+    pub(super) fn post_direct(
+        &mut self,
+        to: SocketAddr,
+        frame: Vec<u8>,
+        has_waited: bool,
+        now: Instant,
+    ) {
         let sent = Sent { bytes: frame_cost(&frame), stream: None, has_waited };
         // A new path is measured before a burst makes a queue on it.
         let needs_request = windows!(self).is_new(to) | windows!(self).on_sent(to, sent, now);

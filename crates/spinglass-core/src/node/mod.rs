@@ -631,7 +631,7 @@ impl Node {
             }
             Frame::Query(message) => return self.on_query(from, message, now),
             Frame::Seek(_) | Frame::Have(_) | Frame::Ask(_) | Frame::Piece(_) => {
-                return self.on_object_frame(&frame, from.address, at);
+                return self.on_object_frame(&frame, from, at);
             }
             Frame::TableDigest(_)
             | Frame::Inventory(_)

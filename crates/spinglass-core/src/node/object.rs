@@ -7,16 +7,20 @@ use bytes::Bytes;
 use spinglass_summary::Name;
 
 use super::Node;
+use super::origin::Peer;
 use super::transmit::RUN_BYTES_MAX;
 use crate::event::{Destinations, Reject, Transmit};
 use crate::table::SetError;
 use crate::table::object::{
-    Come, FETCHES_MAX, Intent, ObjectCx, ObjectError, ObjectName, ObjectState,
+    Come, FETCHES_MAX, Intent, ObjectCx, ObjectError, ObjectName, ObjectState, Requested,
+    received_bytes,
 };
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
+use crate::transport::{Sent, Unicast};
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
+use crate::wire::outbox::{Content, Route};
 
 /// Fetches at once, of any kind, beyond which the node starts none itself: the rest is reserved for
 /// the application.
@@ -27,8 +31,7 @@ macro_rules! object_cx {
     ($node:ident, $now:expr) => {
         ObjectCx {
             now: $now,
-            is_overloaded: $node.multicast.pace.overload.reasons($now) != 0
-                || $node.path_table.windows().is_some_and(|it| it.flows().next().is_some()),
+            is_overloaded: !$node.has_spare_capacity($now),
             table: &$node.table,
             rng: &mut $node.object_rng,
             crypto: &mut *$node.crypto,
@@ -132,14 +135,17 @@ impl Node {
     pub(super) fn on_object_frame(
         &mut self,
         frame: &Frame<'_>,
-        from: SocketAddr,
+        peer: &Peer,
         now: Instant,
     ) -> Result<(), Reject> {
         if self.has_left {
             self.stats.frames_skipped += 1;
             return Ok(());
         }
-        let cx = &mut object_cx!(self, now);
+        if let (Frame::Piece(piece), Some(windows)) = (frame, self.path_table.windows_mut()) {
+            windows.on_received(peer.id, received_bytes(piece) as u64);
+        }
+        let (from, cx) = (peer.address, &mut object_cx!(self, now));
         match frame {
             Frame::Seek(name) => self.objects.on_seek(from, *name, cx),
             Frame::Have(name) => self.objects.on_have(from, *name, cx),
@@ -157,36 +163,82 @@ impl Node {
         Ok(())
     }
 
-    /// Writes waiting bulk pieces for one fetcher, as a run of datagrams of equal size.
-    pub(super) fn write_bulk(
+    /// Whether this member keeps up with its traffic, and no packets wait for any path.
+    fn has_spare_capacity(&self, now: Instant) -> bool {
+        self.multicast.pace.overload.reasons(now) == 0
+            && self.path_table.windows().is_none_or(|it| it.flows().next().is_none())
+    }
+
+    /// Writes the next fetcher's pieces, or lets them wait for their path. `None`: all of them do.
+    pub(super) fn serve_fetcher(
         &mut self,
         segments_max: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Option<Transmit>> {
+        let windows = self.path_table.windows();
+        let to = self.objects.next_fetcher(|to| windows.is_none_or(|it| !it.has_pieces(to)))?;
+        if windows!(self).is_new(to) {
+            // A new path is measured before a burst makes a queue on it.
+            let mut bytes = Vec::new();
+            self.write_ack_request(to, now, &mut bytes);
+            self.outbox.add(Route::to(to), Content::Frames { bytes, asks: true });
+        } else if windows!(self).admits(to, 0, now) {
+            return Some(self.write_pieces(to, segments_max, now, buffer));
+        } else {
+            windows!(self).enqueue_direct(to, Unicast::Pieces, now);
+        }
+        Some(None)
+    }
+
+    /// Writes a run of a fetcher's pieces, as far as its path's window and the budget allow. They
+    /// fill their datagrams, but need no introduction: the fetcher has had an answer to its search.
+    pub(super) fn write_pieces(
+        &mut self,
+        to: SocketAddr,
+        segments_max: usize,
+        now: Instant,
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
-        let mut run = None;
-        for _ in 0..segments_max.max(1) {
-            let fits = |to, bytes| {
-                *run.get_or_insert((to, bytes)) == (to, bytes)
-                    && buffer.len() + bytes <= RUN_BYTES_MAX
+        self.objects.begin_round(now);
+        let is_bulk_open = self.has_spare_capacity(now) && !windows!(self).meets_queue(to, now);
+        let allowance = windows!(self).allowance(to, now).max(1);
+        let (mut segment_bytes, mut has_waited) = (None, false);
+        for _ in 0..segments_max {
+            let before = buffer.len();
+            let fits = |bytes| {
+                *segment_bytes.get_or_insert(bytes) == bytes
+                    && (before as u64) < allowance
+                    && before + bytes <= RUN_BYTES_MAX
             };
-            let Some(piece) = self.objects.pop_bulk(fits) else { break };
+            let piece = self.objects.pop_piece(to, is_bulk_open, fits, &mut self.stats);
+            let Some(piece) = piece else { break };
+            has_waited |= piece.since < now;
             let begun = self.link.begin(false, buffer);
-            self.write_object(&Intent::Piece { name: piece.name, index: piece.index }, buffer);
+            self.write_piece(&piece, buffer);
             self.link.seal(&begun, buffer, &mut *self.crypto);
         }
-        let (to, segment_bytes) = run?;
+        let segment_bytes = segment_bytes.filter(|_| !buffer.is_empty())?;
+        let sent = Sent { bytes: buffer.len() as u64, stream: None, has_waited };
+        // The answers show whether bulk may be sent, so one is always awaited.
+        if windows!(self).on_sent(to, sent, now) || !windows!(self).awaits_ack(to) {
+            self.outbox.add(Route::to(to), Content::AckRequest);
+        }
         Some(Transmit { to: Destinations::Members(alloc::vec![to]), segment_bytes })
     }
 
-    pub(super) fn write_object(&mut self, intent: &Intent, buffer: &mut Vec<u8>) {
-        match intent {
-            Intent::Seek(name) => Frame::Seek(*name).encode(buffer),
-            Intent::Have(name) => Frame::Have(*name).encode(buffer),
-            Intent::Ask(ask) => Frame::Ask(ask.clone()).encode(buffer),
-            Intent::Piece { name, index } => {
-                self.stats.object_pieces_sent += 1;
-                frame::put_piece(buffer, |buffer| self.objects.put_piece(name, *index, buffer));
-            }
+    fn write_piece(&mut self, Requested { name, index, .. }: &Requested, buffer: &mut Vec<u8>) {
+        self.stats.object_pieces_sent += 1;
+        frame::put_piece(buffer, |buffer| self.objects.put_piece(name, *index, buffer));
+    }
+}
+
+impl Intent {
+    pub(super) fn encode(&self, buffer: &mut Vec<u8>) {
+        match self {
+            Self::Seek(name) => Frame::Seek(*name).encode(buffer),
+            Self::Have(name) => Frame::Have(*name).encode(buffer),
+            Self::Ask(ask) => Frame::Ask(ask.clone()).encode(buffer),
         }
     }
 }

@@ -13,10 +13,9 @@ use crate::members::{Introduction, MemberRecord, RECORD_BYTES_MAX};
 use crate::multicast::{Cx, Digest, PacketCapacity};
 use crate::security::equivocation::PROVEN_BYTES_MAX;
 use crate::table::TableRow;
-use crate::table::object::Intent;
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
-use crate::transport::Due;
+use crate::transport::{Due, Unicast};
 use crate::wire::Put as _;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
@@ -57,9 +56,11 @@ impl Node {
             } else {
                 self.outbox.rest();
                 self.multicast.pace.overload.sends(now.monotonic, false);
-                // Bulk pieces of objects use spare capacity, so their queue is no overload.
-                let bulk = self.write_bulk(segments_max, buffer);
-                return bulk.inspect(|transmit| self.count_sent(transmit, buffer.len()));
+                // Pieces of objects use spare capacity, so their queue is no overload.
+                let pieces = self.serve_fetcher(segments_max.max(1), now.monotonic, buffer)?;
+                let Some(transmit) = pieces else { continue };
+                self.count_sent(&transmit, buffer.len());
+                return Some(transmit);
             };
             if let Some(transmit) = made {
                 self.multicast.pace.overload.sends(now.monotonic, true);
@@ -122,10 +123,13 @@ impl Node {
             Due::Send(to, flow, bytes) => {
                 Some(self.write_queued((to, flow, bytes), segments_max, now, buffer))
             }
-            Due::SendDirect(to) => {
-                self.release_direct(to, now);
-                Some(None)
-            }
+            Due::SendDirect(to) => Some(match windows!(self).pop_direct(to)? {
+                Unicast::Frame(frame) => {
+                    self.post_direct(to, frame, true, now);
+                    None
+                }
+                Unicast::Pieces => self.write_pieces(to, segments_max, now, buffer),
+            }),
             Due::Request(to) => {
                 let route = Route::to(to);
                 Some(self.write_control(
@@ -189,18 +193,15 @@ impl Node {
             Content::AckRequest => route.port = self.reply_ports.of(to, now),
             _ => (),
         }
-        // A destination must learn who this member is before anything else. A piece of an object
-        // fills its datagram, and goes only to members that have just introduced themselves.
-        let is_piece = matches!(content, Content::Object(Intent::Piece { .. }));
-        let introduction =
-            if is_piece { Introduction::Needless } else { self.members.introduces_itself(to, now) };
+        // A destination must learn who this member is before anything else.
+        let introduction = self.members.introduces_itself(to, now);
         if introduction == Introduction::First && self.trust.is_some() {
             // This member's certificate chain goes first.
             self.outbox.add_first(route, content);
             return self.write_chain(route, self.own.id(), now, buffer);
         }
         // A destination that says it does not know this member may have missed the introductions.
-        let is_stranger = route.port.is_some_and(|port| !port.has_met) && !is_piece;
+        let is_stranger = route.port.is_some_and(|port| !port.has_met);
         let long = introduction != Introduction::Needless || is_stranger;
         if let Content::Exhibits { exhibits, introduced } = content {
             return Some(self.write_exhibits(route, exhibits, long && !introduced, buffer));
@@ -264,7 +265,7 @@ impl Node {
                 Frame::Answer(number).encode(buffer);
                 Frame::Time(TimeReport { number, wall_ms: self.clock.wall_ms }).encode(buffer);
             }
-            Content::Object(intent) => self.write_object(&intent, buffer),
+            Content::Object(intent) => intent.encode(buffer),
             // The frame with the port has been written.
             Content::ReplyPort => (),
             // These are not sent like this.

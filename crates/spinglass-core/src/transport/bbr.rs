@@ -109,6 +109,7 @@ pub(super) struct Bbr {
     min_rtt: Option<Duration>,
     min_rtt_seen: Instant,
     smoothed_rtt: Duration,
+    latest_rtt: Duration,
     window: u64,
     /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
     loss_sample: (u64, u64),
@@ -131,6 +132,7 @@ impl Bbr {
             min_rtt: None,
             min_rtt_seen: now,
             smoothed_rtt: Duration::ZERO,
+            latest_rtt: Duration::ZERO,
             window: WINDOW_INITIAL * datagram,
             loss_sample: (0, 0),
             loss_ppm: None,
@@ -157,6 +159,11 @@ impl Bbr {
 
     pub(super) fn smoothed_rtt(&self) -> Option<Duration> {
         self.min_rtt.map(|_| self.smoothed_rtt)
+    }
+
+    /// Whether the last answer has waited in a queue; `None` before the first one.
+    pub(super) fn was_late(&self) -> Option<bool> {
+        self.min_rtt.map(|min| self.latest_rtt > min + min / 8 + 2 * ROUND_MIN)
     }
 
     /// Bytes that may be in flight.
@@ -239,6 +246,7 @@ impl Bbr {
 
     fn note_rtt(&mut self, rtt: Duration, now: Instant) {
         let is_first = self.min_rtt.is_none();
+        self.latest_rtt = rtt;
         self.smoothed_rtt = if is_first { rtt } else { (self.smoothed_rtt * 7 + rtt) / 8 };
         let min_rtt = *self.min_rtt.insert(self.min_rtt.map_or(rtt, |min| min.min(rtt)));
         if rtt <= min_rtt + min_rtt / 8 + ROUND_MIN {

@@ -1,11 +1,13 @@
 //! The direct datagrams that wait for one path's window. They take turns with the path's flows.
 //!
-//! Their sender repeats what is lost, and asks for room before it sends, so few of them wait.
+//! Their sender repeats what is lost, and asks for room before it sends, so few of them wait. The
+//! pieces of objects wait at their holder, and have one place here.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use super::queue::cost;
+use crate::table::object::PIECE_BYTES;
 use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 
@@ -17,10 +19,28 @@ pub(crate) const fn frame_cost(frame: &[u8]) -> u64 {
     cost(frame.len() - FRAME_HEADER_BYTES)
 }
 
+/// Data for one member.
+#[derive(Debug)]
+pub(crate) enum Unicast {
+    /// The encoded frame of a direct datagram.
+    Frame(Vec<u8>),
+    /// The next pieces that the member has requested.
+    Pieces,
+}
+
+impl Unicast {
+    fn cost(&self) -> u64 {
+        match self {
+            Self::Frame(frame) => frame_cost(frame),
+            Self::Pieces => cost(PIECE_BYTES),
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct DirectQueue {
-    /// Encoded frames, and when each was added.
-    frames: VecDeque<(Vec<u8>, Instant)>,
+    /// The entries, and when each was added.
+    entries: VecDeque<(Unicast, Instant)>,
     bytes: u64,
     /// Bytes that may leave before it is a flow's turn again: as many as the last flow has sent.
     turn: u64,
@@ -32,7 +52,11 @@ impl DirectQueue {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.frames.is_empty()
+        self.entries.is_empty()
+    }
+
+    pub(super) fn has_pieces(&self) -> bool {
+        self.entries.iter().any(|(entry, _)| matches!(entry, Unicast::Pieces))
     }
 
     pub(super) fn has_turn(&self) -> bool {
@@ -44,23 +68,23 @@ impl DirectQueue {
         self.turn = bytes;
     }
 
-    pub(super) fn push(&mut self, frame: Vec<u8>, now: Instant) {
-        if self.frames.len() < DATAGRAMS_MAX {
-            self.bytes += frame_cost(&frame);
-            self.frames.push_back((frame, now));
+    pub(super) fn push(&mut self, entry: Unicast, now: Instant) {
+        if self.entries.len() < DATAGRAMS_MAX {
+            self.bytes += entry.cost();
+            self.entries.push_back((entry, now));
         }
     }
 
-    pub(super) fn pop(&mut self) -> Option<Vec<u8>> {
-        let (frame, _) = self.frames.pop_front()?;
-        let bytes = frame_cost(&frame);
+    pub(super) fn pop(&mut self) -> Option<Unicast> {
+        let (entry, _) = self.entries.pop_front()?;
+        let bytes = entry.cost();
         (self.bytes, self.turn) = (self.bytes - bytes, self.turn.saturating_sub(bytes));
-        Some(frame)
+        Some(entry)
     }
 
     /// Drops the datagrams that were added before this time.
     pub(super) fn expire(&mut self, oldest: Instant) {
-        while self.frames.front().is_some_and(|(_, since)| *since < oldest) {
+        while self.entries.front().is_some_and(|(_, since)| *since < oldest) {
             self.pop();
         }
     }

@@ -36,7 +36,8 @@ pub(super) struct Sample {
     pub(super) in_flight: u64,
     /// Whether data has waited for the path during the whole sample.
     pub(super) is_path_limited: bool,
-    /// The time for which nothing was acknowledged although a request was open.
+    /// The time for which nothing was acknowledged while this request was open. Earlier ones do not
+    /// count: a receiver that was paused answers them, so they were lost, as behind a full queue.
     pub(super) stall: Duration,
     /// Whether the rate is that of the first bytes after a pause.
     pub(super) is_after_pause: bool,
@@ -130,6 +131,10 @@ impl Flight {
         self.last_request
     }
 
+    pub(super) const fn last_ack(&self) -> Instant {
+        self.last_ack
+    }
+
     pub(super) fn has_open_request(&self) -> bool {
         !self.requests.is_empty()
     }
@@ -170,8 +175,7 @@ impl Flight {
         now: Instant,
     ) -> Option<Sample> {
         let position = self.requests.iter().position(|request| request.number == number)?;
-        let waiting_since =
-            self.requests.front()?.at.max(core::mem::replace(&mut self.last_ack, now));
+        let previous_ack = core::mem::replace(&mut self.last_ack, now);
         let unanswered = self.requests.drain(..position).next_back();
         let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
         let acknowledged = sent - self.acknowledged;
@@ -214,7 +218,7 @@ impl Flight {
             lost,
             in_flight: self.bytes(),
             is_path_limited,
-            stall: now.since(waiting_since),
+            stall: now.since(at.max(previous_ack)),
             is_after_pause: matches!(base, Base::Pause(..)),
         })
     }

@@ -13,7 +13,7 @@ mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
-pub(crate) use direct_queue::frame_cost;
+pub(crate) use direct_queue::{Unicast, frame_cost};
 pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;

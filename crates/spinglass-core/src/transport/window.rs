@@ -121,6 +121,14 @@ impl Window {
         self.flight.last_sent()
     }
 
+    pub(super) const fn last_ack(&self) -> Instant {
+        self.flight.last_ack()
+    }
+
+    pub(super) fn awaits_ack(&self) -> bool {
+        self.flight.has_open_request()
+    }
+
     pub(super) fn is_new(&self) -> bool {
         self.bbr.smoothed_rtt().is_none() && !self.flight.has_open_request() && self.retries == 0
     }

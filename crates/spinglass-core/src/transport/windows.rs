@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::direct_queue::Unicast;
 use super::frames::{Answer, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::window::{Publisher, Sent, Step, Window};
@@ -24,6 +25,10 @@ const PATHS_MAX: usize = 256;
 const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum bytes in the queues of all paths. Further packets are dropped, unless they are urgent.
 const QUEUED_BYTES_MAX: u64 = 64 << 20;
+/// Late answers on this many paths, and on a quarter of those that have answered within this time,
+/// show a queue that all paths share.
+const LATE_PATHS_MIN: usize = 3;
+const RECENT_ANSWER: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub(crate) struct Windows {
@@ -121,6 +126,11 @@ impl Windows {
         !window.has_waiting_data() && window.allowance(now) > bytes_before
     }
 
+    /// Bytes that may leave now. The last datagram may exceed them.
+    pub(crate) fn allowance(&mut self, to: SocketAddr, now: Instant) -> u64 {
+        self.window(to, now).allowance(now)
+    }
+
     /// Counts data. Returns whether a request for an acknowledgment must follow it.
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
         self.window(to, now).on_sent(sent, now)
@@ -145,13 +155,32 @@ impl Windows {
         self.busy.insert(to);
     }
 
-    /// Lets the frame of a direct datagram wait for a path.
-    pub(crate) fn enqueue_direct(&mut self, to: SocketAddr, frame: Vec<u8>, now: Instant) {
-        self.window(to, now).directs.push(frame, now);
+    /// Lets data for one member wait for its path.
+    pub(crate) fn enqueue_direct(&mut self, to: SocketAddr, entry: Unicast, now: Instant) {
+        self.window(to, now).directs.push(entry, now);
         self.busy.insert(to);
     }
 
-    pub(crate) fn pop_direct(&mut self, to: SocketAddr) -> Option<Vec<u8>> {
+    /// Whether pieces of objects wait for their turn on a path.
+    pub(crate) fn has_pieces(&self, to: SocketAddr) -> bool {
+        self.get(to).is_some_and(|window| window.directs.has_pieces())
+    }
+
+    pub(crate) fn awaits_ack(&self, to: SocketAddr) -> bool {
+        self.get(to).is_some_and(Window::awaits_ack)
+    }
+
+    /// Whether data for a path may meet a queue: it has not answered yet, or its last answer was
+    /// late, or those of many other paths were. A new path mistakes their queue for distance.
+    pub(crate) fn meets_queue(&self, to: SocketAddr, now: Instant) -> bool {
+        let recent = self.windows.values().filter(|it| now.since(it.last_ack()) < RECENT_ANSWER);
+        let answers = recent.filter_map(|window| window.controller().was_late());
+        let late = answers.clone().filter(|was_late| *was_late).count();
+        self.get(to).and_then(|window| window.controller().was_late()) != Some(false)
+            || late >= LATE_PATHS_MIN.max(answers.count() / 4)
+    }
+
+    pub(crate) fn pop_direct(&mut self, to: SocketAddr) -> Option<Unicast> {
         self.windows.get_mut(&to)?.directs.pop()
     }
 
@@ -288,5 +317,47 @@ impl Windows {
         let (total, asked) = self.received.entry(from).or_insert((0, now));
         *asked = now;
         *total
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(port: u16) -> SocketAddr {
+        SocketAddr::from(([127, 0, 0, 1], port))
+    }
+
+    fn at(ms: u64) -> Instant {
+        Instant::START + Duration::from_millis(ms)
+    }
+
+    /// Sends a request, and takes an answer. A blind receiver answers with a wrong number.
+    fn exchange(windows: &mut Windows, port: u16, [sent, answered]: [u64; 2], is_blind: bool) {
+        let number = windows.on_request(address(port), at(sent)).number ^ u64::from(is_blind);
+        let answer = Answer { number, counts: None, is_busy: false };
+        windows.on_ack(address(port), answer, at(answered));
+    }
+
+    #[test]
+    fn only_a_prompt_answer_shows_that_a_path_has_no_queue() {
+        let mut windows = Windows::new(1200);
+        exchange(&mut windows, 1, [0, 1], true);
+        assert!(windows.meets_queue(address(1), at(1)));
+        exchange(&mut windows, 1, [1, 2], false);
+        assert!(!windows.meets_queue(address(1), at(2)));
+        exchange(&mut windows, 1, [2, 32], false);
+        assert!(windows.meets_queue(address(1), at(32)));
+    }
+
+    #[test]
+    fn late_answers_on_many_paths_count_for_all() {
+        let mut windows = Windows::new(1200);
+        (0..4).for_each(|port| exchange(&mut windows, port, [0, 1], false));
+        for (port, is_shared) in [(1, false), (2, false), (3, true)] {
+            exchange(&mut windows, port, [1, 31], false);
+            assert_eq!(windows.meets_queue(address(0), at(31)), is_shared);
+        }
+        assert!(!windows.meets_queue(address(0), at(31) + RECENT_ANSWER));
     }
 }

@@ -15,8 +15,9 @@
 //!  a ◀── piece, piece, ... ─────────────────── b          each with its way up the tree
 //! ```
 //!
-//! The fetcher sets the pace, with a congestion window per source (`window.rs`). The holder
-//! protects itself independently (`serve.rs`). The configured budgets limit both. Missing pieces
+//! The holder sends pieces within the congestion window of their path (`node/object.rs`). The
+//! fetcher requests no more than keeps queues empty (`window.rs`), so a transfer also yields to
+//! other paths over the same link. The configured budgets limit both (`serve.rs`). Missing pieces
 //! are requested again. A silent source is dropped; one that sends a forged piece is not asked
 //! again as long as the fetch lasts.
 //!
@@ -25,7 +26,6 @@
 //! dropped; bytes asked for and served stay within their budgets in every round, whatever others
 //! ask or lose.
 
-mod credit;
 mod fetch;
 mod messages;
 mod name;
@@ -53,17 +53,17 @@ use crate::config::{MESSAGE_BYTES_MAX, ObjectsConfig};
 use crate::event::Reject;
 use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
-use crate::security::crypto::{Crypto, Domain};
+use crate::security::crypto::Crypto;
 use crate::stats::Stats;
 use crate::table::Table;
 use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
-use crate::wire::frame::types::Frame;
 use crate::wire::link::{HEADER_BYTES_MAX, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Post};
 use crate::wire::{Put as _, varint_bytes};
 use fetch::{Allowance, Fetch};
-use serve::{BulkPiece, Server};
+pub(crate) use serve::Requested;
+use serve::Server;
 use store::Store;
 
 /// The largest object: 16 MiB, as the largest message.
@@ -76,8 +76,6 @@ pub const ASK_PIECES_MAX: usize = 64;
 
 /// The part of either budget that remains under overload or congestion.
 const BASE_BYTES_PER_ROUND: usize = 64 << 10;
-/// Objects up to this size earn no credit: the base budget serves them in one round.
-const SMALL_BYTES_MAX: usize = BASE_BYTES_PER_ROUND / 4;
 
 /// Fetches at once at most; further ones are refused until one has ended.
 pub const FETCHES_MAX: usize = 16;
@@ -121,8 +119,6 @@ pub(crate) enum Intent {
     Have(ObjectName),
     /// Ask for pieces.
     Ask(Ask),
-    /// A piece, read from the store when it is sent.
-    Piece { name: ObjectName, index: u32 },
 }
 
 /// State of an object at one agent.
@@ -402,7 +398,7 @@ impl Objects {
         if self.store.find(&name).is_none() {
             return;
         }
-        if self.server(cx.now).spend_base(to, 1, SEEK_BYTES_MAX) == 0 {
+        if !self.server(cx.now).spend(to, SEEK_BYTES_MAX, false) {
             cx.stats.objects_over_budget += 1;
         } else {
             cx.outbox.later(to, Content::Object(Intent::Have(name)));
@@ -417,34 +413,10 @@ impl Objects {
         }
     }
 
-    /// Answers a request for pieces.
+    /// Queues the pieces of a request, if their object is held.
     pub(crate) fn on_ask(&mut self, to: SocketAddr, ask: &Ask, cx: &mut ObjectCx<'_>) {
-        let name = ask.name;
-        if self.store.find(&name).is_none() {
-            return;
-        }
-        let (server, cost) = (self.server(cx.now), piece_datagram_bytes(&name));
-        let (bulk, base) = server.admit(to, ask, cx.is_overloaded);
-        let served = bulk + base;
-        cx.stats.objects_over_budget += u64::from(served < ask.pieces.len());
-        if served > 0
-            && name.bytes() > SMALL_BYTES_MAX
-            && let Some(credit) = server.credit(to, cx.now)
-        {
-            let number = probe_number(cx);
-            credit.on_probe(number, served * cost, cx.now);
-            cx.outbox.send(to, &[Frame::Probe(number)]);
-        }
-        for &index in ask.pieces.iter().skip(bulk).take(base) {
-            cx.outbox.later(to, Content::Object(Intent::Piece { name, index }));
-        }
-    }
-
-    /// Notes the answer to a probe, which may be another protocol's.
-    pub(crate) fn on_probe_answer(&mut self, from: SocketAddr, number: u64, now: Instant) {
-        self.begin_round(now);
-        if let Some(server) = &mut self.server {
-            server.on_answer(from, number, now);
+        if self.store.find(&ask.name).is_some() && !self.server(cx.now).enqueue(to, ask, cx.now) {
+            cx.stats.objects_over_budget += 1;
         }
     }
 
@@ -498,24 +470,44 @@ impl Objects {
     pub(crate) fn is_due(&self, intent: &Intent) -> bool {
         match intent {
             Intent::Seek(name) => self.store.find(name).is_none(),
-            Intent::Have(name) | Intent::Piece { name, .. } => self.store.find(name).is_some(),
+            Intent::Have(name) => self.store.find(name).is_some(),
             Intent::Ask(_) => true,
         }
     }
 
-    /// Takes the next bulk piece if `fits` accepts its destination and the size of its datagram.
-    /// Skips pieces of objects that are no longer held.
-    pub(crate) fn pop_bulk(
+    /// The next fetcher in turn whose pieces wait, and whose path `is_ready` for one.
+    pub(crate) fn next_fetcher(
         &mut self,
-        fits: impl FnOnce(SocketAddr, usize) -> bool,
-    ) -> Option<BulkPiece> {
-        let queue = &mut self.server.as_mut()?.queue;
-        while self.store.find(&queue.front()?.name).is_none() {
-            queue.pop_front();
+        is_ready: impl Fn(SocketAddr) -> bool,
+    ) -> Option<SocketAddr> {
+        self.server.as_mut()?.next_fetcher(is_ready)
+    }
+
+    /// Takes a fetcher's next piece if `fits` accepts the size of its datagram. Skips pieces of
+    /// objects that are no longer held, and drops all once the budget is spent.
+    pub(crate) fn pop_piece(
+        &mut self,
+        to: SocketAddr,
+        is_bulk_open: bool,
+        fits: impl FnOnce(usize) -> bool,
+        stats: &mut Stats,
+    ) -> Option<Requested> {
+        let server = self.server.as_mut()?;
+        while self.store.find(&server.first(to)?.name).is_none() {
+            server.pop(to);
         }
-        let BulkPiece { to, name, index } = queue.front()?;
-        let bytes = piece_overhead_bytes(name, *index) + name.piece_bytes(*index).unwrap_or(0);
-        if fits(*to, bytes) { queue.pop_front() } else { None }
+        let piece @ Requested { name, index, .. } = server.first(to)?;
+        let bytes = piece_overhead_bytes(&name, index) + name.piece_bytes(index).unwrap_or(0);
+        if !fits(bytes) {
+            return None;
+        }
+        if !server.spend(to, bytes, is_bulk_open) {
+            server.refuse(to);
+            stats.objects_over_budget += 1;
+            return None;
+        }
+        server.pop(to);
+        Some(piece)
     }
 
     /// Appends a piece's body, if the object is held.
@@ -547,14 +539,13 @@ fn piece_datagram_bytes(name: &ObjectName) -> usize {
     piece_overhead_bytes(name, name.pieces()) + name.piece_bytes(0).unwrap_or(PIECE_BYTES)
 }
 
+/// Bytes of the datagram that has carried this piece.
+pub(crate) fn received_bytes(piece: &PieceRef<'_>) -> usize {
+    piece_overhead_bytes(&piece.name, piece.index) + piece.content.len()
+}
+
 /// Bytes of a piece's datagram without its content.
 fn piece_overhead_bytes(name: &ObjectName, index: u32) -> usize {
     let path = name.depth() * tree::HASH_BYTES;
     OVERHEAD_BYTES + FRAME_HEADER_BYTES + name.encoded_bytes() + varint_bytes(index.into()) + path
-}
-
-/// A number for a probe. It is hashed, since the generator's raw output predicts its next one.
-fn probe_number(cx: &mut ObjectCx<'_>) -> u64 {
-    let hash = cx.crypto.hash(Domain::Object, &cx.rng.next_u64().to_le_bytes());
-    hash.0.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
 }

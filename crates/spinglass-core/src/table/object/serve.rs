@@ -1,31 +1,31 @@
-//! A holder's admission control: which of the requested pieces it sends.
+//! A holder's budget, and the requested pieces that wait for their paths.
 //!
-//! The round's budget has two parts. The *base* is open to every fetcher, and its pieces leave with
-//! control messages, so that small objects get through on a busy member. The rest is *bulk*: it
-//! needs [credit](super::credit), is closed while the member is overloaded, and its pieces leave
-//! only when nothing else waits. One fetcher gets at most half of either part.
+//! The round's budget has two parts. The *base* is open to every fetcher, so that small objects get
+//! through on a busy member. The rest is *bulk*, which is only for spare capacity. One fetcher gets
+//! at most half of either part. A piece is paid for when it leaves its queue.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use core::net::SocketAddr;
+use core::ops::Bound;
+use core::time::Duration;
 
-use super::credit::Credit;
-use super::{Ask, BASE_BYTES_PER_ROUND, ObjectName, piece_datagram_bytes};
+use super::{Ask, BASE_BYTES_PER_ROUND, ObjectName};
 use crate::time::Instant;
 
-/// Maximum number of fetchers with credit. Further ones share the base budget.
-const CREDITS_MAX: usize = 256;
-/// Maximum number of waiting bulk pieces. Further ones are refused.
+/// Maximum number of fetchers whose pieces wait. The requests of further ones are refused.
+const FETCHERS_MAX: usize = 1024;
+/// The pieces that may wait for a fetcher: its share of the first number, up to the second one.
+const SHARED_PIECES: usize = 8 * FETCHERS_MAX;
 const QUEUE_MAX: usize = 2048;
-/// Late answers from this many fetchers, and a quarter of those that answer in a round, indicate a
-/// queue that all share. All lose their credit then, since newcomers mistake it for distance.
-const LATE_FETCHERS_MIN: usize = 3;
+/// A piece that has waited for this long is dropped. Its fetcher has requested it again, or left.
+const WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// A bulk piece that waits to be sent.
+/// A piece that waits to be sent.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct BulkPiece {
-    pub(crate) to: SocketAddr,
+pub(crate) struct Requested {
     pub(crate) name: ObjectName,
     pub(crate) index: u32,
+    pub(crate) since: Instant,
 }
 
 /// One part of a round's budget.
@@ -41,15 +41,15 @@ impl Budget {
         Self { limit, left: limit, spent: BTreeMap::new() }
     }
 
-    /// Pays for up to `count` datagrams of `cost` bytes; returns for how many.
-    fn spend(&mut self, to: SocketAddr, count: usize, cost: usize) -> usize {
+    /// Pays for a datagram, if the budget allows it.
+    fn spend(&mut self, to: SocketAddr, bytes: usize) -> bool {
         let spent = self.spent.get(&to).copied().unwrap_or(0);
-        let count = count.min(self.left.min(self.limit / 2 - spent) / cost);
-        if count > 0 {
-            self.left -= count * cost;
-            self.spent.insert(to, spent + count * cost);
+        let is_allowed = bytes <= self.left.min(self.limit / 2 - spent);
+        if is_allowed {
+            self.left -= bytes;
+            self.spent.insert(to, spent + bytes);
         }
-        count
+        is_allowed
     }
 }
 
@@ -57,8 +57,10 @@ impl Budget {
 pub(super) struct Server {
     base: Budget,
     bulk: Budget,
-    credits: BTreeMap<SocketAddr, Credit>,
-    pub(super) queue: VecDeque<BulkPiece>,
+    /// None is empty.
+    queues: BTreeMap<SocketAddr, VecDeque<Requested>>,
+    /// The fetcher whose turn was last.
+    last: Option<SocketAddr>,
 }
 
 impl Server {
@@ -67,68 +69,72 @@ impl Server {
         Self {
             base: Budget::new(base),
             bulk: Budget::new(bytes_per_round - base),
-            credits: BTreeMap::new(),
-            queue: VecDeque::new(),
+            queues: BTreeMap::new(),
+            last: None,
         }
     }
 
-    /// Renews the budgets, and halves unused credit. Returns whether any state is left.
+    /// Renews the budgets, and drops old pieces. Returns whether any are left.
     pub(super) fn begin_round(&mut self, now: Instant) -> bool {
         (self.base, self.bulk) = (Budget::new(self.base.limit), Budget::new(self.bulk.limit));
-        self.credits.retain(|_, credit| !credit.is_idle(now));
-        let answers = || self.credits.values().filter_map(|credit| credit.is_late);
-        let late = answers().filter(|is_late| *is_late).count();
-        let is_congested = late >= LATE_FETCHERS_MIN.max(answers().count() / 4);
-        for credit in self.credits.values_mut() {
-            credit.bytes = if is_congested { 0 } else { credit.bytes / 2 };
-            credit.is_late = None;
+        self.queues.retain(|_, queue| {
+            queue.retain(|piece| now.since(piece.since) < WAIT_MAX);
+            !queue.is_empty()
+        });
+        !self.queues.is_empty()
+    }
+
+    /// Pays for a datagram, if the budget allows it.
+    pub(super) fn spend(&mut self, to: SocketAddr, bytes: usize, is_bulk_open: bool) -> bool {
+        is_bulk_open && self.bulk.spend(to, bytes) || self.base.spend(to, bytes)
+    }
+
+    /// Queues the pieces of a request, unless they wait already. Returns whether all had room.
+    pub(super) fn enqueue(&mut self, to: SocketAddr, ask: &Ask, now: Instant) -> bool {
+        let others = self.queues.len() - usize::from(self.queues.contains_key(&to));
+        if others >= FETCHERS_MAX || ask.pieces.is_empty() {
+            return false;
         }
-        !self.credits.is_empty() || !self.queue.is_empty()
+        let limit = QUEUE_MAX.min(SHARED_PIECES / (others + 1));
+        let queue = self.queues.entry(to).or_default();
+        ask.pieces.iter().all(|&index| {
+            let is_waiting = queue.iter().any(|it| it.index == index && it.name == ask.name);
+            let is_added = !is_waiting && queue.len() < limit;
+            queue.extend(is_added.then_some(Requested { name: ask.name, index, since: now }));
+            is_waiting || is_added
+        })
     }
 
-    /// Pays for up to `count` datagrams of `cost` bytes from the base; returns for how many.
-    pub(super) fn spend_base(&mut self, to: SocketAddr, count: usize, cost: usize) -> usize {
-        self.base.spend(to, count, cost)
-    }
-
-    /// Returns how many of a request's first pieces were queued as bulk, and how many of the
-    /// following ones the base pays for. The caller sends the latter.
-    pub(super) fn admit(
+    /// The next fetcher in turn whose pieces wait, and whose path `is_ready` for one.
+    pub(super) fn next_fetcher(
         &mut self,
-        to: SocketAddr,
-        ask: &Ask,
-        is_overloaded: bool,
-    ) -> (usize, usize) {
-        let bulk = if is_overloaded { 0 } else { self.queue_bulk(to, ask.name, &ask.pieces) };
-        (bulk, self.spend_base(to, ask.pieces.len() - bulk, piece_datagram_bytes(&ask.name)))
+        is_ready: impl Fn(SocketAddr) -> bool,
+    ) -> Option<SocketAddr> {
+        let after = self.last.map_or(Bound::Unbounded, Bound::Excluded);
+        let in_turn = self.queues.range((after, Bound::Unbounded)).chain(&self.queues);
+        let next = in_turn.map(|(to, _)| *to).find(|to| is_ready(*to))?;
+        Some(*self.last.insert(next))
     }
 
-    /// Queues as many of the first `pieces` as credit and budget allow; returns their number.
-    fn queue_bulk(&mut self, to: SocketAddr, name: ObjectName, pieces: &[u32]) -> usize {
-        let Some(credit) = self.credits.get_mut(&to) else { return 0 };
-        let cost = piece_datagram_bytes(&name);
-        let count = pieces.len().min(credit.bytes / cost).min(QUEUE_MAX - self.queue.len());
-        let count = self.bulk.spend(to, count, cost);
-        credit.bytes -= count * cost;
-        self.queue.extend(pieces.iter().take(count).map(|&index| BulkPiece { to, name, index }));
-        count
+    pub(super) fn first(&self, to: SocketAddr) -> Option<Requested> {
+        self.queues.get(&to)?.front().copied()
     }
 
-    /// A fetcher's credit, which is created if necessary. `None`: it cannot earn any.
-    pub(super) fn credit(&mut self, to: SocketAddr, now: Instant) -> Option<&mut Credit> {
-        let has_room = self.credits.len() < CREDITS_MAX || self.credits.contains_key(&to);
-        (has_room && self.bulk.limit > 0)
-            .then(|| self.credits.entry(to).or_insert_with(|| Credit::new(now)))
-    }
-
-    pub(super) fn on_answer(&mut self, from: SocketAddr, number: u64, now: Instant) {
-        if let Some(credit) = self.credits.get_mut(&from) {
-            credit.on_answer(number, now);
+    /// Removes a fetcher's first piece.
+    pub(super) fn pop(&mut self, to: SocketAddr) {
+        if self.queues.get_mut(&to).is_some_and(|it| it.pop_front().is_some() && it.is_empty()) {
+            self.queues.remove(&to);
         }
+    }
+
+    /// Removes all of a fetcher's pieces.
+    pub(super) fn refuse(&mut self, to: SocketAddr) {
+        self.queues.remove(&to);
     }
 
     pub(super) fn check_invariants(&self) {
-        assert!(self.credits.len() <= CREDITS_MAX && self.queue.len() <= QUEUE_MAX);
+        assert!(self.queues.len() <= FETCHERS_MAX);
+        assert!(self.queues.values().all(|queue| (1..=QUEUE_MAX).contains(&queue.len())));
         for budget in [&self.base, &self.bulk] {
             assert!(budget.spent.values().sum::<usize>() + budget.left == budget.limit);
         }
@@ -137,79 +143,71 @@ impl Server {
 
 #[cfg(test)]
 mod tests {
-    use core::time::Duration;
-
     use super::*;
     use crate::security::crypto::Hash;
 
     const LIMIT: usize = 1 << 20;
+    const PIECE: usize = 1200;
 
-    /// A fetcher that requests far more than any budget.
-    #[derive(Default, Clone, Copy)]
-    struct Greedy {
-        port: u16,
-        delay_ms: u64,
-        /// It does not see the probes, and answers with wrong numbers.
-        is_blind: bool,
+    fn address(port: u16) -> SocketAddr {
+        SocketAddr::from(([127, 0, 0, 1], port))
     }
 
-    impl Greedy {
-        /// Returns the bytes that it is granted.
-        fn flood(self, server: &mut Server, is_overloaded: bool) -> usize {
-            let name = ObjectName::new(Hash([1; 16]), 16_000_000).unwrap();
-            let ask = Ask { name, pieces: (0..64).collect() };
-            let (to, now) = (SocketAddr::from(([127, 0, 0, 1], self.port)), Instant::default());
-            let request = |number| {
-                let (bulk, base) = server.admit(to, &ask, is_overloaded);
-                let bytes = (bulk + base) * piece_datagram_bytes(&name);
-                if let Some(credit) = server.credit(to, now) {
-                    credit.on_probe(number, bytes, now);
-                }
-                let number = if self.is_blind { !number } else { number };
-                server.on_answer(to, number, now + Duration::from_millis(self.delay_ms));
-                bytes
-            };
-            let bytes = (0..50).map(request).sum();
-            server.check_invariants();
-            bytes
+    /// Requests 3,200 pieces.
+    fn flood(server: &mut Server, port: u16) {
+        let name = ObjectName::new(Hash([1; 16]), 16_000_000).unwrap();
+        for first in (0..50).map(|request| request * 64) {
+            let ask = Ask { name, pieces: (first..first + 64).collect() };
+            server.enqueue(address(port), &ask, Instant::default());
         }
+    }
+
+    /// The bytes that a fetcher is granted, however many it wants.
+    fn granted(server: &mut Server, port: u16, is_bulk_open: bool) -> usize {
+        let pieces = (0..).take_while(|_| server.spend(address(port), PIECE, is_bulk_open)).count();
+        server.check_invariants();
+        pieces * PIECE
     }
 
     #[test]
     fn greedy_fetchers_stay_within_the_budget() {
         let mut server = Server::new(LIMIT);
-        let mut flood = |port| Greedy { port, ..Greedy::default() }.flood(&mut server, false);
-        let first = flood(0);
+        let first = granted(&mut server, 0, true);
         assert!((LIMIT * 9 / 20..=LIMIT / 2).contains(&first), "{first}");
-        assert!(first + (1..300).map(flood).sum::<usize>() <= LIMIT);
-        assert_eq!(server.credits.len(), CREDITS_MAX);
-        server.queue.clear();
-        assert!(!server.begin_round(Instant::default() + Duration::from_secs(6)));
+        let others = (1..300).map(|port| granted(&mut server, port, true)).sum::<usize>();
+        assert!(first + others <= LIMIT);
     }
 
     #[test]
-    fn the_queue_is_bounded() {
+    fn without_spare_capacity_only_the_base_is_open() {
+        let bytes = granted(&mut Server::new(LIMIT), 0, false);
+        assert!((1..=BASE_BYTES_PER_ROUND / 2).contains(&bytes), "{bytes}");
+    }
+
+    #[test]
+    fn the_queues_are_bounded_and_expire() {
         let mut server = Server::new(1 << 30);
-        Greedy::default().flood(&mut server, false);
-        assert_eq!(server.queue.len(), QUEUE_MAX);
+        (0..1100).for_each(|port| flood(&mut server, port));
+        server.check_invariants();
+        let lengths = || server.queues.values().map(VecDeque::len);
+        assert_eq!((lengths().max(), lengths().min()), (Some(QUEUE_MAX), Some(8)));
+        assert!(lengths().count() == FETCHERS_MAX && lengths().sum::<usize>() < 60_000);
+        assert!(!server.begin_round(Instant::default() + WAIT_MAX));
     }
 
     #[test]
-    fn bulk_needs_answers_and_a_holder_that_keeps_up() {
-        for (is_blind, is_overloaded) in [(true, false), (false, true)] {
-            let fetcher = Greedy { is_blind, ..Greedy::default() };
-            let bytes = fetcher.flood(&mut Server::new(LIMIT), is_overloaded);
-            assert!((1..=BASE_BYTES_PER_ROUND / 2).contains(&bytes), "{bytes}");
-        }
-    }
-
-    #[test]
-    fn a_late_answer_cancels_credit() {
+    fn fetchers_take_turns_and_a_piece_waits_once() {
         let mut server = Server::new(LIMIT);
-        Greedy::default().flood(&mut server, false);
-        server.queue.clear();
-        server.begin_round(Instant::default());
-        Greedy { delay_ms: 30, ..Greedy::default() }.flood(&mut server, false);
-        assert_eq!(server.queue.len(), 64, "only the request before the first late answer");
+        let ask = Ask { pieces: alloc::vec![0, 1], ..Ask::default() };
+        for port in [1, 2, 3, 1] {
+            assert!(server.enqueue(address(port), &ask, Instant::default()));
+        }
+        let served = core::iter::from_fn(|| {
+            let to = server.next_fetcher(|to| to != address(3))?;
+            let piece = server.first(to)?;
+            server.pop(to);
+            Some((to.port(), piece.index))
+        });
+        assert!(served.eq([(1, 0), (2, 0), (1, 1), (2, 1)]));
     }
 }

@@ -1,4 +1,5 @@
-//! Congestion control: how many pieces a fetch may have in flight from one source.
+//! How many pieces a fetch may have in flight from one source: so few that they fill no queue.
+//! The holder's congestion window tolerates a short one, and released holders have none.
 //!
 //! The window changes about once per round trip. It grows by half until the first sign of
 //! congestion, and afterwards by a step that rises in each round trip without one. It shrinks on
@@ -167,7 +168,7 @@ impl Window {
             self.is_draining = true;
         }
         // The minimum of a period shows a new queue one round trip late.
-        let is_filling = smoothed > base + 2 * target && self.pieces >= self.floor();
+        let is_filling = smoothed > base + target && self.pieces >= self.floor();
         if self.delay > target {
             let fitting = ratio((base + target / 2) * self.pieces, rtt_min);
             self.reduce(fitting.max(self.pieces / 2), now);
