@@ -30,6 +30,8 @@ const STEPS_MAX: u32 = 100;
 const SILENT_STEPS_MAX: u32 = 6;
 /// The interval between two steps on a short path.
 const STEP_INTERVAL_MIN: Duration = Duration::from_millis(500);
+/// A step whose smaller probes are lost takes this many intervals: the link may be full.
+const LOST_STEP_INTERVALS: u32 = 4;
 /// Only addresses that were heard within this time are tested, and not so soon after the first
 /// datagram to them: short-lived programs are spared.
 const HEARD_WITHIN: Duration = Duration::from_secs(10);
@@ -39,8 +41,8 @@ const SUSPECT_TIME: Duration = Duration::from_secs(10);
 /// The least time between two tests of one path: under suspicion, and as a matter of routine.
 const SUSPECT_INTERVAL: Duration = Duration::from_secs(15);
 const ROUTINE_INTERVAL: Duration = Duration::from_secs(300);
-/// Routine tests that may run in a row. The budget grows by one in each [`ROUTINE_INTERVAL`].
-const ROUTINE_BURST: u32 = 8;
+/// Tests of either kind that may run in a row. Each budget grows by one in its interval.
+const TESTS_IN_A_ROW: u32 = 8;
 /// Maximum number of black holes that are remembered, and of those that the alarm lists.
 const BLACK_HOLES_MAX: usize = 16;
 const LISTED_MAX: usize = 3;
@@ -55,6 +57,8 @@ struct Test {
     steps: u32,
     silent_steps: u32,
     next_step: Instant,
+    /// The time of the next step if a probe of this one is acknowledged.
+    earliest_step: Instant,
     /// The largest size that has been acknowledged, and the member that did so.
     passed: Option<(u32, String)>,
     /// The sizes sent as the second kind that are not acknowledged yet; one for each step at most.
@@ -72,7 +76,8 @@ pub(super) struct BlackHoles {
     tested: BTreeMap<SocketAddr, Instant>,
     /// The count of repaired and lost packets, and when it last grew.
     losses: (u64, Option<Instant>),
-    budget: Budget,
+    routine_budget: Budget,
+    suspect_budget: Budget,
     rng: Prng,
 }
 
@@ -84,7 +89,8 @@ impl BlackHoles {
             found: BTreeMap::new(),
             tested: BTreeMap::new(),
             losses: (0, None),
-            budget: Budget::new(ROUTINE_BURST, ROUTINE_INTERVAL),
+            routine_budget: Budget::new(TESTS_IN_A_ROW, ROUTINE_INTERVAL),
+            suspect_budget: Budget::new(TESTS_IN_A_ROW, SUSPECT_INTERVAL),
             rng,
         }
     }
@@ -116,15 +122,14 @@ impl BlackHoles {
             hole.silent_steps <= SILENT_STEPS_MAX
         });
         let is_suspect = self.losses.1.is_some_and(|at| now.since(at) < SUSPECT_TIME);
-        if self.test.is_some()
-            || self.found.len() >= BLACK_HOLES_MAX
-            || !is_suspect && !self.budget.has_any(now)
-        {
+        let budget = if is_suspect { &self.suspect_budget } else { &self.routine_budget };
+        if self.test.is_some() || self.found.len() >= BLACK_HOLES_MAX || !budget.has_any(now) {
             return;
         }
         let interval = if is_suspect { SUSPECT_INTERVAL } else { ROUTINE_INTERVAL };
         let Some(to) = self.choose(traffic, interval, now) else { return };
-        if is_suspect || self.budget.take(now) {
+        let budget = if is_suspect { &mut self.suspect_budget } else { &mut self.routine_budget };
+        if budget.take(now) {
             self.tested.retain(|address, _| traffic.get(*address).is_some());
             self.tested.insert(to, now);
             self.test = Some(Test::new(to, self.rng.next_u64(), now));
@@ -166,7 +171,10 @@ impl BlackHoles {
             }
         }
         (test.steps, test.silent_steps) = (test.steps + 1, test.silent_steps + 1);
-        test.next_step = now + STEP_INTERVAL_MIN.max(rtt);
+        let interval = STEP_INTERVAL_MIN.max(rtt);
+        // The first step has no smaller probe.
+        let intervals = if test.steps == 1 { 1 } else { LOST_STEP_INTERVALS };
+        (test.earliest_step, test.next_step) = (now + interval, now + interval * intervals);
     }
 
     /// Takes an acknowledgment from the member that advertises `from`, which `describe` names.
@@ -194,6 +202,7 @@ impl BlackHoles {
             test.controls.swap_remove(position);
             test.passes += 1;
         }
+        test.next_step = test.earliest_step;
         if test.passed.as_ref().is_none_or(|(passed, _)| bytes > *passed) {
             test.passed = Some((bytes, describe()));
         }
@@ -229,8 +238,8 @@ impl BlackHoles {
 impl Test {
     fn new(to: SocketAddr, nonce: u64, now: Instant) -> Self {
         let (steps, silent_steps, passes) = (0, 0, 0);
-        let (next_step, controls) = (now, Vec::new());
-        Self { to, nonce, steps, silent_steps, next_step, passed: None, controls, passes }
+        let (next_step, earliest_step, passed, controls) = (now, now, None, Vec::new());
+        Self { to, nonce, steps, silent_steps, next_step, earliest_step, passed, controls, passes }
     }
 
     const fn probe(&self, bytes: u32) -> Outgoing {
