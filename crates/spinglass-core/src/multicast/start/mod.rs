@@ -44,8 +44,6 @@ const OWED_AFTER: Duration = Duration::from_secs(1);
 /// normal to meet a stream in the middle.
 const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
 const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
-/// Requests for one stream, at most one in each round and two in each round trip.
-const ATTEMPTS: u8 = 6;
 /// Of a topic with more subscribers, a random sample of this size asks the sender.
 const REQUESTERS_MAX: usize = 128;
 /// Responses that a sender gives in one round.
@@ -84,7 +82,8 @@ pub(super) struct StartPoint {
 struct Pending {
     point: StartPoint,
     owed_since: Instant,
-    attempts_left: u8,
+    /// Requests so far: at most one in each round, and two in each round trip.
+    attempts: u32,
     /// When the last request was sent.
     requested: Instant,
 }
@@ -122,7 +121,7 @@ impl Multicast {
         let Some(owed_since) = owed_since.filter(|_| self.should_ask(id, &point, cx)) else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
-        let pending = Pending { point, owed_since, attempts_left: ATTEMPTS, requested: cx.now };
+        let pending = Pending { point, owed_since, attempts: 0, requested: cx.now };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
@@ -185,9 +184,11 @@ impl Multicast {
             if !pending.is_due(id.sender, cx) {
                 continue;
             }
-            match pending.attempts_left {
-                0 => expired.push(*id),
-                _ => pending.request(*id, cx),
+            // A response gets as many attempts as a missing packet, so more of them under loss.
+            if pending.attempts < self.give_up_rounds {
+                pending.request(*id, cx);
+            } else {
+                expired.push(*id);
             }
         }
         expired.into_iter().for_each(|id| self.resolve_start(id, u64::MAX, cx));
@@ -268,8 +269,8 @@ impl Pending {
     }
 
     fn request(&mut self, stream: StreamId, cx: &mut Cx<'_>) {
-        let is_repeated = self.attempts_left < ATTEMPTS;
-        (self.attempts_left, self.requested) = (self.attempts_left.saturating_sub(1), cx.now);
+        let is_repeated = self.attempts > 0;
+        (self.attempts, self.requested) = (self.attempts + 1, cx.now);
         if let Some(sender) = cx.members.address_of(stream.sender) {
             let age = cx.now.since(self.owed_since);
             cx.outbox.later(sender, Position::Request { stream, age }.content());
