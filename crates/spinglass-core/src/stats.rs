@@ -219,7 +219,7 @@ pub struct LimitStats {
     pub records_evicted: u64,
     /// Announcements of missing packets that were forgotten at their limit.
     pub claims_dropped: u64,
-    /// Packets that did not fit a path, counted once per destination.
+    /// Packets and other datagrams that did not fit a path, counted once per destination.
     pub packets_dropped: u64,
 }
 

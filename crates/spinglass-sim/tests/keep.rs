@@ -403,7 +403,8 @@ fn the_unheard_start_of_a_stream_is_a_gap_once_it_is_released() {
         let fleet = start_unheard(50, seed);
         for member in ESTABLISHED {
             let missing = fleet.missing_at(member) as u64;
-            assert!(missing > 0 && fleet.got.numbers[member].is_sorted(), "seed {seed}");
+            assert!(missing > 0, "seed {seed}");
+            assert!(fleet.got.numbers[member].is_sorted(), "seed {seed}");
             assert_eq!(fleet.got.gaps[member], missing, "seed {seed}");
         }
     }

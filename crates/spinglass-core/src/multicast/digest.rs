@@ -167,15 +167,6 @@ impl Solicit {
         self.wanted.iter().map(|range| (range.end - range.start) as usize).sum()
     }
 
-    /// Keeps so many packets, the oldest, and returns a request for any others.
-    pub(crate) fn split_off(&mut self, count: usize) -> Option<Self> {
-        let newer = self.packets().saturating_sub(count);
-        let falling = || self.wanted.iter().cloned().flat_map(Range::rev);
-        let (rest, oldest) = (ranges_of(falling().take(newer)), ranges_of(falling().skip(newer)));
-        self.wanted = oldest;
-        (!rest.is_empty()).then_some(Self { wanted: rest, ..*self })
-    }
-
     /// Appends the solicitation.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);

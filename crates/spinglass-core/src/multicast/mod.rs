@@ -24,7 +24,6 @@
 //! a few tails for each stream that has gone quiet, its budget of repairs, and each packet to each
 //! member once; nothing is relayed, held or delivered before its sender's signature was verified.
 
-mod backoff;
 mod backpressure;
 mod cap;
 mod catch_up;
@@ -82,7 +81,6 @@ pub use packet::{
 pub use proof::{VerifiedBursts, sign_burst};
 pub use tally::TopicTally;
 
-use self::backoff::Backoff;
 use self::backpressure::RequestLimit;
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
@@ -206,7 +204,6 @@ pub(crate) struct Multicast {
     catch_up: CatchUp,
     /// Whether packets are dropped or delayed for long on their way to this member.
     pub(crate) is_link_full: bool,
-    pub(crate) backoff: Backoff,
     request_limit: RequestLimit,
     pacer: Pacer,
     pub(crate) pace: Pace,
@@ -277,7 +274,6 @@ impl Multicast {
             ledger,
             catch_up: CatchUp::default(),
             is_link_full: false,
-            backoff: Backoff::default(),
             request_limit: RequestLimit::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),
@@ -313,7 +309,7 @@ impl Multicast {
     pub(crate) fn on_round(&mut self, round: u32, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
-        self.tails.begin_round(self.backoff.pause_rounds() > 0);
+        self.tails.begin_round();
         self.claims.begin_round();
         self.streams.wake_due(round);
         // A member that does not keep up repairs half of what it may.
@@ -352,9 +348,6 @@ impl Multicast {
         self.retry_starts(cx);
         self.announce_tails(cx);
         self.rest_streams(cx);
-        if self.backoff.is_quiet(round) {
-            return;
-        }
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };

@@ -245,8 +245,6 @@ impl Multicast {
         }
         if *via == Via::Repair {
             self.catch_up.note(packet.bytes.len());
-            let path = cx.members.address_of(candidate.from).zip(cx.paths.gossip_mut());
-            path.into_iter().for_each(|(from, gossip)| gossip.on_repair(from, packet.bytes.len()));
             self.note_answer(candidate.from, cx);
         }
         if *via == Via::Repair && !is_kept {

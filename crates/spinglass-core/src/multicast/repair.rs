@@ -266,7 +266,6 @@ impl Multicast {
         let ttl = self.config.round * self.holding_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (cx.paths.usual() / 4 * 5).max(self.config.solicit_retry);
-        let retry = retry.max(self.config.round * self.backoff.pause_rounds());
         let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
         let waits = Waits { retry, round, ttl, may_repeat };
         let (asks, next) = claims.due(cx.now, waits, known, silent);
@@ -315,7 +314,7 @@ impl Multicast {
         let is_flowing = self.config.solicit_on_arrival && u32::from(entry.quiet) < HINT_ROUNDS;
         let beyond = core::iter::once(entry.high..stream.high()).filter(|_| !is_flowing);
         let sieve = entry.sieve();
-        let mut old: Vec<u64> = beyond
+        let old: Vec<u64> = beyond
             .chain(entry.missing.iter().cloned())
             .flat_map(|range| stream.held_falling(range))
             .filter(|(sequence, held)| {
@@ -325,11 +324,6 @@ impl Multicast {
             .map(|(sequence, _)| sequence)
             .take(DIGEST_PACKETS_MAX)
             .collect();
-        if let Some(gossip) = cx.paths.gossip_mut().filter(|_| !old.is_empty() && to.port.is_none())
-        {
-            let packets = (old.len(), stream.packet_bytes());
-            old.truncate(gossip.spend_on_pushes(to.address, packets, cx.now));
-        }
         for sequence in old {
             self.repair(to, entry.stream, sequence, 0, cx);
         }

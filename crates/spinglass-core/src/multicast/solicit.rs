@@ -65,7 +65,7 @@ impl Multicast {
             true => QUEUED_ROUNDS,
             false => self.pace.is_recovering().into(),
         };
-        let queued = self.config.round * rounds.max(self.backoff.pause_rounds());
+        let queued = self.config.round * rounds;
         (cx.paths.expected(address) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 
@@ -417,10 +417,9 @@ impl Multicast {
         // Queues spoil the estimates of others' rounds.
         let round = if self.pace.is_recovering() { 0 } else { round };
         let solicit = Solicit { round, stream, wanted };
-        let packet_bytes = self.streams.get(&stream).map_or(0, Stream::packet_bytes);
         let route = Route { to: Some(to), port, epoch: None };
         let is_for_holes = falling.first().is_some_and(|it| self.is_missing(&stream, *it));
-        let request = PacketRequest { solicit, packet_bytes, is_for_holes };
+        let request = PacketRequest { solicit, is_for_holes };
         cx.outbox.add(route, Content::Solicit(Box::new(request)));
     }
 

@@ -93,8 +93,8 @@ impl Tails {
         Self { singles_left: SINGLES_PER_ROUND, ..Self::default() }
     }
 
-    pub(super) const fn begin_round(&mut self, is_paused: bool) {
-        self.singles_left = if is_paused { 0 } else { SINGLES_PER_ROUND };
+    pub(super) const fn begin_round(&mut self) {
+        self.singles_left = SINGLES_PER_ROUND;
     }
 
     /// Replaces a stream's entry, if it has one.
@@ -202,7 +202,7 @@ impl Multicast {
         if is_crowded || !self.loss.is_little() {
             self.tails.unlisted_round = self.round;
         }
-        if self.config.tail_wait.is_zero() || self.backoff.pause_rounds() > 0 {
+        if self.config.tail_wait.is_zero() {
             return;
         }
         let due = core::iter::from_fn(|| pop_due(&mut self.tails.batched, cx.now));

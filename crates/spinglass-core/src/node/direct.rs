@@ -75,6 +75,7 @@ impl Node {
             node.stats.signatures_made += 1;
             let mut bytes = Vec::new();
             Frame::Direct(SignedDirect { to, signature, payload }).encode(&mut bytes);
+            windows!(node).grant_window(address, now.monotonic);
             if windows!(node).admits(address, 0, now.monotonic) {
                 node.post_direct(address, bytes, false, now.monotonic);
             } else {

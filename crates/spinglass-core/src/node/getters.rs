@@ -133,8 +133,8 @@ impl Node {
     }
 
     /// Whether messages may reach this member seconds late: no probe of the table's last round was
-    /// answered in time, most paths have a long queue, repair has backed off, or a full path
-    /// towards this member is narrow or drops packets.
+    /// answered in time, most paths have a long queue, or a full path towards this member is narrow
+    /// or drops packets.
     #[must_use]
     pub const fn is_link_congested(&self) -> bool {
         self.detector.probes_time_out() || self.multicast.is_link_full

@@ -41,7 +41,7 @@ use crate::table::{RowKey, Table, ZonePath};
 use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
-use crate::transport::{Ack, Answer, PathTable};
+use crate::transport::{Ack, Answer, PathTable, cost};
 use crate::wire::Reader;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
@@ -526,8 +526,20 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        while let Some(frame) = Frame::next(&mut reader) {
-            self.on_frame(frame?, &mut origin, candidates, now)?;
+        let mut is_gossip = false;
+        loop {
+            let read = frames.len() - reader.rest().len();
+            let frame = Frame::next(&mut reader).transpose()?;
+            // The sender of gossip has counted the frames that precede its request.
+            if matches!(frame, None | Some(Frame::AckRequest(_)))
+                && core::mem::take(&mut is_gossip)
+                && let Some(windows) = self.path_table.windows_mut()
+            {
+                windows.on_received(member, cost(read));
+            }
+            let Some(frame) = frame else { break };
+            is_gossip |= frame.is_gossip();
+            self.on_frame(frame, &mut origin, candidates, now)?;
         }
         self.note_heard(member);
         Ok(())
@@ -693,10 +705,8 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
-        let is_queued = self.path_table.has_long_queue();
-        self.multicast.backoff.on_round(&self.stats, is_queued || self.detector.probes_time_out());
         self.multicast.on_round(round, &mut cx!(self, now));
-        self.multicast.is_link_full |= is_queued || self.multicast.backoff.pause_rounds() > 0;
+        self.multicast.is_link_full |= self.path_table.has_long_queue();
         if self.table.is_suspended() {
             self.multicast.poll_senders(&mut cx!(self, now));
         }

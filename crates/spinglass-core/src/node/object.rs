@@ -178,6 +178,7 @@ impl Node {
     ) -> Option<Option<Transmit>> {
         let windows = self.path_table.windows();
         let to = self.objects.next_fetcher(|to| windows.is_none_or(|it| !it.has_pieces(to)))?;
+        windows!(self).grant_window(to, now);
         if windows!(self).is_new(to) {
             // A new path is measured before a burst makes a queue on it.
             let mut bytes = Vec::new();

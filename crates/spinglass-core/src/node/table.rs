@@ -149,6 +149,7 @@ impl Node {
         let passed = now.since(first).as_nanos() / interval.as_nanos().max(1);
         let next = u32::try_from(passed).unwrap_or(u32::MAX).saturating_add(1);
         let next = if now < first { first } else { first + interval * next };
+        self.path_table.windows_mut().into_iter().for_each(|it| it.drop_table_gossip());
         let lost = self.detector.lost(self.config.get().table.silent_rounds, &self.table);
         self.table.on_round(&lost, &mut table_cx!(self, wall_ms));
         let soon = now + interval / JOIN_HASTE;

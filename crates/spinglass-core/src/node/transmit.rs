@@ -15,7 +15,7 @@ use crate::security::equivocation::PROVEN_BYTES_MAX;
 use crate::table::TableRow;
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
-use crate::transport::{Due, Unicast};
+use crate::transport::{Class, Due, Unicast, cost};
 use crate::wire::Put as _;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
@@ -74,10 +74,14 @@ impl Node {
     fn next_control(&mut self, now: Instant) -> Option<Envelope> {
         loop {
             let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip())?;
-            let admitted = match envelope.gossip_path().zip(self.path_table.gossip_mut()) {
-                Some((to, gossip)) => gossip.admit(to, envelope, now),
-                None => Some(envelope),
-            };
+            // A member that names a port is flooded, and loses the requests to its address. A
+            // member that has left cannot wait with its last rows.
+            let is_exempt = envelope.route.port.is_some()
+                || self.has_left && matches!(envelope.content, Content::Rows(_));
+            let path = envelope.route.to.zip(envelope.content.gossip_class());
+            let Some(path) = path.filter(|_| !is_exempt) else { return Some(envelope) };
+            let datagram_bytes = self.config.get().link.datagram_bytes;
+            let admitted = self.path_table.admit_gossip(path, envelope, datagram_bytes, now);
             if admitted.is_some() {
                 return admitted;
             }
@@ -86,29 +90,31 @@ impl Node {
 
     /// The next message that has waited for its path's credit, has it now, and is still of use.
     fn next_waiting_gossip(&mut self) -> Option<Envelope> {
-        let gossip = self.path_table.gossip_mut()?;
-        core::iter::from_fn(|| gossip.pop_ready()).find(|envelope| match &envelope.content {
+        let windows = self.path_table.windows_mut()?;
+        core::iter::from_fn(|| windows.pop_gossip()).find(|envelope| match &envelope.content {
             Content::Solicit(request) => self.multicast.still_lacks(&request.solicit),
             _ => true,
         })
     }
 
-    /// Spends a path's credit on a datagram of gossip and the bytes that it requests. Adds a probe
-    /// to it if one is due.
+    /// Counts a datagram of gossip whose frames begin at `start`. Adds a request for an
+    /// acknowledgment if one is due.
     fn count_gossip(
         &mut self,
-        to: SocketAddr,
-        requested: usize,
+        path @ (to, _): (SocketAddr, Class),
+        start: usize,
         now: Instant,
         buffer: &mut Vec<u8>,
     ) {
-        let bytes = buffer.len() + requested;
-        let number = self.path_table.gossip_mut().and_then(|it| it.on_sent(to, bytes, now));
-        let Some(number) = number else { return };
-        if buffer.len() + FRAME_HEADER_BYTES + size_of_val(&number) <= self.control_bytes_max() {
-            Frame::Probe(number).encode(buffer);
-        } else {
-            self.outbox.add_first(Route::to(to), Content::of(&[Frame::Probe(number)], true));
+        let bytes = cost(buffer.len() - start);
+        if !self.path_table.windows_mut().is_some_and(|it| it.on_gossip(path, bytes, now)) {
+            return;
+        }
+        let end = buffer.len();
+        self.write_ack_request(to, now, buffer);
+        if buffer.len() > self.control_bytes_max() {
+            let bytes = buffer.split_off(end);
+            self.outbox.add_first(Route::to(to), Content::Frames { bytes, asks: true });
         }
     }
 
@@ -162,7 +168,6 @@ impl Node {
         now: Instant,
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
-        let (gossip_path, requested) = (envelope.gossip_path(), envelope.content.requested_bytes());
         let Envelope { mut route, content } = envelope;
         match &content {
             Content::Announce => return Some(self.write_announcement(route, buffer)),
@@ -208,13 +213,16 @@ impl Node {
         }
         let epoch = route.epoch.unwrap_or_else(|| self.link.epoch());
         let begun = self.link.begin_under(epoch, long, buffer, &mut *self.crypto)?;
+        let (start, class) = (buffer.len(), content.gossip_class());
         if long {
             let own = Arc::clone(&self.own);
             frame::put_record(|buffer| own.encode(buffer), buffer);
         }
         self.write_reply_port(route, &content, buffer);
         self.write_content(to, route, content, now, buffer);
-        gossip_path.into_iter().for_each(|to| self.count_gossip(to, requested, now, buffer));
+        if let Some(class) = class {
+            self.count_gossip((to, class), start, now, buffer);
+        }
         self.link.seal(&begun, buffer, &mut *self.crypto);
         Some(route.transmit(buffer.len()))
     }

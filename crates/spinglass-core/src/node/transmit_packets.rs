@@ -88,6 +88,9 @@ impl Node {
         let (mut open, mut full) = (Vec::new(), Vec::new());
         if let Destinations::Members(members) = &mut to {
             let (windows, before) = (windows!(self), (packets - 1) * packet_bytes);
+            if kind == PacketKind::Spread {
+                members.iter().for_each(|to| windows.grant_window(*to, now));
+            }
             full.extend(members.extract_if(.., |to| !windows.admits(*to, before, now)));
             open.clone_from(members);
         }

@@ -115,6 +115,8 @@ pub(super) struct Bbr {
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
     had_long_queue: bool,
+    /// Whether the startup has ended because the path was full, and not only for a measurement.
+    has_filled_path: bool,
     /// When the path was last the limit or congested, and when the last cycle began.
     limited: Instant,
     cycle_start: Instant,
@@ -137,6 +139,7 @@ impl Bbr {
             loss_sample: (0, 0),
             loss_ppm: None,
             had_long_queue: false,
+            has_filled_path: false,
             limited: now,
             cycle_start: now,
         }
@@ -265,6 +268,10 @@ impl Bbr {
         if matches!(phase, Phase::Up | Phase::Startup) {
             (self.rate_before, self.cycle_start) = (self.bandwidth(), now);
         }
+        self.has_filled_path = match phase {
+            Phase::ProbeRtt(..) => self.has_filled_path || self.had_long_queue,
+            _ => phase != Phase::Startup,
+        };
         (self.phase, self.rounds_in_phase) = (phase, 0);
     }
 
@@ -381,7 +388,8 @@ impl Bbr {
                 let before = self.min_rtt.replace(shortest).unwrap_or_default();
                 (self.min_rtt_seen, self.had_long_queue) = (now, false);
                 let is_longer = shortest > 2 * before + ACK_ALLOWANCE;
-                self.enter(if is_longer { Phase::Startup } else { Phase::Cruise }, now);
+                let is_known = self.has_filled_path && !is_longer;
+                self.enter(if is_known { Phase::Cruise } else { Phase::Startup }, now);
             }
             _ => (),
         }

@@ -68,11 +68,14 @@ impl DirectQueue {
         self.turn = bytes;
     }
 
-    pub(super) fn push(&mut self, entry: Unicast, now: Instant) {
-        if self.entries.len() < DATAGRAMS_MAX {
+    /// Adds an entry. Returns `false` if the queue is full.
+    pub(super) fn push(&mut self, entry: Unicast, now: Instant) -> bool {
+        let has_room = self.entries.len() < DATAGRAMS_MAX;
+        if has_room {
             self.bytes += entry.cost();
             self.entries.push_back((entry, now));
         }
+        has_room
     }
 
     pub(super) fn pop(&mut self) -> Option<Unicast> {

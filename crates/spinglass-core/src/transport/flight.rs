@@ -9,6 +9,7 @@ use alloc::collections::VecDeque;
 use core::time::Duration;
 
 use super::bbr::rate_of;
+use super::credit::Class;
 use crate::id::StreamId;
 use crate::time::Instant;
 
@@ -31,6 +32,12 @@ pub(super) struct Sample {
     pub(super) rate: u64,
     /// Bytes that are no longer in flight, lost or not.
     pub(super) acknowledged: u64,
+    /// Those of them that are of [`Class::Redundant`].
+    pub(super) redundant: u64,
+    /// Bytes that have arrived since the last sample. Reordering can make them more than those.
+    pub(super) delivered: u64,
+    /// Whether more may have arrived: the receiver counts only from the first request on.
+    pub(super) is_uncertain: bool,
     /// Bytes that are now known to be lost.
     pub(super) lost: u64,
     pub(super) in_flight: u64,
@@ -65,8 +72,9 @@ struct Request {
     number: u64,
     stream: Option<StreamId>,
     at: Instant,
-    /// All bytes sent before it.
+    /// All bytes sent before it, and the redundant ones.
     sent: u64,
+    redundant: u64,
     base: Base,
     is_path_limited: bool,
 }
@@ -78,7 +86,9 @@ pub(super) struct Flight {
     requested: u64,
     acknowledged: u64,
     delivered: u64,
-    /// Those that two acknowledgments in a row have missed.
+    /// Totals of redundant bytes: sent, and sent before the last answered request.
+    redundant: (u64, u64),
+    /// Bytes that two acknowledgments in a row have missed.
     lost: u64,
     /// The receiver's last count.
     received: Option<u64>,
@@ -101,6 +111,7 @@ impl Flight {
             requested: 0,
             acknowledged: 0,
             delivered: 0,
+            redundant: (0, 0),
             received: None,
             acks: 0,
             lost: 0,
@@ -118,6 +129,16 @@ impl Flight {
         self.sent - self.acknowledged
     }
 
+    /// Those of them that are not of [`Class::Redundant`].
+    pub(super) const fn essential_bytes(&self) -> u64 {
+        self.bytes() - (self.redundant.0 - self.redundant.1)
+    }
+
+    /// Whether all bytes are known to have arrived, or to be lost.
+    pub(super) const fn is_settled(&self) -> bool {
+        self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
+    }
+
     /// Bytes that no request has followed yet.
     pub(super) const fn unrequested(&self) -> u64 {
         self.sent - self.requested
@@ -133,6 +154,11 @@ impl Flight {
 
     pub(super) const fn last_ack(&self) -> Instant {
         self.last_ack
+    }
+
+    /// When the oldest unanswered request was sent.
+    pub(super) fn waiting_since(&self) -> Option<Instant> {
+        self.requests.front().map(|request| request.at)
     }
 
     pub(super) fn has_open_request(&self) -> bool {
@@ -156,13 +182,27 @@ impl Flight {
         }
     }
 
+    /// Counts gossip. It says nothing about whether the path limits the data.
+    pub(super) fn on_gossip(&mut self, bytes: u64, class: Class) {
+        self.sent += bytes;
+        self.redundant.0 += if class == Class::Redundant { bytes } else { 0 };
+    }
+
     pub(super) fn on_request(&mut self, number: u64, stream: Option<StreamId>, now: Instant) {
         if self.requests.len() >= REQUESTS_MAX {
             self.requests.remove(1);
         }
-        let Self { sent, base, .. } = *self;
+        let Self { sent, redundant: (redundant, _), base, .. } = *self;
         let is_path_limited = matches!(base, Base::Delivery(it) if self.app_limited < it.sent_at);
-        self.requests.push_back(Request { number, stream, at: now, sent, base, is_path_limited });
+        self.requests.push_back(Request {
+            number,
+            stream,
+            at: now,
+            sent,
+            redundant,
+            base,
+            is_path_limited,
+        });
         (self.requested, self.last_request) = (sent, now);
     }
 
@@ -177,7 +217,9 @@ impl Flight {
         let position = self.requests.iter().position(|request| request.number == number)?;
         let previous_ack = core::mem::replace(&mut self.last_ack, now);
         let unanswered = self.requests.drain(..position).next_back();
-        let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
+        let Request { stream, at, sent, redundant, base, is_path_limited, .. } =
+            self.requests.pop_front()?;
+        let redundant = redundant - core::mem::replace(&mut self.redundant.1, redundant);
         let acknowledged = sent - self.acknowledged;
         let counted = core::mem::replace(&mut self.received, received).zip(received);
         let missing = self.acknowledged.saturating_sub(self.delivered);
@@ -215,8 +257,11 @@ impl Flight {
             rtt: now.since(at),
             rate,
             acknowledged,
+            redundant,
+            delivered,
+            is_uncertain: self.acks <= 2,
             lost,
-            in_flight: self.bytes(),
+            in_flight: self.essential_bytes(),
             is_path_limited,
             stall: now.since(at.max(previous_ack)),
             is_after_pause: matches!(base, Base::Pause(..)),

@@ -1,18 +1,22 @@
 //! A member's network paths to other members: their round trips, from which every wait for a peer
-//! derives, and their congestion windows, which limit all data that is sent.
+//! derives, and their congestion windows, which limit the data and the gossip that it sends.
 
 mod bbr;
+mod credit;
 mod direct_queue;
 mod flight;
 mod frames;
-mod gossip;
+mod gossip_queue;
 mod path_table;
 mod queue;
 mod rtt;
+#[cfg(test)]
+mod tests;
 mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
+pub(crate) use credit::Class;
 pub(crate) use direct_queue::{Unicast, frame_cost};
 pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
 pub use path_table::PathStats;

@@ -14,14 +14,13 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::credit::Class;
 use super::frames::Answer;
-use super::gossip::GossipCredit;
-use super::rtt::{RTT_INITIAL, RTT_MAX, Rtt};
-use super::window::Window;
+use super::rtt::{RTT_LOCAL, RTT_MAX, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
-use crate::wire::outbox::{Content, Post};
+use crate::wire::outbox::{Content, Envelope, Post};
 
 /// Maximum number of records. When full, the one that was used least recently is forgotten.
 const RECORDS_MAX: usize = 256;
@@ -63,7 +62,6 @@ struct Paths {
     /// The number of requested probes so far.
     requested: u64,
     windows: Option<Box<Windows>>,
-    gossip: GossipCredit,
 }
 
 #[derive(Debug, Default)]
@@ -193,20 +191,38 @@ impl PathTable {
         in_flight: u64,
         now: Instant,
     ) -> u64 {
-        match self.windows().and_then(|windows| windows.get(to)) {
-            Some(window) => window.direct_room(in_flight, now),
-            None => Window::new(datagram_bytes as u64, now).direct_room(in_flight, now),
+        match self.windows() {
+            Some(windows) => windows.direct_room(to, in_flight, now),
+            None => Windows::new(datagram_bytes).direct_room(to, in_flight, now),
         }
     }
 
-    /// The credit for gossip, if this member takes part in any topic, and keeps up with them.
-    pub(crate) fn gossip_mut(&mut self) -> Option<&mut GossipCredit> {
-        let paths = self.0.as_mut().filter(|paths| paths.is_in_use && !paths.is_overloaded)?;
-        Some(&mut paths.gossip)
+    /// Whether a path is local. If so, its window learns that too.
+    fn find_local(&mut self, to: SocketAddr) -> bool {
+        let is_local = self.rtt(to).is_some_and(|rtt| rtt.min() <= RTT_LOCAL);
+        self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
+        is_local
+    }
+
+    /// Returns a message of gossip unless it must wait for its path's credit. It need not on a
+    /// local path, or if this member takes part in no topic, or does not keep up with them.
+    pub(crate) fn admit_gossip(
+        &mut self,
+        path @ (to, _): (SocketAddr, Class),
+        envelope: Envelope,
+        datagram_bytes: usize,
+        now: Instant,
+    ) -> Option<Envelope> {
+        let is_limited = self.0.as_ref().is_some_and(|it| it.is_in_use && !it.is_overloaded);
+        if self.find_local(to) || !is_limited {
+            return Some(envelope);
+        }
+        self.open_windows(datagram_bytes).admit_gossip(path, envelope, now)
     }
 
     /// Takes an acknowledgment.
     pub(crate) fn on_ack(&mut self, from: SocketAddr, answer: Answer, now: Instant) {
+        self.find_local(from);
         let Some(paths) = &mut self.0 else { return };
         let sent = paths.windows.as_mut().and_then(|it| it.on_ack(from, answer, now));
         if let Some(sent) = sent.filter(|sent| now.since(*sent) <= RTT_MAX) {
@@ -222,8 +238,6 @@ impl PathTable {
         }
         let paths = self.0.get_or_insert_default();
         (paths.is_in_use, paths.is_overloaded) = (is_in_use, is_overloaded);
-        let timeout = |to| paths.records.get(&to)?.rtt.map(|rtt| rtt.timeout() + NOISE);
-        paths.gossip.on_round(|to| timeout(to).unwrap_or(RTT_INITIAL), now);
         paths.windows.take_if(|windows| !windows.on_round(now));
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
@@ -287,19 +301,14 @@ impl PathTable {
         outbox: &mut Post<'_>,
     ) {
         let Some(paths) = &mut self.0 else { return };
-        let shortest = paths.records.get(&from).and_then(|record| Some(record.rtt?.min()));
-        let is_queued = |sent| now.since(sent) > shortest.unwrap_or_default() + NOISE;
-        if let Some(sent) = paths.gossip.on_answer(from, number, is_queued) {
-            return paths.on_timed_answer(from, sent, now);
-        }
         let position = paths.probes.iter().position(|it| (it.number, it.to) == (number, from));
         let probe = position.and_then(|position| paths.probes.remove(position));
         let Some(Probe { sent, .. }) = probe.filter(|it| now.since(it.sent) <= RTT_MAX) else {
             return;
         };
         let (longest, had_outlier) = (paths.longest, paths.record(from).outlier.is_some());
-        paths.on_timed_answer(from, sent, now);
         let record = paths.record(from);
+        record.add(sent, now);
         record.count_probe(false);
         let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
         record.is_measured &= is_open;
@@ -329,13 +338,6 @@ impl PathTable {
 }
 
 impl Paths {
-    fn on_timed_answer(&mut self, from: SocketAddr, sent: Instant, now: Instant) {
-        self.record(from).add(sent, now);
-        if now.since(sent) <= NOISE {
-            self.gossip.restore(from);
-        }
-    }
-
     fn probe(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
         self.record(to).used = Some(now);
         self.requested += 1;
@@ -391,7 +393,7 @@ impl Record {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::wire::outbox::{Envelope, Outbox};
+    use crate::wire::outbox::Outbox;
 
     const MS: fn(u64) -> Duration = Duration::from_millis;
 

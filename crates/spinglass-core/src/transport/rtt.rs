@@ -7,6 +7,9 @@ use core::time::Duration;
 pub const RTT_MAX: Duration = Duration::from_secs(4);
 /// The round trip that is assumed of a path to another region until it is measured.
 pub(crate) const RTT_INITIAL: Duration = Duration::from_millis(333);
+/// A path is local if it has answered within this time. A request and its answer take longer on
+/// any link that gossip could fill, so loss on it is random, or that of a socket.
+pub(super) const RTT_LOCAL: Duration = Duration::from_millis(1);
 /// The precision of timers.
 pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
 

@@ -5,14 +5,17 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::bbr::{Bbr, bytes_in, time_for};
+use super::credit::{Class, CommonLoss, Credit};
 use super::direct_queue::DirectQueue;
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
+use super::gossip_queue::GossipQueue;
 use super::queue::{FairQueue, FlowId, Limit, Queued};
-use super::rtt::{RTT_INITIAL, RTT_MAX};
+use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX};
 use crate::id::StreamId;
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort};
+use crate::wire::outbox::Envelope;
 
 /// The pacer lets a burst of this duration pass, and releases a queue in steps of the second one.
 const BURST_TIME: Duration = Duration::from_millis(10);
@@ -31,6 +34,8 @@ const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
 const FULL_TIME: Duration = Duration::from_millis(25);
 /// Direct datagrams may wait for as long, or this many of them.
 const DIRECT_DATAGRAMS: u64 = 2;
+/// Urgent packets need no credit while less than this many datagrams are in flight.
+const URGENT_DATAGRAMS: u64 = 2;
 /// The datagrams that a connection may have in flight before the estimates justify more.
 const CONNECTION_DATAGRAMS: u64 = 5;
 /// From this many waiting flows on, all streams are held back.
@@ -47,6 +52,8 @@ const REPAIR_TIME: Duration = Duration::from_millis(200);
 /// For how long after the last data a receiver is asked whether its subscribers are still blocked.
 /// Then its report expires, so no receiver can stop a publisher for good.
 const POLL_TIME: Duration = Duration::from_secs(10);
+/// The time after which a path that has carried data is forgotten.
+pub(super) const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
 const REPORTS_MAX: usize = 16;
 
@@ -77,12 +84,23 @@ struct Report {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Window {
     datagram: u64,
     bbr: Bbr,
     flight: Flight,
+    pub(super) credit: Credit,
+    pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
+    /// Whether it has carried more than gossip. Only then does BBR get samples.
+    has_data: bool,
+    /// Whether data has left since the last essential gossip. They take turns if credit is low.
+    is_turn_of_gossip: bool,
+    /// Whether this member's paths lost much, as of the last round.
+    is_loss_common: bool,
+    /// The round trip of the last acknowledgment.
+    latest_rtt: Option<Duration>,
     /// The time up to which the pacing rate is spent.
     paced_until: Instant,
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
@@ -97,13 +115,19 @@ pub(super) struct Window {
 }
 
 impl Window {
-    pub(super) fn new(datagram: u64, now: Instant) -> Self {
+    pub(super) fn new(datagram: u64, common: &CommonLoss, now: Instant) -> Self {
         Self {
             datagram,
             bbr: Bbr::new(datagram, now),
             flight: Flight::new(now),
+            credit: Credit::new(datagram, common),
+            gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
+            has_data: false,
+            is_turn_of_gossip: true,
+            is_loss_common: false,
+            latest_rtt: None,
             paced_until: Instant::START,
             retries: 0,
             first_retry: now,
@@ -111,6 +135,23 @@ impl Window {
             reports: Vec::new(),
             stream: None,
         }
+    }
+
+    /// Prepares for data. The first begins after a pause, whatever gossip has preceded it.
+    pub(super) fn begin_data(&mut self, now: Instant) {
+        if !core::mem::replace(&mut self.has_data, true) {
+            self.bbr = Bbr::new(self.datagram, now);
+            self.flight.on_sent(0, true, Some(Duration::ZERO), now);
+        }
+    }
+
+    /// Whether data is in flight on a path that has got a first window, and needs credit.
+    pub(super) const fn uses_grant(&self) -> bool {
+        self.credit.is_granted() && !self.credit.is_local && self.flight.bytes() > 0
+    }
+
+    pub(super) const fn has_data(&self) -> bool {
+        self.has_data
     }
 
     pub(super) const fn controller(&self) -> &Bbr {
@@ -137,12 +178,59 @@ impl Window {
         self.bbr.smoothed_rtt().unwrap_or(RTT_INITIAL).min(RTT_MAX)
     }
 
+    /// Bytes that the window and the credit admit. A few urgent packets need no credit.
+    fn room(&self) -> u64 {
+        let is_urgent =
+            |it: FlowId| it.stream.topic.is_for_all() && it.kind() == PacketKind::Spread;
+        let credit = match self.credit.available(Class::Essential) {
+            0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
+                self.queue.next().is_some_and(is_urgent).into()
+            }
+            credit => credit,
+        };
+        self.bbr.window().saturating_sub(self.flight.essential_bytes()).min(credit)
+    }
+
+    /// Whether gossip may leave. It needs credit, but does not wait for BBR.
+    pub(super) fn admits_gossip(&self, class: Class) -> bool {
+        let is_turn_of_data =
+            class == Class::Essential && self.has_waiting_data() && !self.is_turn_of_gossip;
+        self.credit.available(class) > if is_turn_of_data { self.datagram } else { 0 }
+    }
+
+    /// The next waiting gossip that may leave.
+    pub(super) fn pop_gossip(&mut self) -> Option<Envelope> {
+        let mut classes = [Class::Essential, Class::Redundant].into_iter();
+        classes.find_map(|class| self.admits_gossip(class).then(|| self.gossip.pop(class))?)
+    }
+
+    /// Counts gossip. Returns whether a request for an acknowledgment must go with it.
+    pub(super) fn on_gossip(&mut self, class: Class, bytes: u64, now: Instant) -> bool {
+        self.flight.on_gossip(bytes, class);
+        self.credit.spend(class, bytes);
+        self.is_turn_of_gossip &= class == Class::Redundant;
+        self.is_request_due(class, REQUESTS_PER_WINDOW_MIN, now)
+    }
+
+    /// The bytes in flight, if their acknowledgment is overdue on a path that is not local.
+    pub(super) fn overdue(&self, now: Instant) -> u64 {
+        let timeout = 2 * self.latest_rtt.unwrap_or(RTT_INITIAL) + RETRY_MIN;
+        let is_overdue = self.flight.waiting_since().is_some_and(|it| now.since(it) > timeout);
+        if is_overdue && !self.credit.is_local { self.flight.bytes() } else { 0 }
+    }
+
     /// Bytes that may leave now. If there are any, the last datagram may exceed them.
     pub(super) fn allowance(&self, now: Instant) -> u64 {
-        let room = self.bbr.window().saturating_sub(self.flight.bytes());
+        let room = self.room();
         let Some(rate) = self.bbr.pacing_rate() else { return room };
-        let credit = now.since(self.paced_until).min(BURST_TIME);
-        room.min(bytes_in(credit, rate).max(u64::from(!credit.is_zero())))
+        let time = now.since(self.paced_until).min(self.burst_time(rate));
+        room.min(bytes_in(time, rate).max(u64::from(!time.is_zero())))
+    }
+
+    /// The time whose bytes may leave at once. They are a datagram at least, so that the small
+    /// packets of a light stream do not wait for each other.
+    fn burst_time(&self, rate: u64) -> Duration {
+        BURST_TIME.max(time_for(self.datagram, rate))
     }
 
     pub(super) fn has_waiting_data(&self) -> bool {
@@ -166,17 +254,26 @@ impl Window {
         now: Instant,
     ) -> bool {
         if let Some(rate) = self.bbr.pacing_rate() {
-            let start = self.paced_until.max(now - BURST_TIME);
+            let start = self.paced_until.max(now - self.burst_time(rate));
             self.paced_until = start + time_for(bytes, rate);
         }
         self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
         self.stream = stream.or(self.stream);
-        let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
+        self.credit.spend(Class::Essential, bytes);
+        self.is_turn_of_gossip = true;
         // A path that keeps up needs fewer samples.
         let parts = if has_waited { REQUESTS_PER_WINDOW } else { REQUESTS_PER_WINDOW_MIN };
+        self.is_request_due(Class::Essential, parts, now)
+    }
+
+    /// Whether one in so many `parts` of the window has left since the last request, or so much of
+    /// the credit that the answer may come too late.
+    fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
+        let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= (2 * self.datagram).min(window / 2)
-            && (unrequested >= window / parts || is_overdue)
+        unrequested >= self.credit.available(class)
+            || unrequested >= (2 * self.datagram).min(window / 2)
+                && (unrequested >= window / parts || is_overdue)
     }
 
     /// Notes that a request leaves. Returns the stream that it names: one whose subscribers are
@@ -195,7 +292,12 @@ impl Window {
     }
 
     /// Takes an acknowledgment. Returns the sample, and the number of packets that were dropped.
-    pub(super) fn on_ack(&mut self, answer: Answer, now: Instant) -> Option<(Sample, u64)> {
+    pub(super) fn on_ack(
+        &mut self,
+        answer: Answer,
+        common: &mut CommonLoss,
+        now: Instant,
+    ) -> Option<(Sample, u64)> {
         let Answer { number, counts, is_busy } = answer;
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
@@ -205,8 +307,25 @@ impl Window {
             self.reports.drain(..self.reports.len().saturating_sub(REPORTS_MAX - 1));
             self.reports.push(Report { stream, subtree, at: now });
         }
+        self.latest_rtt = Some(sample.rtt);
+        self.credit.is_local |= sample.rtt <= RTT_LOCAL;
+        if was_silent {
+            self.credit.restart(common);
+        } else if self.credit.is_local || is_busy {
+            // The loss of a busy host is left to the publishers' pace.
+            self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, true, common);
+        } else {
+            self.credit.on_ack(&sample, self.has_acks, common);
+            if self.has_acks {
+                common.on_ack(&sample);
+            }
+        }
         if !was_silent {
-            self.bbr.on_sample(&sample, is_busy, now);
+            // Gossip alone would only spoil the estimates for the next data.
+            let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
+            if self.has_data && (is_recent || self.has_waiting_data()) {
+                self.bbr.on_sample(&sample, is_busy, now);
+            }
             return Some((sample, 0));
         }
         (self.bbr, self.paced_until) = (Bbr::new(self.datagram, now), Instant::START);
@@ -233,6 +352,20 @@ impl Window {
         let bytes =
             bytes.max(if is_reliable { RELIABLE_BYTES } else { QUEUE_DATAGRAMS * self.datagram });
         self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt })
+    }
+
+    /// Begins a round, so much `time` after the last. Returns whether its state is still needed.
+    pub(super) fn on_round(&mut self, time: Duration, common: &CommonLoss, now: Instant) -> bool {
+        let window = if self.has_data { self.bbr.window() } else { 0 };
+        let has_rested = self.credit.on_round(time, window, common);
+        let awaits_ack = self.awaits_ack() && now.since(self.flight.last_request()) < RTT_MAX;
+        self.is_loss_common = common.is_high();
+        self.gossip.expire(now);
+        !self.gossip.is_empty()
+            || match self.has_data {
+                true => now.since(self.last_sent()) < PATH_TTL,
+                false => !has_rested || awaits_ack,
+            }
     }
 
     /// Drops packets that have waited for too long. Returns how many.
@@ -275,18 +408,23 @@ impl Window {
 
     /// Whether nothing waits here, and no subscriber behind the receiver is blocked.
     pub(super) fn is_clear(&self, now: Instant) -> bool {
-        !self.has_waiting_data() && self.blocked_reports(now).next().is_none()
+        !self.has_waiting_data()
+            && self.gossip.is_empty()
+            && self.blocked_reports(now).next().is_none()
     }
 
     /// The next step of a path that is not clear.
     pub(super) fn poll(&mut self, now: Instant) -> Step {
         let mut ready = None;
+        let mut lacks_credit = !self.has_waiting_data() && !self.gossip.is_empty();
         if self.has_waiting_data() {
             let (rate, bytes) = (self.bbr.pacing_rate(), self.queue.bytes() + self.directs.bytes());
             let step = rate.map(|rate| STEP_TIME.min(time_for(bytes, rate)));
             let at = step.map_or(now, |step| self.paced_until + step);
-            if self.flight.bytes() >= self.bbr.window() {
+            if self.flight.essential_bytes() >= self.bbr.window() {
                 self.bbr.on_window_full();
+            } else if self.room() == 0 {
+                lacks_credit = true;
             } else if at <= now {
                 let flow = self.queue.next().filter(|_| !self.directs.has_turn());
                 return flow.map_or(Step::SendDirect, |flow| Step::Send(flow, self.allowance(now)));
@@ -296,12 +434,21 @@ impl Window {
         }
         let is_open = self.flight.has_open_request();
         let wait = match (is_open, self.has_waiting_data(), ready) {
+            // Only the next rounds bring credit.
+            _ if lacks_credit && self.flight.is_settled() => {
+                return Step::Wait(now + REQUEST_INTERVAL);
+            }
+            // On a full link, requests must not take the place of what waits.
+            _ if lacks_credit && (self.is_loss_common || !self.has_waiting_data()) => {
+                REQUEST_INTERVAL
+            }
             (true, ..) => {
-                let first = self.bbr.smoothed_rtt().map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
+                let rtt = self.bbr.smoothed_rtt().or(self.latest_rtt);
+                let first = rtt.map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
                 let backoff = first.max(RETRY_MIN) * (1 << self.retries.min(8));
                 backoff.min(REQUEST_INTERVAL)
             }
-            // The window is full.
+            // The window is full, or the last request may have overtaken the data.
             (false, true, None) => Duration::ZERO,
             // The publisher learns from these answers when it may go on.
             (false, ..) if self.blocked_reports(now).next().is_some() => FULL_TIME / 2,
@@ -340,7 +487,9 @@ mod tests {
     fn no_answers_make_a_window_grow_by_more_than_was_sent() {
         for seed in 0..200 {
             let (mut rng, mut now) = (Prng::new(seed), Instant::START);
-            let (mut window, mut open) = (Window::new(DATAGRAM, now), Vec::new());
+            let mut common = CommonLoss::default();
+            let (mut window, mut open) = (Window::new(DATAGRAM, &common, now), Vec::new());
+            window.begin_data(now);
             let (mut sent, mut count) = (0, 0_u64);
             for number in 0..2_000 {
                 let longest = [10, 1_000, 100_000, 5_000_000][rng.index(4) * rng.index(4) / 3];
@@ -358,7 +507,7 @@ mod tests {
                     let counts = (rng.index(9) > 0).then(|| (count, Subtree::default()));
                     let (number, is_busy) =
                         (open.swap_remove(rng.index(open.len())), rng.index(9) == 0);
-                    window.on_ack(Answer { number, counts, is_busy }, now);
+                    window.on_ack(Answer { number, counts, is_busy }, &mut common, now);
                 }
                 window.poll(now);
                 let (least, most) = (2 * DATAGRAM, 12 * DATAGRAM + sent);

@@ -1,6 +1,6 @@
-//! The congestion windows of all paths that carry data, and the counts for other members' windows.
+//! The congestion windows of all paths in use, and the counts for other members' windows.
 //!
-//! Control messages are small and have their own budgets. They never wait here, and so go first.
+//! Probes and answers are small and have their own budgets. They never wait here, and so go first.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -8,21 +8,21 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::credit::{Class, CommonLoss};
 use super::direct_queue::Unicast;
 use super::frames::{Answer, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
-use super::window::{Publisher, Sent, Step, Window};
+use super::window::{PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort};
+use crate::wire::outbox::Envelope;
 
 /// Maximum number of windows, and of members whose bytes are counted. When full, the one that was
 /// used least recently is forgotten.
 const PATHS_MAX: usize = 256;
-/// The time after which an unused one is forgotten.
-const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum bytes in the queues of all paths. Further packets are dropped, unless they are urgent.
 const QUEUED_BYTES_MAX: u64 = 64 << 20;
 /// Late answers on this many paths, and on a quarter of those that have answered within this time,
@@ -36,12 +36,14 @@ pub(crate) struct Windows {
     windows: BTreeMap<SocketAddr, Box<Window>>,
     /// The paths that are not clear.
     busy: BTreeSet<SocketAddr>,
+    common: CommonLoss,
+    last_round: Option<Instant>,
     /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
     received: BTreeMap<MemberId, (u64, Instant)>,
     requests: u64,
     /// Bytes in all queues, at most.
     queued: u64,
-    /// Packets that were dropped from the queues, or not added to them.
+    /// Packets that were dropped from the queues, and all that was not added to them.
     dropped: u64,
 }
 
@@ -73,6 +75,8 @@ impl Windows {
             datagram: datagram_bytes as u64,
             windows: BTreeMap::new(),
             busy: BTreeSet::new(),
+            common: CommonLoss::default(),
+            last_round: None,
             received: BTreeMap::new(),
             requests: 0,
             queued: 0,
@@ -84,25 +88,52 @@ impl Windows {
         self.windows.get(&to).map(AsRef::as_ref)
     }
 
-    fn window(&mut self, to: SocketAddr, now: Instant) -> &mut Window {
+    /// Creates a path's window if necessary. Returns the common loss with it.
+    fn path(&mut self, to: SocketAddr, now: Instant) -> (&mut Window, &CommonLoss) {
         if self.windows.len() >= PATHS_MAX && !self.windows.contains_key(&to) {
-            let ages =
-                self.windows.iter().map(|(to, it)| (self.busy.contains(to), it.last_sent(), *to));
-            if let Some((.., oldest)) = ages.min() {
+            let rank = |to: &SocketAddr, it: &Window| {
+                (self.busy.contains(to), it.has_data(), it.last_sent(), *to)
+            };
+            if let Some((.., oldest)) = self.windows.iter().map(|(to, it)| rank(to, it)).min() {
                 self.windows.remove(&oldest);
                 self.busy.remove(&oldest);
             }
         }
-        self.windows.entry(to).or_insert_with(|| Box::new(Window::new(self.datagram, now)))
+        let new = || Box::new(Window::new(self.datagram, &self.common, now));
+        (self.windows.entry(to).or_insert_with(new), &self.common)
+    }
+
+    /// The window of a path that is about to carry data.
+    fn window(&mut self, to: SocketAddr, now: Instant) -> &mut Window {
+        let (window, _) = self.path(to, now);
+        window.begin_data(now);
+        window
+    }
+
+    /// Gives a path the credit for a first window of data, or a share of it if others are busy.
+    /// Repairs do without: many members may send them towards one link.
+    pub(crate) fn grant_window(&mut self, to: SocketAddr, now: Instant) {
+        if self.get(to).is_none_or(|window| !window.credit.is_granted()) {
+            let others = self.windows.values().filter(|window| window.uses_grant()).count();
+            let (window, common) = self.path(to, now);
+            window.credit.grant_window(others as u64 + 1, common);
+        }
+    }
+
+    /// Notes that other traffic has shown a path to be local.
+    pub(super) fn set_local(&mut self, to: SocketAddr) {
+        self.windows.entry(to).and_modify(|window| window.credit.is_local = true);
     }
 
     /// Drops what has waited for too long. Returns whether any state is left.
     pub(super) fn on_round(&mut self, now: Instant) -> bool {
+        let time = now.since(self.last_round.replace(now).unwrap_or(now));
+        self.common.on_round(time, self.windows.values().map(|window| window.overdue(now)));
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
             self.queued += window.queue.bytes();
-            now.since(window.last_sent()) < PATH_TTL || self.busy.contains(to)
+            window.on_round(time, &self.common, now) || self.busy.contains(to)
         });
         self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
         !self.windows.is_empty() || !self.received.is_empty()
@@ -114,6 +145,52 @@ impl Windows {
     }
 
     // --- sending
+
+    /// Returns a message of gossip if its path has credit. Otherwise it waits.
+    pub(super) fn admit_gossip(
+        &mut self,
+        (to, class): (SocketAddr, Class),
+        envelope: Envelope,
+        now: Instant,
+    ) -> Option<Envelope> {
+        let (window, _) = self.path(to, now);
+        if window.admits_gossip(class) {
+            return Some(envelope);
+        }
+        let is_added = window.gossip.push(class, envelope, now);
+        self.dropped += u64::from(!is_added);
+        self.busy.insert(to);
+        None
+    }
+
+    /// The next waiting message whose path has credit again.
+    pub(crate) fn pop_gossip(&mut self) -> Option<Envelope> {
+        self.busy.iter().find_map(|to| self.windows.get_mut(to)?.pop_gossip())
+    }
+
+    /// Drops the table's waiting gossip. It must not add to the bytes of the table's next round.
+    pub(crate) fn drop_table_gossip(&mut self) {
+        self.windows.values_mut().for_each(|window| window.gossip.drop_table());
+    }
+
+    /// Counts gossip, if its path has a window. Returns whether a request for an acknowledgment
+    /// must go with it.
+    pub(crate) fn on_gossip(
+        &mut self,
+        (to, class): (SocketAddr, Class),
+        bytes: u64,
+        now: Instant,
+    ) -> bool {
+        self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(class, bytes, now))
+    }
+
+    /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
+    pub(super) fn direct_room(&self, to: SocketAddr, in_flight: u64, now: Instant) -> u64 {
+        match self.get(to).filter(|window| window.has_data()) {
+            Some(window) => window.direct_room(in_flight, now),
+            None => Window::new(self.datagram, &self.common, now).direct_room(in_flight, now),
+        }
+    }
 
     /// Whether a path has never been asked for an acknowledgment.
     pub(crate) fn is_new(&self, to: SocketAddr) -> bool {
@@ -157,7 +234,8 @@ impl Windows {
 
     /// Lets data for one member wait for its path.
     pub(crate) fn enqueue_direct(&mut self, to: SocketAddr, entry: Unicast, now: Instant) {
-        self.window(to, now).directs.push(entry, now);
+        let is_added = self.window(to, now).directs.push(entry, now);
+        self.dropped += u64::from(!is_added);
         self.busy.insert(to);
     }
 
@@ -240,7 +318,7 @@ impl Windows {
     pub(crate) fn on_request(&mut self, to: SocketAddr, now: Instant) -> Request {
         self.requests += 1;
         let number = mix(u128::from(self.requests) << 64, now.as_nanos());
-        let window = self.window(to, now);
+        let (window, _) = self.path(to, now);
         Request { number, stream: window.on_request(number, now), needs_probe: !window.has_acks }
     }
 
@@ -252,7 +330,7 @@ impl Windows {
         now: Instant,
     ) -> Option<Instant> {
         let window = self.windows.get_mut(&from)?;
-        let (sample, dropped) = window.on_ack(answer, now)?;
+        let (sample, dropped) = window.on_ack(answer, &mut self.common, now)?;
         self.dropped += dropped;
         self.busy.extend((!window.is_clear(now)).then_some(from));
         Some(sample.sent_at)
@@ -260,7 +338,7 @@ impl Windows {
 
     // --- backpressure
 
-    /// Whether no data waits for any path, here or further on.
+    /// Whether nothing waits for any path, here or further on.
     pub(crate) fn are_clear(&self) -> bool {
         self.busy.is_empty()
     }
@@ -334,6 +412,7 @@ mod tests {
 
     /// Sends a request, and takes an answer. A blind receiver answers with a wrong number.
     fn exchange(windows: &mut Windows, port: u16, [sent, answered]: [u64; 2], is_blind: bool) {
+        windows.allowance(address(port), at(sent));
         let number = windows.on_request(address(port), at(sent)).number ^ u64::from(is_blind);
         let answer = Answer { number, counts: None, is_busy: false };
         windows.on_ack(address(port), answer, at(answered));

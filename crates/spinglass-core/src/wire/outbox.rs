@@ -19,6 +19,7 @@ use crate::security::equivocation::Exhibit;
 use crate::security::handshake::Strange;
 use crate::table::TableRow;
 use crate::table::object;
+use crate::transport::Class;
 use crate::wire::frame::ReplyPort;
 use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
@@ -37,16 +38,6 @@ const FRAMES_BYTES: usize = 96;
 pub(crate) struct Envelope {
     pub(crate) route: Route,
     pub(crate) content: Content,
-}
-
-impl Envelope {
-    /// The path whose credit it needs, if it is gossip about packets. An answer to a member that
-    /// has named a port needs none: that member is flooded, and loses the probes to its address.
-    pub(crate) fn gossip_path(&self) -> Option<SocketAddr> {
-        use Content::{Digest, Solicit, Tail, Tails};
-        let is_gossip = matches!(self.content, Digest | Tail(_) | Tails(_) | Solicit(..));
-        self.route.to.filter(|_| is_gossip && self.route.port.is_none())
-    }
 }
 
 /// How a control message travels.
@@ -81,8 +72,6 @@ impl Route {
 #[derive(Debug)]
 pub(crate) struct PacketRequest {
     pub(crate) solicit: Solicit,
-    /// The size of the stream's packets; 0 if it is not known.
-    pub(crate) packet_bytes: usize,
     /// Whether later packets prove that these exist. Then it is repeated until they are given up.
     pub(crate) is_for_holes: bool,
 }
@@ -145,10 +134,13 @@ impl Content {
         Self::Exhibits { exhibits, introduced: false }
     }
 
-    /// The bytes of the packets that it requests.
-    pub(crate) fn requested_bytes(&self) -> usize {
-        let Self::Solicit(request) = self else { return 0 };
-        request.solicit.packets() * request.packet_bytes
+    /// The credit that it needs of its path, if it is gossip. See also [`Frame::is_gossip`].
+    pub(crate) const fn gossip_class(&self) -> Option<Class> {
+        match self {
+            Self::Digest | Self::Tail(_) | Self::Tails(_) => Some(Class::Redundant),
+            Self::Solicit(_) | Self::TableDigest | Self::Rows(_) => Some(Class::Essential),
+            _ => None,
+        }
     }
 
     /// Whether it may be answered, so that the port for answers is worth sending with it. Messages

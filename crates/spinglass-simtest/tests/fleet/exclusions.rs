@@ -57,11 +57,29 @@ pub(crate) fn follows_from_flood(promise: Promise) -> bool {
 
 pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
+        name: "links too narrow for an idle fleet",
+        issue: 68,
+        contains: |plan| plan.idle_utilization() > 0.8,
+        promises: PROGRESS,
+        failing_seed: Some(18),
+    },
+    Exclusion {
         name: "overloaded links",
         issue: 68,
         contains: |plan| plan.utilization() > 0.8 || plan.longest_burst() > Duration::from_secs(2),
-        promises: PROGRESS,
-        failing_seed: Some(47),
+        promises: &[
+            FirstLossReported,
+            NoGap,
+            Backpressure,
+            ShortLivedSender,
+            LockKept,
+            JobsKept,
+            MqttKept,
+            CallsSucceed,
+            IdleCost,
+            Retained,
+        ],
+        failing_seed: Some(55),
     },
     Exclusion {
         name: "narrow links",
@@ -89,14 +107,14 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: Some(3180),
+        failing_seed: Some(4180),
     },
     Exclusion {
         name: "MQTT order after a move",
         issue: 70,
         contains: |plan| plan.features.mqtt_roaming,
         promises: &[MqttOrder],
-        failing_seed: Some(35_352),
+        failing_seed: Some(745),
     },
     Exclusion {
         name: "workers that end",

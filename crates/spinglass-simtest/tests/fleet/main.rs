@@ -91,15 +91,26 @@ fn every_promise_holds_over_long_paths() {
     }
 }
 
-/// Their links have 256 kbit/s, which is less than the load needs. Without congestion control for
-/// gossip, they are offered six to ten times their rates.
+/// Their loads need several times what their links carry, on many paths. With BBR and no credit for
+/// their data, those links are offered 2.6 to 5.9 times their rates.
 #[test]
-fn gossip_does_not_multiply_the_load_of_an_overloaded_link() {
+fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
-    for report in for_each([23, 25, 47].into_iter(), |seed| run::run(seed, options)) {
-        println!("{report}");
-        assert!(report.peak_load < 4.0, "{report}");
+    // The last two peak while dozens of paths are new, and spend their initial credit.
+    let cases = [(9, 2.0), (15, 2.0), (23, 2.0), (66, 2.0), (25, 3.0), (47, 3.0)];
+    let reports = for_each(cases.map(|(seed, _)| seed).into_iter(), |seed| run::run(seed, options));
+    reports.iter().for_each(|report| println!("{report}"));
+    for (report, (_, limit)) in reports.iter().zip(cases) {
+        assert!(report.peak_load < limit, "{report}");
     }
+}
+
+/// Its paths lose 18 % at any rate. If their windows take that for a full link, light streams wait
+/// in queues, and no answer about items is ever complete.
+#[test]
+fn every_promise_holds_at_a_high_random_loss() {
+    let report = run::run(153, Options { is_logged: false, is_thorough: true });
+    assert!(report.unexpected().next().is_none(), "{report}");
 }
 
 /// Both members of an ordered topic leave it at the same time, and one publishes again.

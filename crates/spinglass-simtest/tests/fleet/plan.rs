@@ -175,13 +175,18 @@ impl Plan {
         (if self.has_regions { self.sites } else { self.members() }) as f64
     }
 
-    /// The share of the narrowest link that the steady load takes, at most.
-    pub(crate) fn utilization(&self) -> f64 {
-        let Features { store, ordered, items, mqtt, topics, .. } = self.features;
+    /// The share of the narrowest link that gossip and the light workloads take, at most.
+    pub(crate) fn idle_utilization(&self) -> f64 {
+        let Features { store, ordered, items, mqtt, .. } = self.features;
         let light = [true, store || ordered, ordered, items, mqtt];
         let light = light.into_iter().map(f64::from).sum::<f64>();
-        let published = topics.map_or(0.0, |load| load.rate);
-        (light * LIGHT_RATE * self.members() as f64 + published * self.copies()) / self.capacity()
+        light * LIGHT_RATE * self.members() as f64 / self.capacity()
+    }
+
+    /// The same with the messages of topics.
+    pub(crate) fn utilization(&self) -> f64 {
+        let published = self.features.topics.map_or(0.0, |load| load.rate);
+        self.idle_utilization() + published * self.copies() / self.capacity()
     }
 
     /// The time that the narrowest link needs for the most bytes that are published at once.

@@ -332,6 +332,14 @@ fn parse_record(body: &[u8]) -> Result<UnverifiedRecord, Malformed> {
     if reader.is_empty() { Ok(record) } else { Err(Malformed) }
 }
 
+impl Frame<'_> {
+    /// Whether its datagram counts as gossip for its sender's window.
+    pub(crate) const fn is_gossip(&self) -> bool {
+        use Frame::{Digest, Row, Solicit, TableDigest, Tail};
+        matches!(self, Digest(_) | Tail(_) | Solicit(_) | TableDigest(_) | Row(_))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

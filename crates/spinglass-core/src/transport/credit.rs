@@ -1,0 +1,208 @@
+//! Packet conservation (Jacobson, SIGCOMM 1988): a path sends in proportion to what it delivers.
+//!
+//! BBR needs several datagrams per round trip for its estimates. Gossip and repairs are spread over
+//! many paths with fewer than that, and loss makes more of them. So all that a path carries also
+//! spends credit. A delivered byte returns twice as much, and a lost one costs more, as in
+//! Relentless TCP (Mathis, PFLDNeT 2009). Beyond a tolerated loss, the rate then falls until a
+//! datagram takes many round trips.
+//!
+//! The paths of a member often share a link. So the credit that they get without an acknowledgment
+//! shrinks with their common loss: ensemble sharing, in the words of RFC 9040.
+
+use core::time::Duration;
+
+use super::bbr::{WINDOW_INITIAL, bytes_in};
+use super::flight::Sample;
+
+/// The rate at which a path regains its initial credit, in bytes per second.
+const TRICKLE_RATE: u64 = 512;
+/// The time constant with which spare credit and the common loss fade.
+const MEMORY: Duration = Duration::from_secs(2);
+/// The common loss is computed as if so many further bytes had arrived: a few say nothing.
+const PRIOR_BYTES: u64 = 8 << 10;
+/// The overdue bytes of one path that count as lost. They are few, since its member may be dead.
+const OVERDUE_BYTES_MAX: u64 = 1 << 10;
+/// The share of the initial credit and of the trickle that remains at any loss, in per cent.
+const FREE_PERCENT_MIN: u64 = 12;
+
+/// The kinds of traffic that have an account of their own on each path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Class {
+    /// Data, requests for packets, and the table.
+    Essential,
+    /// Digests and announcements. Most of them tell their receivers nothing new, so they yield
+    /// first: a link that they fill would lose data, and need yet more of them.
+    Redundant,
+}
+
+impl Class {
+    /// The loss beyond which credit shrinks, in per cent. Radio links lose up to 20 at any rate.
+    const fn tolerated_loss(self) -> u64 {
+        match self {
+            Self::Essential => 28,
+            Self::Redundant => 14,
+        }
+    }
+
+    /// The credit of an unused path, in bytes.
+    const fn initial_credit(self) -> u64 {
+        match self {
+            Self::Essential => 4 << 10,
+            Self::Redundant => 2 << 10,
+        }
+    }
+}
+
+/// The credit of one path.
+#[derive(Debug)]
+pub(super) struct Credit {
+    /// In bytes. A debt is at most one datagram, so that a path soon recovers.
+    essential: i64,
+    redundant: i64,
+    datagram: u64,
+    /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
+    pub(super) is_local: bool,
+    /// Whether it has got the credit for a first window of data.
+    is_granted: bool,
+}
+
+impl Credit {
+    pub(super) fn new(datagram: u64, common: &CommonLoss) -> Self {
+        let (is_local, is_granted) = (false, false);
+        let mut credit = Self { essential: 0, redundant: 0, datagram, is_local, is_granted };
+        credit.restart(common);
+        credit
+    }
+
+    /// Starts anew. The loss of an outage says nothing about the path's capacity.
+    pub(super) fn restart(&mut self, common: &CommonLoss) {
+        let initial = |class: Class| common.free(class.initial_credit(), class).cast_signed();
+        (self.essential, self.redundant) = (initial(Class::Essential), initial(Class::Redundant));
+    }
+
+    const fn account(&mut self, class: Class) -> &mut i64 {
+        match class {
+            Class::Essential => &mut self.essential,
+            Class::Redundant => &mut self.redundant,
+        }
+    }
+
+    fn add(&mut self, class: Class, bytes: i64) {
+        let debt_max = self.datagram.cast_signed();
+        let account = self.account(class);
+        *account = account.saturating_add(bytes).max(-debt_max);
+    }
+
+    /// Bytes that may leave. If there are any, the last datagram may exceed them.
+    pub(super) fn available(&self, class: Class) -> u64 {
+        match class {
+            _ if self.is_local => u64::MAX,
+            Class::Essential => u64::try_from(self.essential).unwrap_or(0),
+            Class::Redundant => u64::try_from(self.redundant).unwrap_or(0),
+        }
+    }
+
+    pub(super) fn spend(&mut self, class: Class, bytes: u64) {
+        self.add(class, -bytes.cast_signed());
+    }
+
+    pub(super) const fn is_granted(&self) -> bool {
+        self.is_granted
+    }
+
+    /// Adds one in so many `parts` of BBR's first window.
+    pub(super) fn grant_window(&mut self, parts: u64, common: &CommonLoss) {
+        let class = Class::Essential;
+        self.add(class, common.free(WINDOW_INITIAL * self.datagram / parts, class).cast_signed());
+        self.is_granted = true;
+    }
+
+    /// Takes an acknowledgment, whose loss the classes share by their bytes. Unless `is_exact`, it
+    /// includes the loss of the way back, and twice as much is tolerated.
+    pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
+        let Sample { acknowledged, redundant, delivered, .. } = *sample;
+        let of_redundant = delivered.saturating_mul(redundant) / acknowledged.max(1);
+        for (class, sent, arrived) in [
+            (Class::Essential, acknowledged - redundant, delivered - of_redundant),
+            (Class::Redundant, redundant, of_redundant),
+        ] {
+            let tolerated = class.tolerated_loss() * if is_exact { 1 } else { 2 };
+            // Reordering moves bytes from one sample to the next, so this may be negative.
+            let lost = sent.cast_signed() - arrived.cast_signed();
+            let earned = if sample.is_uncertain {
+                // Some missing bytes return their cost, so that a new path does not stall.
+                let doubtful =
+                    lost.clamp(0, common.free(class.initial_credit(), class).cast_signed());
+                2 * arrived.cast_signed() + doubtful
+            } else {
+                2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
+            };
+            self.add(class, earned);
+        }
+    }
+
+    /// Lets time pass. Credit trickles in up to the initial one, and fades beyond that and the
+    /// data's `window`. Returns whether it is that of an unused path again.
+    pub(super) fn on_round(&mut self, time: Duration, window: u64, common: &CommonLoss) -> bool {
+        let mut has_rested = true;
+        for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
+            let most = class.initial_credit();
+            let [initial, window, rate] =
+                [most, window, TRICKLE_RATE].map(|bytes| common.free(bytes, class));
+            let account = self.account(class);
+            let missing = u64::try_from(initial.cast_signed() - *account).unwrap_or(0);
+            let spare = u64::try_from(*account - (initial + window).cast_signed()).unwrap_or(0);
+            *account += bytes_in(time, rate).min(missing).cast_signed();
+            *account -= faded(spare, time).cast_signed();
+            has_rested &= (initial.cast_signed()..=most.cast_signed()).contains(account);
+        }
+        has_rested || self.is_local
+    }
+}
+
+/// The recent loss on all paths of a member that are not local.
+#[derive(Debug, Default)]
+pub(super) struct CommonLoss {
+    acknowledged: u64,
+    delivered: u64,
+    /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
+    overdue: u64,
+}
+
+impl CommonLoss {
+    pub(super) const fn on_ack(&mut self, sample: &Sample) {
+        self.acknowledged += sample.acknowledged;
+        self.delivered += sample.delivered;
+    }
+
+    /// Lets time pass, and takes the `overdue` bytes of each path.
+    pub(super) fn on_round(&mut self, time: Duration, overdue: impl Iterator<Item = u64>) {
+        self.acknowledged -= faded(self.acknowledged, time);
+        self.delivered -= faded(self.delivered, time);
+        self.overdue = overdue.map(|bytes| bytes.min(OVERDUE_BYTES_MAX)).sum();
+    }
+
+    fn percent(&self) -> u64 {
+        let lost = self.acknowledged.saturating_sub(self.delivered) + self.overdue;
+        lost * 100 / (self.acknowledged + self.overdue + PRIOR_BYTES)
+    }
+
+    /// Whether it is more than data tolerates.
+    pub(super) fn is_high(&self) -> bool {
+        self.percent() > Class::Essential.tolerated_loss()
+    }
+
+    /// The part of some credit that a path gets without an acknowledgment. It falls between the
+    /// tolerated loss and twice that.
+    fn free(&self, bytes: u64, class: Class) -> u64 {
+        let tolerated = class.tolerated_loss();
+        let percent = (2 * tolerated).saturating_sub(self.percent()) * 100 / tolerated;
+        bytes * percent.clamp(FREE_PERCENT_MIN, 100) / 100
+    }
+}
+
+/// The part of some bytes that fades in this time.
+fn faded(bytes: u64, time: Duration) -> u64 {
+    let [time, memory] = [time.min(MEMORY), MEMORY].map(|it| it.as_millis() as u64);
+    bytes.saturating_mul(time).div_ceil(memory)
+}

@@ -1,0 +1,202 @@
+//! The windows of one member, on paths that share a link.
+
+use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::windows::Windows;
+use super::{Answer, Class, Due, Sent, Subtree, Unicast};
+use crate::id::StreamId;
+use crate::multicast::Solicit;
+use crate::rng::Prng;
+use crate::time::Instant;
+use crate::wire::outbox::{Content, Envelope, PacketRequest, Route};
+
+const DATAGRAM: usize = 1200;
+const GOSSIP_BYTES: u64 = 200;
+/// The length of a round, and of a round trip.
+const ROUND: Duration = Duration::from_millis(100);
+
+fn address(port: u16) -> SocketAddr {
+    SocketAddr::from(([192, 0, 2, 1], port))
+}
+
+fn envelope(to: SocketAddr, content: Content) -> Envelope {
+    Envelope { route: Route::to(to), content }
+}
+
+fn tail() -> Content {
+    Content::Tail(StreamId::default())
+}
+
+fn request(packets: u64) -> Content {
+    let wanted = core::iter::once(0..packets).collect();
+    let solicit = Solicit { round: 7, stream: StreamId::default(), wanted };
+    Content::Solicit(Box::new(PacketRequest { solicit, is_for_holes: true }))
+}
+
+/// A member that sends gossip, and the receivers of that.
+struct Member {
+    windows: Windows,
+    now: Instant,
+    rng: Prng,
+    received: BTreeMap<SocketAddr, u64>,
+    /// Acknowledgments that arrive in the next round.
+    answers: Vec<(SocketAddr, Answer)>,
+}
+
+impl Member {
+    fn new() -> Self {
+        let (windows, now, rng) = (Windows::new(DATAGRAM), Instant::START, Prng::new(1));
+        Self { windows, now, rng, received: BTreeMap::new(), answers: Vec::new() }
+    }
+
+    /// Runs a round in which each path is offered so many datagrams, and returns how many leave.
+    /// `loss_ppm` returns their loss.
+    fn round(
+        &mut self,
+        (paths, datagrams): (u16, usize),
+        class: Class,
+        loss_ppm: impl Fn(usize) -> u32,
+    ) -> usize {
+        self.now = self.now + ROUND;
+        let Self { windows, now, .. } = self;
+        self.answers.drain(..).for_each(|(from, it)| _ = windows.on_ack(from, it, *now));
+        windows.on_round(*now);
+        // With their bytes, and the numbers of their requests.
+        let mut sent = Vec::new();
+        for to in (1..=paths).flat_map(|port| core::iter::repeat_n(address(port), datagrams)) {
+            if windows.admit_gossip((to, class), envelope(to, tail()), *now).is_some() {
+                let is_due = windows.on_gossip((to, class), GOSSIP_BYTES, *now);
+                sent.push((to, GOSSIP_BYTES, is_due.then(|| windows.on_request(to, *now).number)));
+            }
+        }
+        let count = sent.len();
+        while let Due::Request(to) = windows.poll(*now) {
+            sent.push((to, 0, Some(windows.on_request(to, *now).number)));
+        }
+        for (to, bytes, number) in sent {
+            if !self.rng.chance_ppm(loss_ppm(count)) {
+                let received = self.received.entry(to).or_default();
+                *received += bytes;
+                let (counts, is_busy) = (Some((*received, Subtree::default())), false);
+                self.answers.extend(number.map(|number| (to, Answer { number, counts, is_busy })));
+            }
+        }
+        count
+    }
+
+    /// The datagrams that leave in a round, on average, after ten seconds.
+    fn rate(load: (u16, usize), class: Class, loss_ppm: impl Fn(usize) -> u32) -> f64 {
+        let mut member = Self::new();
+        let counts: Vec<usize> = (0..400).map(|_| member.round(load, class, &loss_ppm)).collect();
+        counts[100..].iter().sum::<usize>() as f64 / 300.0
+    }
+}
+
+#[test]
+fn many_paths_offer_their_link_little_more_than_it_carries() {
+    // The link carries 16 datagrams in a round, which is 256 kbit/s.
+    let loss_ppm = |count: usize| (count.saturating_sub(16) * 1_000_000 / count.max(1)) as u32;
+    for paths in [1, 4, 16, 64] {
+        let rate = |class| Member::rate((paths, 100), class, loss_ppm) / 16.0;
+        let loads @ [essential, redundant] = [Class::Essential, Class::Redundant].map(rate);
+        assert!((0.9..1.9).contains(&essential), "{paths} paths: {loads:?}");
+        assert!((0.7..1.5).contains(&redundant), "{paths} paths: {loads:?}");
+    }
+}
+
+#[test]
+fn random_loss_slows_only_redundant_gossip_down() {
+    let share = |class, loss_ppm| Member::rate((1, 100), class, |_| loss_ppm) / 100.0;
+    assert!(share(Class::Redundant, 50_000) > 0.9);
+    assert!(share(Class::Essential, 200_000) > 0.9);
+    let shares = [share(Class::Redundant, 400_000), share(Class::Essential, 600_000)];
+    assert!(shares.iter().all(|share| *share > 0.0 && *share < 0.05), "{shares:?}");
+}
+
+#[test]
+fn paths_recover_within_two_seconds_of_an_outage() {
+    let (mut member, load) = (Member::new(), (16, 10));
+    let mut round = |loss_ppm| member.round(load, Class::Redundant, |_| loss_ppm);
+    assert_eq!((0..50).map(|_| round(0)).last(), Some(160));
+    assert!((0..200).map(|_| round(1_000_000)).skip(100).sum::<usize>() < 100);
+    assert_eq!((0..20).map(|_| round(0)).last(), Some(160));
+}
+
+#[test]
+fn a_light_path_has_no_acknowledgments_and_is_forgotten() {
+    let mut member = Member::new();
+    for round in 0..100 {
+        member.round((1, usize::from(round % 10 == 0)), Class::Redundant, |_| 0);
+        assert!(member.answers.is_empty());
+    }
+    assert!(member.windows.get(address(1)).is_none());
+}
+
+#[test]
+fn a_path_asks_again_if_its_request_has_overtaken_the_data() {
+    let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+    let mut exchange = |windows: &mut Windows, bytes, received| {
+        windows.on_sent(to, Sent { bytes, stream: None, has_waited: false }, now);
+        let (number, counts) =
+            (windows.on_request(to, now).number, Some((received, Subtree::default())));
+        now = now + ROUND;
+        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+        now
+    };
+    exchange(&mut windows, 0, 0);
+    exchange(&mut windows, 0, 0);
+    let now = exchange(&mut windows, 4_000, 0);
+    windows.enqueue_direct(to, Unicast::Pieces, now);
+    assert!(matches!(windows.poll(now), Due::Request(_)));
+    let now = exchange(&mut windows, 0, 4_000);
+    assert!(matches!(windows.poll(now), Due::SendDirect(_)));
+}
+
+#[test]
+fn waiting_gossip_is_bounded_and_the_table_and_small_requests_go_first() {
+    let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+    let path = (to, Class::Essential);
+    windows.admit_gossip(path, envelope(to, request(1)), now);
+    windows.on_gossip(path, 4 << 10, now);
+    let contents = [request(9), request(2), Content::TableDigest];
+    for content in contents.into_iter().chain((0..2_000).map(|_| request(30))) {
+        assert!(windows.admit_gossip(path, envelope(to, content), now).is_none());
+    }
+    assert_eq!((windows.pop_gossip().is_none(), windows.take_dropped()), (true, 2_003 - 1_024));
+    windows.on_round(now);
+    windows.on_round(now + ROUND / 2);
+    let packets = |envelope: Envelope| match envelope.content {
+        Content::Solicit(request) => (request.solicit.packets(), request.solicit.round),
+        _ => (0, 0),
+    };
+    let first: Vec<_> = core::iter::from_fn(|| windows.pop_gossip()).map(packets).take(3).collect();
+    assert_eq!(first, [(0, 0), (2, 0), (9, 0)]);
+    windows.on_round(now + ROUND);
+    assert!(windows.pop_gossip().is_none());
+}
+
+#[test]
+fn waiting_direct_datagrams_are_bounded_and_their_drops_counted() {
+    let (mut windows, to) = (Windows::new(DATAGRAM), address(1));
+    (0..2_000).for_each(|_| windows.enqueue_direct(to, Unicast::Pieces, Instant::START));
+    let waiting = core::iter::from_fn(|| windows.pop_direct(to)).count();
+    assert_eq!((waiting, windows.take_dropped()), (1_024, 2_000 - 1_024));
+}
+
+/// Jitter hides the shortest round trip, so BBR measures it again every ten seconds.
+#[test]
+fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
+    let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+    for round in 1..=130 {
+        windows.on_sent(to, Sent { bytes: 300, stream: None, has_waited: false }, now);
+        let (number, counts) =
+            (windows.on_request(to, now).number, Some((300 * round, Subtree::default())));
+        now = now + if round == 1 { ROUND * 3 / 4 } else { ROUND };
+        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+    }
+    assert!(windows.window_bytes(to) >= Some(12 * DATAGRAM as u64));
+}
