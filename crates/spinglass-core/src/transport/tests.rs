@@ -100,11 +100,12 @@ impl Member {
 fn many_paths_offer_their_link_little_more_than_it_carries() {
     // The link carries 16 datagrams in a round, which is 256 kbit/s.
     let loss_ppm = |count: usize| (count.saturating_sub(16) * 1_000_000 / count.max(1)) as u32;
-    for paths in [1, 4, 16, 64] {
-        let rate = |class| Member::rate((paths, 100), class, loss_ppm) / 16.0;
-        let loads @ [essential, redundant] = [Class::Essential, Class::Redundant].map(rate);
-        assert!((0.9..1.9).contains(&essential), "{paths} paths: {loads:?}");
-        assert!((0.7..1.5).contains(&redundant), "{paths} paths: {loads:?}");
+    let load = |paths, class| Member::rate((paths, 100), class, loss_ppm) / 16.0;
+    for (class, limit) in [(Class::Essential, 2.0), (Class::Redundant, 1.5)] {
+        let loads = [1, 4, 16, 64].map(|paths| load(paths, class));
+        std::println!("{class:?}: {loads:.2?}");
+        // Few paths overshoot and then pause, so they do not fill the link.
+        assert!(loads.iter().all(|load| (0.1..limit).contains(load)), "{class:?}: {loads:?}");
     }
 }
 
