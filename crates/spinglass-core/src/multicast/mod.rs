@@ -349,7 +349,8 @@ impl Multicast {
         self.announce_tails(cx);
         self.rest_streams(cx);
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
-        let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
+        // So do those behind a full link, whose digests list no missing packets.
+        let speaks = self.has_any_part() && !self.is_link_full || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };
         for _ in 0..digests {
             let topic = self.choose_topic(cx);
