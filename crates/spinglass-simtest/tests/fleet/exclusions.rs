@@ -114,7 +114,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| plan.features.mqtt_roaming,
         promises: &[MqttOrder],
-        failing_seed: Some(745),
+        // About one seed in a hundred here fails, and none is known for today's traces.
+        failing_seed: None,
     },
     Exclusion {
         name: "workers that end",
