@@ -7,7 +7,7 @@
 //! datagram takes many round trips.
 //!
 //! The paths of a member often share a link. So the credit that they get without an acknowledgment
-//! shrinks with their common loss: ensemble sharing, in the words of RFC 9040.
+//! shrinks with their number and their common loss: ensemble sharing, in the words of RFC 9040.
 
 use core::time::Duration;
 
@@ -24,6 +24,10 @@ const PRIOR_BYTES: u64 = 8 << 10;
 const OVERDUE_BYTES_MAX: u64 = 1 << 10;
 /// The share of the initial credit and of the trickle that remains at any loss, in per cent.
 const FREE_PERCENT_MIN: u64 = 12;
+/// All paths of a member together get the initial credit and the trickle of this many, but each at
+/// least this share, in per cent.
+const SHARED_PATHS: u64 = 4;
+const SHARED_PERCENT_MIN: u64 = 6;
 
 /// The kinds of traffic that have an account of their own on each path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +64,8 @@ pub(super) struct Credit {
     essential: i64,
     redundant: i64,
     datagram: u64,
+    /// The redundant bytes of the last sample with a loss, and all of its bytes.
+    last_loss: (u64, u64),
     /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
     pub(super) is_local: bool,
     /// Whether it has got the credit for a first window of data.
@@ -68,15 +74,16 @@ pub(super) struct Credit {
 
 impl Credit {
     pub(super) fn new(datagram: u64, common: &CommonLoss) -> Self {
-        let (is_local, is_granted) = (false, false);
-        let mut credit = Self { essential: 0, redundant: 0, datagram, is_local, is_granted };
+        let (last_loss, is_local, is_granted) = ((0, 0), false, false);
+        let mut credit =
+            Self { essential: 0, redundant: 0, datagram, last_loss, is_local, is_granted };
         credit.restart(common);
         credit
     }
 
     /// Starts anew. The loss of an outage says nothing about the path's capacity.
     pub(super) fn restart(&mut self, common: &CommonLoss) {
-        let initial = |class: Class| common.free(class.initial_credit(), class).cast_signed();
+        let initial = |class: Class| common.shared(class.initial_credit(), class).cast_signed();
         (self.essential, self.redundant) = (initial(Class::Essential), initial(Class::Redundant));
     }
 
@@ -121,7 +128,14 @@ impl Credit {
     /// includes the loss of the way back, and twice as much is tolerated.
     pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
-        let of_redundant = delivered.saturating_mul(redundant) / acknowledged.max(1);
+        let share = |bytes: u64, (part, whole)| bytes.saturating_mul(part) / u64::max(whole, 1);
+        // A surplus makes up for bytes that the last sample with a loss has missed.
+        let surplus = delivered.saturating_sub(acknowledged);
+        let of_redundant =
+            share(delivered - surplus, (redundant, acknowledged)) + share(surplus, self.last_loss);
+        if delivered < acknowledged {
+            self.last_loss = (redundant, acknowledged);
+        }
         for (class, sent, arrived) in [
             (Class::Essential, acknowledged - redundant, delivered - of_redundant),
             (Class::Redundant, redundant, of_redundant),
@@ -132,7 +146,7 @@ impl Credit {
             let earned = if sample.is_uncertain {
                 // Some missing bytes return their cost, so that a new path does not stall.
                 let doubtful =
-                    lost.clamp(0, common.free(class.initial_credit(), class).cast_signed());
+                    lost.clamp(0, common.shared(class.initial_credit(), class).cast_signed());
                 2 * arrived.cast_signed() + doubtful
             } else {
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
@@ -147,11 +161,11 @@ impl Credit {
         let mut has_rested = true;
         for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
             let most = class.initial_credit();
-            let [initial, window, rate] =
-                [most, window, TRICKLE_RATE].map(|bytes| common.free(bytes, class));
+            let [initial, rate] = [most, TRICKLE_RATE].map(|bytes| common.shared(bytes, class));
+            let kept = common.free(most + window, class);
             let account = self.account(class);
             let missing = u64::try_from(initial.cast_signed() - *account).unwrap_or(0);
-            let spare = u64::try_from(*account - (initial + window).cast_signed()).unwrap_or(0);
+            let spare = u64::try_from(*account - kept.cast_signed()).unwrap_or(0);
             *account += bytes_in(time, rate).min(missing).cast_signed();
             *account -= faded(spare, time).cast_signed();
             has_rested &= (initial.cast_signed()..=most.cast_signed()).contains(account);
@@ -167,6 +181,8 @@ pub(super) struct CommonLoss {
     delivered: u64,
     /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
     overdue: u64,
+    /// The number of those paths, as of the last round, and of all that were added since.
+    paths: u64,
 }
 
 impl CommonLoss {
@@ -180,6 +196,14 @@ impl CommonLoss {
         self.acknowledged -= faded(self.acknowledged, time);
         self.delivered -= faded(self.delivered, time);
         self.overdue = overdue.map(|bytes| bytes.min(OVERDUE_BYTES_MAX)).sum();
+    }
+
+    pub(super) const fn set_paths(&mut self, paths: u64) {
+        self.paths = paths;
+    }
+
+    pub(super) const fn add_path(&mut self) {
+        self.paths += 1;
     }
 
     fn percent(&self) -> u64 {
@@ -198,6 +222,12 @@ impl CommonLoss {
         let tolerated = class.tolerated_loss();
         let percent = (2 * tolerated).saturating_sub(self.percent()) * 100 / tolerated;
         bytes * percent.clamp(FREE_PERCENT_MIN, 100) / 100
+    }
+
+    /// The same for credit that every path gets. Many paths share that of a few.
+    fn shared(&self, bytes: u64, class: Class) -> u64 {
+        let share = self.free(bytes, class) * SHARED_PATHS / self.paths.max(SHARED_PATHS);
+        share.max(bytes * SHARED_PERCENT_MIN / 100)
     }
 }
 

@@ -158,6 +158,26 @@ fn a_path_asks_again_if_its_request_has_overtaken_the_data() {
 }
 
 #[test]
+fn data_that_was_overtaken_returns_its_credit_even_beside_gossip() {
+    let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+    for (data, gossip, received) in [(0, 0, 0), (0, 0, 0), (4_000, 0, 0), (0, 40, 4_040)] {
+        windows.on_sent(to, Sent { bytes: data, stream: None, has_waited: false }, now);
+        windows.on_gossip((to, Class::Redundant), gossip, now);
+        let (number, counts) =
+            (windows.on_request(to, now).number, Some((received, Subtree::default())));
+        now = now + ROUND;
+        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+    }
+    assert!(windows.get(to).unwrap().credit.available(Class::Essential) >= 4_000);
+}
+
+#[test]
+fn many_new_paths_share_their_initial_credit() {
+    let first_round = |paths| Member::new().round((paths, 100), Class::Essential, |_| 0);
+    assert!(first_round(40) < 4 * first_round(4), "{}", first_round(40));
+}
+
+#[test]
 fn waiting_gossip_is_bounded_and_the_table_and_small_requests_go_first() {
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let path = (to, Class::Essential);

@@ -99,7 +99,10 @@ impl Windows {
                 self.busy.remove(&oldest);
             }
         }
-        let new = || Box::new(Window::new(self.datagram, &self.common, now));
+        let new = || {
+            self.common.add_path();
+            Box::new(Window::new(self.datagram, &self.common, now))
+        };
         (self.windows.entry(to).or_insert_with(new), &self.common)
     }
 
@@ -129,6 +132,8 @@ impl Windows {
     pub(super) fn on_round(&mut self, now: Instant) -> bool {
         let time = now.since(self.last_round.replace(now).unwrap_or(now));
         self.common.on_round(time, self.windows.values().map(|window| window.overdue(now)));
+        self.common
+            .set_paths(self.windows.values().filter(|it| !it.credit.is_local).count() as u64);
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);

@@ -97,7 +97,7 @@ fn every_promise_holds_over_long_paths() {
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
     // Seeds 25 and 47 peak while dozens of paths are new, and spend their initial credit.
-    let cases = [(9, 2.0), (15, 2.0), (23, 2.0), (25, 3.0), (47, 4.0), (66, 2.0)];
+    let cases = [(9, 2.0), (15, 2.0), (23, 2.0), (25, 3.0), (47, 3.0), (66, 2.0)];
     let reports = for_each(cases.map(|(seed, _)| seed).into_iter(), |seed| run::run(seed, options));
     reports.iter().for_each(|report| println!("{report}"));
     for (report, (_, limit)) in reports.iter().zip(cases) {
