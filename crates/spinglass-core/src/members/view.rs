@@ -432,6 +432,11 @@ impl Members {
         self.find(id).is_some_and(|record| record.region == self.view.region)
     }
 
+    /// The same for the partner at an address.
+    pub(crate) fn is_near_at(&self, address: SocketAddr) -> bool {
+        !self.has_other_regions() || self.view.position_at(address).is_some()
+    }
+
     /// Whether a member was in this region, and has left or failed.
     pub(crate) fn has_left(&self, id: MemberId) -> bool {
         self.is_near(id) && !self.is_in_region(id)

@@ -305,8 +305,8 @@ impl Multicast {
         self.config.dissemination = if alone { Dissemination::Trees } else { self.configured };
     }
 
-    /// Runs a gossip round.
-    pub(crate) fn on_round(&mut self, round: u32, cx: &mut Cx<'_>) {
+    /// Runs a gossip round. A member that `is_flooded` waits for answers at another port.
+    pub(crate) fn on_round(&mut self, round: u32, is_flooded: bool, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
         self.tails.begin_round();
@@ -350,11 +350,16 @@ impl Multicast {
         self.rest_streams(cx);
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         // So do those behind a full link, whose digests list no missing packets.
-        let speaks = self.has_any_part() && !self.is_link_full || round.is_multiple_of(PLAN_ROUNDS);
+        let is_heartbeat = round.is_multiple_of(PLAN_ROUNDS);
+        let speaks = self.has_any_part() && !self.is_link_full || is_heartbeat;
         let digests = if speaks { self.config.digest_fanout } else { 0 };
         for _ in 0..digests {
             let topic = self.choose_topic(cx);
-            if let Some(to) = cx.members.choose_partner(topic) {
+            // An empty digest is not worth a link between regions, unless it draws announcements to
+            // a flooded member.
+            let may_go_far = topic.is_some() || is_heartbeat || is_flooded;
+            let partner = cx.members.choose_partner(topic);
+            if let Some(to) = partner.filter(|to| may_go_far || cx.members.is_near_at(*to)) {
                 cx.outbox.later(to, Content::Digest);
             }
         }

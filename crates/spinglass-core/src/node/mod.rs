@@ -705,7 +705,7 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
-        self.multicast.on_round(round, &mut cx!(self, now));
+        self.multicast.on_round(round, self.reply_port.is_some(), &mut cx!(self, now));
         self.multicast.is_link_full |= self.path_table.has_long_queue();
         if self.table.is_suspended() {
             self.multicast.poll_senders(&mut cx!(self, now));

@@ -56,8 +56,8 @@ fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
 #[test]
 fn each_role_stays_within_its_budget() {
     let budgets: [(&[_], _, _, _); 5] = [
-        (&[AUTO; 4], false, StoreRole::None, 7.5),
-        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 8.0),
+        (&[AUTO; 4], false, StoreRole::None, 5.8),
+        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 7.1),
         (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 15.5),
         (&[AUTO; 3], true, StoreRole::Keeper, 19.0),
         (&[AUTO; 5], true, StoreRole::Keeper, 27.0),
