@@ -7,6 +7,7 @@
 //! | seals | AES-256-GCM; nonce = 32 zero bits, counter (big-endian); header authenticated | ring |
 //! | hashes | BLAKE3, keyed by domain, 16 bytes, side by side | blake3 |
 //! | epoch keys in transit | HPKE: X25519, HKDF-SHA256, AES-256-GCM | hpke |
+//! | connections | X25519; BLAKE3, keyed, 16 bytes | curve25519-dalek, blake3 |
 //! | certificates | X.509, Ed25519 | rustls-webpki, x509-cert |
 //!
 //! One algorithm each, fixed by the wire version: nothing is negotiated.
@@ -21,6 +22,7 @@ mod multiples;
 mod relay_keys;
 mod rotation;
 mod seal_key;
+mod session;
 mod signers;
 mod text;
 
@@ -44,6 +46,7 @@ pub use keys::{GroupKeys, KeyError, SigningKey, random};
 pub use marks::Marks;
 pub use relay_keys::RelayKeys;
 use seal_key::SealKey;
+pub use session::{KeyShare, SESSION_TAG_BYTES, SessionKey};
 use signers::Signers;
 pub use text::{read_pem, read_text, text_of};
 

@@ -135,6 +135,8 @@ calls! {
         9 ReleaseTopic { topic: TopicId } => |node, _| node.release_topic(topic),
         10 MeasurePath { member: MemberId } => |node, now| node.measure_path(now, member),
         11 MeasureZones => |node, now| node.measure_zones(now),
+        12 SendUnsigned { address: SocketAddr, is_urgent: bool, payload: Cow<'a, [u8]> }
+            => |node, now| node.send_unsigned(now, address, is_urgent, &payload),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

@@ -1,7 +1,8 @@
-//! Direct datagrams: bytes of the host for one other member, signed and not repaired.
+//! Direct datagrams: bytes of the host for one other member, which are not repaired. They share the
+//! congestion window of their path with its packets.
 //!
-//! A seal proves only membership. The signature proves the sender, and names the recipient.
-//! They share the congestion window of their path with its packets.
+//! A seal proves only membership. So a signature proves the sender and names the recipient, or else
+//! the host authenticates the bytes, which costs far less.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -13,10 +14,10 @@ use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
 use crate::security::crypto::Signature;
 use crate::time::{Instant, Now};
-use crate::transport::{Sent, Unicast, cost, frame_cost};
+use crate::transport::{Sent, Traffic, Unicast, cost, frame_cost};
 use crate::wire::frame::FRAME_HEADER_BYTES;
-use crate::wire::frame::types::Frame;
-use crate::wire::link::LONG_HEADER_BYTES;
+use crate::wire::frame::types::{Frame, UNSIGNED};
+use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Route};
 use crate::wire::{Malformed, Put as _, Reader};
 
@@ -40,6 +41,7 @@ pub struct Direct {
 #[derive(Debug, Default)]
 pub(super) struct Received {
     directs: VecDeque<Direct>,
+    unsigned: VecDeque<(MemberId, Vec<u8>)>,
     pub(super) signals: VecDeque<Signal>,
 }
 
@@ -47,11 +49,23 @@ impl Node {
     /// The size limit of a direct datagram's payload.
     #[must_use]
     pub fn direct_bytes_max(&self) -> usize {
-        let introduction = LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX;
-        self.control_bytes_max()
-            - introduction
-            - FRAME_HEADER_BYTES
-            - size_of::<(MemberId, Signature)>()
+        self.introduced_bytes_max() - FRAME_HEADER_BYTES - size_of::<(MemberId, Signature)>()
+    }
+
+    /// The same for an [unsigned](Self::send_unsigned) one.
+    #[must_use]
+    pub fn unsigned_bytes_max(&self) -> usize {
+        self.config.get().link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES
+    }
+
+    /// Whether this is an unsigned datagram's frame that leaves no room for this member's record.
+    pub(super) fn is_large_unsigned(&self, frame: &[u8]) -> bool {
+        frame.first() == Some(&UNSIGNED) && frame.len() > self.introduced_bytes_max()
+    }
+
+    /// Bytes of frames beside which a control datagram has room for this member's record.
+    fn introduced_bytes_max(&self) -> usize {
+        self.control_bytes_max() - (LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX)
     }
 
     /// Bytes of direct datagrams that the path to an address takes now, from a connection that has
@@ -59,8 +73,24 @@ impl Node {
     /// those that wait for seconds. The room grows with received datagrams and timeouts.
     #[must_use]
     pub fn direct_room(&self, now: Now, address: SocketAddr, in_flight: usize) -> usize {
-        let path = (address, self.config.get().link.datagram_bytes);
-        let room = self.path_table.direct_room(path, in_flight as u64, now.monotonic);
+        self.room((address, Traffic::Signed), in_flight, now.monotonic)
+    }
+
+    /// The same for [unsigned](Self::send_unsigned) datagrams.
+    #[must_use]
+    pub fn unsigned_room(
+        &self,
+        now: Now,
+        address: SocketAddr,
+        is_urgent: bool,
+        in_flight: usize,
+    ) -> usize {
+        self.room((address, Traffic::unsigned(is_urgent)), in_flight, now.monotonic)
+    }
+
+    fn room(&self, to: (SocketAddr, Traffic), in_flight: usize, now: Instant) -> usize {
+        let datagram_bytes = self.config.get().link.datagram_bytes;
+        let room = self.path_table.direct_room(to, datagram_bytes, in_flight as u64, now);
         usize::try_from(room).unwrap_or(usize::MAX)
     }
 
@@ -73,15 +103,38 @@ impl Node {
             }
             let signature = node.crypto.sign(&signed(to, payload));
             node.stats.signatures_made += 1;
-            let mut bytes = Vec::new();
-            Frame::Direct(SignedDirect { to, signature, payload }).encode(&mut bytes);
-            windows!(node).grant_window(address, now.monotonic);
-            if windows!(node).admits(address, 0, now.monotonic) {
-                node.post_direct(address, bytes, false, now.monotonic);
-            } else {
-                windows!(node).enqueue_direct(address, Unicast::Frame(bytes), now.monotonic);
+            let frame = Frame::Direct(SignedDirect { to, signature, payload });
+            node.send_frame((address, Traffic::Signed), &frame, now.monotonic);
+        });
+    }
+
+    /// Sends one datagram that the host authenticates, once its path has
+    /// [room](Self::unsigned_room). An urgent one overtakes all but urgent packets. One above the
+    /// [limit](Self::unsigned_bytes_max) is dropped, and released agents ignore all. The receiver
+    /// must know this member, which only a small one ensures.
+    pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
+        self.input(now, |node| {
+            if payload.len() <= node.unsigned_bytes_max() {
+                let to = (to, Traffic::unsigned(is_urgent));
+                node.send_frame(to, &Frame::Unsigned(payload), now.monotonic);
             }
         });
+    }
+
+    fn send_frame(
+        &mut self,
+        (to, traffic): (SocketAddr, Traffic),
+        frame: &Frame<'_>,
+        now: Instant,
+    ) {
+        let mut bytes = Vec::new();
+        frame.encode(&mut bytes);
+        windows!(self).grant_window(to, now);
+        if windows!(self).admits(to, 0, now) {
+            self.post_direct(to, bytes, false, now);
+        } else {
+            windows!(self).enqueue_direct(to, Unicast::Frame(traffic, bytes), now);
+        }
     }
 
     pub(super) fn post_direct(
@@ -106,6 +159,22 @@ impl Node {
     /// The next direct datagram that has arrived. Recordings leave this call out.
     pub fn poll_direct(&mut self) -> Option<Direct> {
         self.direct.as_mut()?.directs.pop_front()
+    }
+
+    /// The next unsigned one, and the member that it claims to come from. Any other may have made
+    /// it. Recordings leave this call out.
+    pub fn poll_unsigned(&mut self) -> Option<(MemberId, Vec<u8>)> {
+        self.direct.as_mut()?.unsigned.pop_front()
+    }
+
+    pub(super) fn on_unsigned(&mut self, sender: MemberId, payload: &[u8]) {
+        if let Some(windows) = self.path_table.windows_mut() {
+            windows.on_received(sender, cost(payload.len()));
+        }
+        let received = &mut self.direct.get_or_insert_default().unsigned;
+        if received.len() < RECEIVED_MAX {
+            received.push_back((sender, payload.into()));
+        }
     }
 
     pub(super) fn on_direct(

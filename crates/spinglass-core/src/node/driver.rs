@@ -386,6 +386,11 @@ impl Driver {
         self.make(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
+    /// Sends a datagram that the host authenticates: see [`Node::send_unsigned`].
+    pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
+        self.make(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });
+    }
+
     /// Returns a signal for the host to send: see [`Node::seal_signal`].
     pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
         let now = self.note(now, || Call::SealSignal { bytes, payload: payload.into() });

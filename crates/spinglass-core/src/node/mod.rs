@@ -577,6 +577,7 @@ impl Node {
             Frame::PathAnswer(answer) => self.on_path_answer(from, source, answer),
             Frame::Row(row) => self.on_table_row(row, from, now)?,
             Frame::Direct(direct) => self.on_direct(from, &direct)?,
+            Frame::Unsigned(payload) => self.on_unsigned(from, payload),
             Frame::Signal(signal) => self.on_signal(from, source, &signal)?,
             Frame::Unknown => self.stats.frames_skipped += 1,
             Frame::AckRequest(request) => {
@@ -662,6 +663,7 @@ impl Node {
             | Frame::PathAnswer(_)
             | Frame::Row(_)
             | Frame::Direct(_)
+            | Frame::Unsigned(_)
             | Frame::AckRequest(_)
             | Frame::Signal(_)
             | Frame::Unknown => (),

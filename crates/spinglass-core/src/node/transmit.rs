@@ -130,7 +130,7 @@ impl Node {
                 Some(self.write_queued((to, flow, bytes), segments_max, now, buffer))
             }
             Due::SendDirect(to) => Some(match windows!(self).pop_direct(to)? {
-                Unicast::Frame(frame) => {
+                Unicast::Frame(_, frame) => {
                     self.post_direct(to, frame, true, now);
                     None
                 }
@@ -198,8 +198,14 @@ impl Node {
             Content::AckRequest => route.port = self.reply_ports.of(to, now),
             _ => (),
         }
-        // A destination must learn who this member is before anything else.
-        let introduction = self.members.introduces_itself(to, now);
+        // A destination must learn who this member is before anything else. Unsigned datagrams that
+        // have no room for that follow a handshake.
+        let introduction = match &content {
+            Content::Frames { bytes, .. } if self.is_large_unsigned(bytes) => {
+                Introduction::Needless
+            }
+            _ => self.members.introduces_itself(to, now),
+        };
         if introduction == Introduction::First && self.trust.is_some() {
             // This member's certificate chain goes first.
             self.outbox.add_first(route, content);

@@ -19,11 +19,26 @@ pub(crate) const fn frame_cost(frame: &[u8]) -> u64 {
     cost(frame.len() - FRAME_HEADER_BYTES)
 }
 
+/// The kinds of direct datagrams. Each has its own room in the queue, so none starves another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Traffic {
+    Signed,
+    Unsigned,
+    /// Unsigned ones that wait before all others.
+    Urgent,
+}
+
+impl Traffic {
+    pub(crate) const fn unsigned(is_urgent: bool) -> Self {
+        if is_urgent { Self::Urgent } else { Self::Unsigned }
+    }
+}
+
 /// Data for one member.
 #[derive(Debug)]
 pub(crate) enum Unicast {
     /// The encoded frame of a direct datagram.
-    Frame(Vec<u8>),
+    Frame(Traffic, Vec<u8>),
     /// The next pieces that the member has requested.
     Pieces,
 }
@@ -31,24 +46,58 @@ pub(crate) enum Unicast {
 impl Unicast {
     fn cost(&self) -> u64 {
         match self {
-            Self::Frame(frame) => frame_cost(frame),
+            Self::Frame(_, frame) => frame_cost(frame),
             Self::Pieces => cost(PIECE_BYTES),
+        }
+    }
+
+    const fn traffic(&self) -> Traffic {
+        match self {
+            Self::Frame(traffic, _) => *traffic,
+            Self::Pieces => Traffic::Signed,
+        }
+    }
+}
+
+/// A number of bytes for each kind of traffic.
+#[derive(Debug, Clone, Copy, Default)]
+struct Sizes {
+    signed: u64,
+    unsigned: u64,
+    urgent: u64,
+}
+
+impl Sizes {
+    const fn of(&mut self, traffic: Traffic) -> &mut u64 {
+        match traffic {
+            Traffic::Signed => &mut self.signed,
+            Traffic::Unsigned => &mut self.unsigned,
+            Traffic::Urgent => &mut self.urgent,
         }
     }
 }
 
 #[derive(Debug, Default)]
 pub(super) struct DirectQueue {
-    /// The entries, and when each was added.
+    /// The entries, the urgent ones first, and when each was added.
     entries: VecDeque<(Unicast, Instant)>,
-    bytes: u64,
+    bytes: Sizes,
     /// Bytes that may leave before it is a flow's turn again: as many as the last flow has sent.
     turn: u64,
 }
 
 impl DirectQueue {
     pub(super) const fn bytes(&self) -> u64 {
-        self.bytes
+        self.bytes.signed + self.bytes.unsigned + self.bytes.urgent
+    }
+
+    pub(super) const fn bytes_of(&self, traffic: Traffic) -> u64 {
+        let mut bytes = self.bytes;
+        *bytes.of(traffic)
+    }
+
+    pub(super) const fn is_urgent(&self) -> bool {
+        self.bytes.urgent > 0
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -59,8 +108,9 @@ impl DirectQueue {
         self.entries.iter().any(|(entry, _)| matches!(entry, Unicast::Pieces))
     }
 
-    pub(super) fn has_turn(&self) -> bool {
-        self.turn > 0 && !self.is_empty()
+    /// Whether its first entry leaves before the next flow, which `is_urgent` or not.
+    pub(super) fn precedes(&self, is_urgent: bool) -> bool {
+        self.turn > 0 && !self.is_empty() || self.is_urgent() && !is_urgent
     }
 
     /// Notes that a flow has sent so many bytes.
@@ -72,23 +122,30 @@ impl DirectQueue {
     pub(super) fn push(&mut self, entry: Unicast, now: Instant) -> bool {
         let has_room = self.entries.len() < DATAGRAMS_MAX;
         if has_room {
-            self.bytes += entry.cost();
-            self.entries.push_back((entry, now));
+            *self.bytes.of(entry.traffic()) += entry.cost();
+            let at = match entry.traffic() {
+                Traffic::Urgent => {
+                    self.entries.partition_point(|it| it.0.traffic() == Traffic::Urgent)
+                }
+                Traffic::Signed | Traffic::Unsigned => self.entries.len(),
+            };
+            self.entries.insert(at, (entry, now));
         }
         has_room
     }
 
     pub(super) fn pop(&mut self) -> Option<Unicast> {
         let (entry, _) = self.entries.pop_front()?;
-        let bytes = entry.cost();
-        (self.bytes, self.turn) = (self.bytes - bytes, self.turn.saturating_sub(bytes));
+        *self.bytes.of(entry.traffic()) -= entry.cost();
+        self.turn = self.turn.saturating_sub(entry.cost());
         Some(entry)
     }
 
     /// Drops the datagrams that were added before this time.
     pub(super) fn expire(&mut self, oldest: Instant) {
-        while self.entries.front().is_some_and(|(_, since)| *since < oldest) {
-            self.pop();
-        }
+        self.entries.retain(|(entry, since)| {
+            *self.bytes.of(entry.traffic()) -= if *since < oldest { entry.cost() } else { 0 };
+            *since >= oldest
+        });
     }
 }

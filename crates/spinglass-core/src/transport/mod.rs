@@ -17,7 +17,7 @@ mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
 pub(crate) use credit::Class;
-pub(crate) use direct_queue::{Unicast, frame_cost};
+pub(crate) use direct_queue::{Traffic, Unicast, frame_cost};
 pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;

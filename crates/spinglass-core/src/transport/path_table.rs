@@ -15,6 +15,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::credit::Class;
+use super::direct_queue::Traffic;
 use super::frames::Answer;
 use super::rtt::{RTT_LOCAL, RTT_MAX, Rtt};
 use super::windows::Windows;
@@ -187,7 +188,8 @@ impl PathTable {
     /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
     pub(crate) fn direct_room(
         &self,
-        (to, datagram_bytes): (SocketAddr, usize),
+        to: (SocketAddr, Traffic),
+        datagram_bytes: usize,
         in_flight: u64,
         now: Instant,
     ) -> u64 {

@@ -24,6 +24,14 @@ pub struct Rtt {
 }
 
 impl Rtt {
+    /// The estimate that follows from an earlier one, if there is any, and another sample.
+    #[must_use]
+    pub fn with_sample(earlier: Option<Self>, sample: Duration) -> Self {
+        let Some(mut rtt) = earlier else { return Self::new(sample) };
+        rtt.update(sample);
+        rtt
+    }
+
     pub(super) fn new(sample: Duration) -> Self {
         let sample = micros(sample);
         Self { latest: sample, min: sample, smoothed: sample, variation: sample / 2 }

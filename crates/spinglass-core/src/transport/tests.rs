@@ -7,7 +7,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::windows::Windows;
-use super::{Answer, Class, Due, Sent, Subtree, Unicast};
+use super::{Answer, Class, Due, Sent, Subtree, Traffic, Unicast};
 use crate::id::StreamId;
 use crate::multicast::Solicit;
 use crate::rng::Prng;
@@ -175,6 +175,22 @@ fn data_that_was_overtaken_returns_its_credit_even_beside_gossip() {
 fn many_new_paths_share_their_initial_credit() {
     let first_round = |paths| Member::new().round((paths, 100), Class::Essential, |_| 0);
     assert!(first_round(40) < 4 * first_round(4), "{}", first_round(40));
+}
+
+#[test]
+fn urgent_datagrams_go_first_and_no_kind_takes_the_room_of_another() {
+    let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+    let kinds = [Traffic::Unsigned, Traffic::Signed, Traffic::Urgent];
+    for traffic in kinds {
+        assert!(windows.direct_room((to, traffic), 0, now) > 0);
+        while windows.direct_room((to, traffic), 0, now) > 0 {
+            windows.enqueue_direct(to, Unicast::Frame(traffic, alloc::vec![0; DATAGRAM]), now);
+        }
+    }
+    let traffic = |entry| if let Unicast::Frame(traffic, _) = entry { Some(traffic) } else { None };
+    let mut order: Vec<_> = core::iter::from_fn(|| traffic(windows.pop_direct(to)?)).collect();
+    order.dedup();
+    assert_eq!(order, [Traffic::Urgent, Traffic::Unsigned, Traffic::Signed]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use core::time::Duration;
 
 use super::bbr::{Bbr, bytes_in, time_for};
 use super::credit::{Class, CommonLoss, Credit};
-use super::direct_queue::DirectQueue;
+use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
@@ -178,17 +178,20 @@ impl Window {
         self.bbr.smoothed_rtt().unwrap_or(RTT_INITIAL).min(RTT_MAX)
     }
 
-    /// Bytes that the window and the credit admit. A few urgent packets need no credit.
+    /// Bytes that the window and the credit admit. A few urgent datagrams need no credit.
     fn room(&self) -> u64 {
-        let is_urgent =
-            |it: FlowId| it.stream.topic.is_for_all() && it.kind() == PacketKind::Spread;
         let credit = match self.credit.available(Class::Essential) {
             0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
-                self.queue.next().is_some_and(is_urgent).into()
+                (self.queue.next().is_some_and(is_urgent) || self.directs.is_urgent()).into()
             }
             credit => credit,
         };
         self.bbr.window().saturating_sub(self.flight.essential_bytes()).min(credit)
+    }
+
+    /// The flow that is sent next, unless a direct datagram is.
+    pub(super) fn next_flow(&self) -> Option<FlowId> {
+        self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
     /// Whether gossip may leave. It needs credit, but does not wait for BBR.
@@ -240,9 +243,10 @@ impl Window {
     /// Bytes of direct datagrams that would leave now or soon, for a connection that has so many
     /// `in_flight`. It does not get the spare window of a light path: unlike a burst of packets, it
     /// would keep that full.
-    pub(super) fn direct_room(&self, in_flight: u64, now: Instant) -> u64 {
+    pub(super) fn direct_room(&self, traffic: Traffic, in_flight: u64, now: Instant) -> u64 {
         let soon = bytes_in(FULL_TIME, self.bbr.bandwidth()).max(DIRECT_DATAGRAMS * self.datagram);
-        let room = self.allowance(now).saturating_add(soon).saturating_sub(self.directs.bytes());
+        let waiting = self.directs.bytes_of(traffic);
+        let room = self.allowance(now).saturating_add(soon).saturating_sub(waiting);
         let most = self.bbr.estimated_window().max(CONNECTION_DATAGRAMS * self.datagram);
         room.min(most.saturating_sub(in_flight))
     }
@@ -426,7 +430,7 @@ impl Window {
             } else if self.room() == 0 {
                 lacks_credit = true;
             } else if at <= now {
-                let flow = self.queue.next().filter(|_| !self.directs.has_turn());
+                let flow = self.next_flow();
                 return flow.map_or(Step::SendDirect, |flow| Step::Send(flow, self.allowance(now)));
             } else {
                 ready = Some(at);
@@ -462,6 +466,10 @@ impl Window {
         }
         Step::Wait(ready.map_or(due, |ready| ready.min(due)))
     }
+}
+
+fn is_urgent(flow: FlowId) -> bool {
+    flow.stream.topic.is_for_all() && flow.kind() == PacketKind::Spread
 }
 
 #[derive(Debug, Clone, Copy)]

@@ -9,7 +9,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::credit::{Class, CommonLoss};
-use super::direct_queue::Unicast;
+use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::window::{PATH_TTL, Publisher, Sent, Step, Window};
@@ -190,10 +190,17 @@ impl Windows {
     }
 
     /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
-    pub(super) fn direct_room(&self, to: SocketAddr, in_flight: u64, now: Instant) -> u64 {
+    pub(super) fn direct_room(
+        &self,
+        (to, traffic): (SocketAddr, Traffic),
+        in_flight: u64,
+        now: Instant,
+    ) -> u64 {
         match self.get(to).filter(|window| window.has_data()) {
-            Some(window) => window.direct_room(in_flight, now),
-            None => Window::new(self.datagram, &self.common, now).direct_room(in_flight, now),
+            Some(window) => window.direct_room(traffic, in_flight, now),
+            None => {
+                Window::new(self.datagram, &self.common, now).direct_room(traffic, in_flight, now)
+            }
         }
     }
 
@@ -284,8 +291,7 @@ impl Windows {
                 let [first, others] = [own, other].map(|it| it.first(bytes).map(|it| it.sequence));
                 other.port == own.port && first.eq(others)
             };
-            window.queue.next() == Some(flow)
-                && !window.directs.has_turn()
+            window.next_flow() == Some(flow)
                 && window.allowance(now) * 2 > bytes.min(total)
                 && window.queue.flow(&flow).is_some_and(is_same)
         };

@@ -141,6 +141,8 @@ frames! {
         ACK_REQUEST = 52: AckRequest(AckRequest),
         /// The answer.
         ACK = 53: Ack(Ack),
+        /// Bytes of the host for one other member, which the host authenticates.
+        UNSIGNED = 54: Unsigned(&'a [u8]),
         /// A message of the host about paths, unverified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
     }
@@ -265,6 +267,16 @@ impl Plain<'_> for u64 {
 
     fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u64(*self);
+    }
+}
+
+impl<'a> Plain<'a> for &'a [u8] {
+    fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
+        Ok(body)
+    }
+
+    fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put(self);
     }
 }
 
