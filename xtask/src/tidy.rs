@@ -95,7 +95,8 @@ const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab";
 const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::time", "std::net"];
 
 /// The library's modules above its runtime.
-const LAYERS: [&str; 7] = ["gateway", "items", "node", "ordered", "rpc", "services", "store"];
+const LAYERS: [&str; 8] =
+    ["connection", "gateway", "items", "node", "ordered", "rpc", "services", "store"];
 
 /// Words by which code would bypass `spinglass::env`, and so the simulation.
 const FORBIDDEN_IN_SIMULATED: [&str; 6] = [

@@ -40,6 +40,7 @@ pub mod agent_socket;
 mod alarms;
 mod builder;
 mod compat;
+mod connection;
 #[doc(hidden)]
 pub mod env;
 mod error;

@@ -18,6 +18,7 @@ use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey, beside};
 
 pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
+use crate::connection::{ConnectionLayer, Connections};
 use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
 use crate::net::address_monitor::{self, AddressMonitor};
@@ -537,6 +538,7 @@ impl Builder {
             rejoin_users: Arc::default(),
             path_question: Default::default(),
             rpc: rpc::Service::new(clock, env::random()),
+            connections: Connections::new(clock, env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);
@@ -549,6 +551,7 @@ impl Builder {
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), !self.relay.is_forced(), seed);
         let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
+        let task = task.with_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));

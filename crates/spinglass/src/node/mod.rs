@@ -28,6 +28,7 @@ pub(crate) use self::handle::NodeHandle;
 pub use self::wait::{Absent, WaitError};
 use crate::alarms::Alarm;
 use crate::builder::Builder;
+use crate::connection::Connections;
 use crate::env::Disk;
 use crate::error::{Closed, StartError, Unsent};
 use crate::gateway::{Gateway, ItemSpace};
@@ -83,6 +84,8 @@ pub(crate) struct Shared {
     pub(crate) path_question: AssertUnwindSafe<tokio::sync::Mutex<()>>,
     /// Requests, workers and queue groups.
     pub(crate) rpc: rpc::Service,
+    /// Reliable connections to other members.
+    pub(crate) connections: Arc<Connections>,
 }
 
 impl Deref for Shared {

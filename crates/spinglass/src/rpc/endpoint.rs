@@ -9,7 +9,7 @@ use spinglass_core::{Instant, MemberId, Prng};
 use super::channel::Channel;
 use super::client::Client;
 use super::server::Server;
-use super::wire::{HEADER_BYTES_MAX, Kind, Packet};
+use super::wire::{Kind, Packet};
 
 /// A member and its address.
 pub(super) type Remote = (MemberId, SocketAddr);
@@ -31,11 +31,10 @@ pub(super) struct Cx<'a> {
 impl Cx<'_> {
     /// Sends a channel's packets, with this kind, connection and token.
     pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: (Kind, u64, u64)) {
-        let segment_bytes = self.packet_bytes - HEADER_BYTES_MAX;
         let mut room = (self.room)(to, channel.in_flight());
         let (kind, connection, token) = header;
-        while let Some(packet) = channel.poll(segment_bytes, &mut room, self.now) {
-            self.out.push((to, Packet { kind, connection, token, ..packet }));
+        while let Some(body) = channel.poll(self.packet_bytes, &mut room, self.now) {
+            self.out.push((to, Packet { kind, connection, token, body }));
         }
         self.is_blocked |= channel.is_blocked();
     }

@@ -23,7 +23,6 @@ mod directory;
 mod discovery;
 mod endpoint;
 mod error;
-mod framing;
 mod queueing;
 mod request;
 mod server;

@@ -7,7 +7,7 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 
 use super::directory::GroupId;
 use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
-use crate::{Draft, Row};
+use crate::{Draft, Row, connection};
 
 /// Bytes of a packet beside its segment, at most.
 pub(super) const HEADER_BYTES_MAX: usize = 1 + 2 * 8 + 6 * 10;
@@ -28,13 +28,7 @@ pub(super) struct Packet {
     pub(super) connection: u64,
     /// Drawn by the server, so that no old packet is valid in a new connection. Zero asks for it.
     pub(super) token: u64,
-    /// This packet's number, and the highest one received. Numbers are never repeated.
-    pub(super) number: u64,
-    pub(super) echo: u64,
-    /// The first missing segment, and a bit for each received one from there on.
-    pub(super) next: u64,
-    pub(super) received: u128,
-    pub(super) segment: Option<(u64, Bytes)>,
+    pub(super) body: connection::Packet,
 }
 
 impl Packet {
@@ -43,11 +37,12 @@ impl Packet {
         out.put_u8(self.kind as u8);
         out.put_u64(self.connection);
         out.put_u64(self.token);
-        let (low, high) = (self.received as u64, (self.received >> 64) as u64);
-        [self.number, self.echo, self.next, low, high]
-            .into_iter()
-            .for_each(|it| out.put_varint(it));
-        if let Some((index, bytes)) = &self.segment {
+        let connection::Packet { number, echo, next, received, segment } = &self.body;
+        let received = received.iter().rfold(0, |bits, byte| bits << 8 | u128::from(*byte));
+        for value in [*number, *echo, *next, received as u64, (received >> 64) as u64] {
+            out.put_varint(value);
+        }
+        if let Some((index, bytes)) = segment {
             out.put_varint(*index);
             out.put(bytes);
         }
@@ -60,13 +55,15 @@ impl Packet {
             kind: one_of(reader, [Kind::ToServer, Kind::ToClient, Kind::Reset])?,
             connection: reader.u64()?,
             token: reader.u64()?,
-            number: reader.varint()?,
-            echo: reader.varint()?,
-            next: reader.varint()?,
-            received: u128::from(reader.varint()?) | u128::from(reader.varint()?) << 64,
-            segment: match reader.is_empty() {
-                true => None,
-                false => Some((reader.varint()?, bytes.slice_ref(reader.rest()))),
+            body: connection::Packet {
+                number: reader.varint()?,
+                echo: reader.varint()?,
+                next: reader.varint()?,
+                received: [reader.varint()?, reader.varint()?].map(u64::to_le_bytes).concat(),
+                segment: match reader.is_empty() {
+                    true => None,
+                    false => Some((reader.varint()?, bytes.slice_ref(reader.rest()))),
+                },
             },
         })
     }
@@ -192,12 +189,14 @@ fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Resu
     all.get(usize::from(reader.u8()?)).copied().ok_or(Malformed)
 }
 
-/// Parses bytes as a packet and as a message, and encodes what is valid again, for the fuzzer.
+/// Parses bytes in each format of requests and connections, and encodes what is valid again, for
+/// the fuzzer.
 #[doc(hidden)]
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
     let bytes = Bytes::copy_from_slice(bytes);
     let message = Message::parse(&bytes).map(|it| it.encode());
     let message = message.map(|(head, payload)| [&head[..], &payload].concat());
-    Packet::parse(&bytes).map(|it| it.encode()).into_iter().chain(message).collect()
+    let packet = Packet::parse(&bytes).map(|it| it.encode());
+    packet.into_iter().chain(message).chain(connection::reencode(&bytes)).collect()
 }

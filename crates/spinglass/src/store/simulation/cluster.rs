@@ -15,12 +15,14 @@ use super::clients::{Client, Cursor};
 use super::dice::{below, between, chance};
 use super::ledger::{DRIFT, Ledger};
 use super::network::{Host, Network};
+use crate::connection::Connections;
 use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
 use crate::node::fleet::Seeds;
 use crate::node::{NodeHandle, Shared};
 use crate::pubsub::names::Names;
 use crate::pubsub::subscription::Limits;
+use crate::runtime::clock::Clock;
 use crate::runtime::exchange::Exchange;
 use crate::security::Rulebook;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
@@ -137,6 +139,9 @@ impl Cluster {
         }
         machine.starts += 1;
         let other = "192.0.2.1:7710".parse().unwrap();
+        let rate = 1.0 + DRIFT * (below(201) as f64 / 100.0 - 1.0);
+        let process = Process::start(number, between(0, 1_000_000_000), rate);
+        let clock = process.enter(Clock::start);
         let shared = Arc::new(Shared {
             exchange: Arc::new(Exchange::new(
                 Rulebook::new(None),
@@ -157,11 +162,11 @@ impl Cluster {
             ),
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: crate::rpc::Service::new(crate::runtime::clock::Clock::start(), 0),
+            rpc: crate::rpc::Service::new(clock, 0),
+            connections: Connections::new(clock, env::random()),
             state_lock: Weak::new(),
         });
-        let rate = 1.0 + DRIFT * (below(201) as f64 / 100.0 - 1.0);
-        let (process, id) = (Process::start(number, between(0, 1_000_000_000), rate), shared.id());
+        let id = shared.id();
         // Wall clocks, from which incarnations come, are up to some days apart.
         let incarnation = Incarnation(u64::from(id.0[0]) * 1_000 + machine.starts);
         let region = format!("/region{}", machine.region);
@@ -172,7 +177,7 @@ impl Cluster {
         let options = self.options.role(machine.role).machine(&machine.hardware.to_string());
         let options = if machine.is_program { options } else { options.agent() };
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
-        let host = self.network.attach(host, Arc::clone(&shared));
+        let host = self.network.attach(host, Arc::clone(&shared), clock);
         let client = process.enter(|| {
             let store = Store::start(NodeHandle::new(&shared), options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };

@@ -5,6 +5,7 @@
 
 mod clients;
 mod cluster;
+mod datagrams;
 mod dice;
 mod history;
 mod ledger;

@@ -13,8 +13,9 @@ use std::time::Duration;
 use spinglass_core::{
     DownReason, Draft, Incarnation, MemberId, Message, Sequence, StreamId, TopicId,
 };
-use tokio::sync::Notify;
+use tokio::sync::{Notify, mpsc};
 
+use super::datagrams::{self, Datagram};
 use super::dice::{between, chance};
 use crate::env;
 use crate::env::simulated::{self, Process};
@@ -22,6 +23,7 @@ use crate::node::Shared;
 use crate::node::fleet::Fleet;
 use crate::pubsub::event::Event;
 use crate::pubsub::subscription::SharedQueue;
+use crate::runtime::clock::Clock;
 use crate::runtime::inbox::{Capacity, Command};
 
 const ROUND: Duration = Duration::from_millis(250);
@@ -46,6 +48,10 @@ struct Entry {
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
     /// The hosts that it counts as members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
+    /// `None` if it accepts no connections, as a released agent.
+    datagrams: Option<mpsc::UnboundedSender<Datagram>>,
+    /// When its link has sent all datagrams.
+    busy_until: Duration,
 }
 
 /// A message that a cut holds back: since when, its sender and its receiver.
@@ -65,6 +71,8 @@ struct State {
     loss_ppm: u64,
     /// The time that a stream takes for each byte.
     byte_time: Duration,
+    /// Whether some hosts accept no connections.
+    is_mixed: bool,
 }
 
 #[derive(Clone, Default)]
@@ -159,7 +167,7 @@ impl State {
             if members.values().any(|last_seen| *last_seen == now) {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
-            let Entry { host, members, subscriptions } = &mut self.hosts[at];
+            let Entry { host, members, subscriptions, .. } = &mut self.hosts[at];
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
                 (host.incarnation, host.region.clone(), members.len() + 1);
@@ -173,6 +181,7 @@ impl Network {
     pub(super) fn start(loss_ppm: u64) -> Self {
         let network = Self::default();
         network.set_loss(loss_ppm);
+        network.0.0.borrow_mut().is_mixed = chance(25);
         let (rounds, carrier) = (network.clone(), network.clone());
         simulated::spawn(async move {
             loop {
@@ -202,14 +211,41 @@ impl Network {
     }
 
     /// Connects an agent, and returns its number as a host.
-    pub(super) fn attach(&self, host: Host, shared: Arc<Shared>) -> usize {
+    pub(super) fn attach(&self, host: Host, shared: Arc<Shared>, clock: Clock) -> usize {
         let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
         process.set_fleet(Fleet { incarnation, region, size: 1, is_cut_off: false });
         let mut state = self.0.0.borrow_mut();
-        state.hosts.push(Entry { host, subscriptions: Vec::new(), members: BTreeMap::new() });
+        let (sender, receiver) = mpsc::unbounded_channel();
+        let datagrams = (!state.is_mixed || chance(50)).then_some(sender);
+        let (subscriptions, members, busy_until) = Default::default();
+        state.hosts.push(Entry { host, subscriptions, members, datagrams, busy_until });
         let number = state.hosts.len() - 1;
-        process.enter(|| simulated::spawn(self.clone().serve(number, shared)));
+        let driver = datagrams::drive(self.clone(), number, (Arc::clone(&shared), clock), receiver);
+        process.enter(|| {
+            simulated::spawn(driver);
+            simulated::spawn(self.clone().serve(number, shared));
+        });
         number
+    }
+
+    /// The latest host of a member.
+    pub(super) fn host_of(&self, member: MemberId) -> Option<usize> {
+        self.0.0.borrow().hosts.iter().rposition(|it| it.host.id == member)
+    }
+
+    pub(super) fn send_datagram(&self, from: usize, to: usize, bytes: Vec<u8>) {
+        let (mut state, now) = (self.0.0.borrow_mut(), simulated::time());
+        let is_lost = env::random() % 1_000_000 < state.loss_ppm || !state.is_open(from, to);
+        let (time, inbox) =
+            (state.byte_time * bytes.len() as u32, state.hosts[to].datagrams.clone());
+        let Entry { host, datagrams, busy_until, .. } = &mut state.hosts[from];
+        let Some(inbox) = inbox.filter(|_| !is_lost && datagrams.is_some()) else { return };
+        *busy_until = now.max(*busy_until) + time;
+        let (delay, sender) = (*busy_until - now + between(200, 2_000) / 1_000, host.id);
+        simulated::spawn(async move {
+            env::sleep(delay).await;
+            drop(inbox.send((sender, bytes)));
+        });
     }
 
     /// Empties a node's inbox.

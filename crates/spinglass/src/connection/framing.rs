@@ -5,18 +5,13 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::{Buf as _, Bytes, BytesMut};
 use spinglass_core::wire::Malformed;
 
-use super::wire::Message;
-
-/// Segments from the first unacknowledged one on that may be sent.
-pub(super) const WINDOW_MAX: usize = u128::BITS as usize;
 const LENGTH_BYTES: usize = 4;
-const ENCODED_BYTES_MAX: usize = crate::MESSAGE_BYTES_MAX + 4096;
 /// A larger buffer is not kept for the next message.
 const BUFFER_BYTES: usize = 16 << 10;
 
 #[derive(Debug, Default)]
 pub(super) struct Writer {
-    /// The parts of messages, with their attempts.
+    /// The parts of messages, with their tags.
     queue: VecDeque<(u64, [Bytes; 2])>,
     /// Whether the first message has partly left.
     has_begun: bool,
@@ -28,16 +23,15 @@ impl Writer {
         self.bytes
     }
 
-    pub(super) fn push(&mut self, message: &Message) {
-        let (mut head, payload) = message.encode();
+    pub(super) fn push(&mut self, tag: u64, (mut head, payload): (Vec<u8>, Bytes)) {
         head.splice(..0, ((head.len() + payload.len()) as u32).to_le_bytes());
         self.bytes += head.len() + payload.len();
-        self.queue.push_back((message.attempt, [head.into(), payload]));
+        self.queue.push_back((tag, [head.into(), payload]));
     }
 
-    /// Removes an attempt's last message, if nothing of it has left.
-    pub(super) fn withdraw(&mut self, attempt: u64) -> bool {
-        let at = self.queue.iter().rposition(|(it, _)| *it == attempt);
+    /// Removes the last message with a tag, if nothing of it has left.
+    pub(super) fn withdraw(&mut self, tag: u64) -> bool {
+        let at = self.queue.iter().rposition(|(it, _)| *it == tag);
         let removed =
             at.filter(|at| *at > 0 || !self.has_begun).and_then(|at| self.queue.remove(at));
         removed.map(|(_, [head, payload])| self.bytes -= head.len() + payload.len()).is_some()
@@ -73,15 +67,29 @@ impl Assembler {
         self.buffer.len() + self.early.values().map(Bytes::len).sum::<usize>()
     }
 
-    /// The first missing segment, and a bit for each received one from there on.
-    pub(super) fn acknowledgment(&self) -> (u64, u128) {
-        (self.next, self.early.keys().fold(0, |bits, index| bits | 1 << (index - self.next)))
+    /// The first missing segment.
+    pub(super) const fn next(&self) -> u64 {
+        self.next
     }
 
-    /// Returns whether the segment has arrived in order.
-    pub(super) fn push(&mut self, index: u64, segment: Bytes) -> bool {
+    /// The size of the [`bitmap`](Self::bitmap).
+    pub(super) fn bitmap_bytes(&self) -> usize {
+        self.early.last_key_value().map_or(0, |(last, _)| (last - self.next) as usize / 8 + 1)
+    }
+
+    /// A bit for each received segment from the first missing one on, the lowest first.
+    pub(super) fn bitmap(&self) -> Vec<u8> {
+        let mut bitmap = vec![0; self.bitmap_bytes()];
+        for bit in self.early.keys().map(|index| (index - self.next) as usize) {
+            bitmap[bit / 8] |= 1 << (bit % 8);
+        }
+        bitmap
+    }
+
+    /// Takes a segment within the `window`. Returns whether it has arrived in order.
+    pub(super) fn push(&mut self, index: u64, segment: Bytes, window: usize) -> bool {
         let is_in_order = index == self.next && self.early.is_empty();
-        if (self.next..self.next + WINDOW_MAX as u64).contains(&index) {
+        if (self.next..self.next + window as u64).contains(&index) {
             self.early.insert(index, segment);
         }
         while let Some(segment) = self.early.remove(&self.next) {
@@ -91,19 +99,19 @@ impl Assembler {
         is_in_order
     }
 
-    pub(super) fn pop(&mut self) -> Result<Option<Message>, Malformed> {
+    pub(super) fn pop(&mut self, bytes_max: usize) -> Result<Option<Bytes>, Malformed> {
         let Some(length) = self.buffer.first_chunk() else { return Ok(None) };
         let length = u32::from_le_bytes(*length) as usize;
-        if length > ENCODED_BYTES_MAX {
+        if length > bytes_max {
             return Err(Malformed);
         } else if self.buffer.len() < LENGTH_BYTES + length {
             return Ok(None);
         }
         self.buffer.advance(LENGTH_BYTES);
         let bytes = self.buffer.split_to(length).freeze();
-        if length > BUFFER_BYTES {
+        if length > BUFFER_BYTES || self.buffer.is_empty() {
             self.buffer = self.buffer[..].into();
         }
-        Message::parse(&bytes).map(Some)
+        Ok(Some(bytes))
     }
 }

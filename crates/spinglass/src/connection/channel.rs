@@ -1,0 +1,315 @@
+//! One end of an ordered stream of messages: acknowledgments and retransmission, as in RFC 9002.
+//! Congestion control is that of the path, in the core.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::Instant;
+use spinglass_core::transport::Rtt;
+use spinglass_core::wire::Malformed;
+
+use super::framing::{Assembler, Writer};
+
+/// An acknowledgment waits this long for a reply, to share its datagram.
+const ACK_DELAY: Duration = Duration::from_millis(5);
+/// Segments after which an acknowledgment leaves at once.
+const ACK_SEGMENTS: u32 = 2;
+/// A longer bitmap does not share a packet with a segment.
+pub(super) const SHARED_BITMAP_BYTES: usize = 16;
+const RTO_MIN: Duration = Duration::from_millis(25);
+const RTO_INITIAL: Duration = Duration::from_millis(50);
+/// Timeouts double up to this, unless round trips take longer.
+const BACKOFF_MAX: Duration = Duration::from_millis(500);
+/// A segment is lost once a packet that was sent this many later has arrived. On a path that has
+/// reordered packets, only the time counts, as in RFC 8985.
+const REORDERING: u64 = 3;
+/// A channel that waits for room on its path checks it at least this often.
+const ROOM_RECHECK: Duration = Duration::from_millis(50);
+
+/// The bounds on which both ends agree.
+#[derive(Debug)]
+pub(crate) struct Limits {
+    /// Segments from the first unacknowledged one on that may be sent.
+    pub(crate) window: usize,
+    pub(crate) message_bytes: usize,
+    /// Bytes of a packet beside its segment, at most.
+    pub(crate) header_bytes: usize,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Packet {
+    /// This packet's number, and the highest one received. Numbers are never repeated.
+    pub(crate) number: u64,
+    pub(crate) echo: u64,
+    /// The first missing segment, and a bit for each received one from there on.
+    pub(crate) next: u64,
+    pub(crate) received: Vec<u8>,
+    pub(crate) segment: Option<(u64, Bytes)>,
+}
+
+impl Packet {
+    fn acknowledges(&self, index: u64) -> bool {
+        let byte = |bit: u64| self.received.get(usize::try_from(bit / 8).ok()?);
+        let is_set = |bit| byte(bit).is_some_and(|byte| byte >> (bit % 8) & 1 == 1);
+        index.checked_sub(self.next).is_none_or(is_set)
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// With the number and the time of its last packet.
+    InFlight(u64, Instant),
+    Lost,
+    Acknowledged,
+}
+
+#[derive(Debug)]
+pub(crate) struct Channel {
+    limits: &'static Limits,
+    writer: Writer,
+    assembler: Assembler,
+    /// Segments from the index `first` on, the indices of the lost ones, and the bytes in flight.
+    sent: VecDeque<(Bytes, State)>,
+    first: u64,
+    lost: BTreeSet<u64>,
+    in_flight: usize,
+    /// The highest packet numbers sent and received.
+    number: u64,
+    echo: u64,
+    /// Numbers and times of the packets whose round trips are being measured.
+    timed: VecDeque<(u64, Instant)>,
+    /// The path's round trip, continued with samples that include both hosts' delays.
+    rtt: Option<Rtt>,
+    /// When it last had a segment to send, and its path no room.
+    blocked_at: Option<Instant>,
+    timeouts: u32,
+    has_reordered: bool,
+    /// The start of the retransmission timer, and of the wait for any acknowledgment.
+    timer: Instant,
+    waiting_since: Instant,
+    send_at: Option<Instant>,
+    ack_at: Option<Instant>,
+    unacknowledged: u32,
+}
+
+/// The time after which a packet on a path with this round trip is repeated.
+pub(super) fn retransmission_timeout(rtt: Rtt) -> Duration {
+    (rtt.timeout() + ACK_DELAY).max(RTO_MIN)
+}
+
+impl Channel {
+    pub(crate) fn new(limits: &'static Limits, rtt: Option<Rtt>, now: Instant) -> Self {
+        Self {
+            limits,
+            writer: Writer::default(),
+            assembler: Assembler::default(),
+            sent: VecDeque::new(),
+            first: 0,
+            lost: BTreeSet::new(),
+            in_flight: 0,
+            number: 0,
+            echo: 0,
+            timed: VecDeque::new(),
+            rtt,
+            blocked_at: None,
+            timeouts: 0,
+            has_reordered: false,
+            timer: now,
+            waiting_since: now,
+            send_at: None,
+            ack_at: None,
+            unacknowledged: 0,
+        }
+    }
+
+    /// Queues a message in two parts. One that `may_wait` does so like an acknowledgment.
+    pub(crate) fn push(&mut self, tag: u64, parts: (Vec<u8>, Bytes), may_wait: bool, now: Instant) {
+        let at = if may_wait { now + ACK_DELAY } else { now };
+        self.send_at = Some(self.send_at.map_or(at, |earlier| earlier.min(at)));
+        self.writer.push(tag, parts);
+    }
+
+    /// Takes back the last message with a tag. Returns `false` if the peer may receive it.
+    pub(crate) fn withdraw(&mut self, tag: u64) -> bool {
+        let is_withdrawn = self.writer.withdraw(tag);
+        self.send_at = self.send_at.filter(|_| self.writer.bytes() > 0);
+        is_withdrawn
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.writer.bytes() + self.assembler.bytes()
+    }
+
+    /// Bytes of messages that no segment has taken yet.
+    pub(super) const fn unsent_bytes(&self) -> usize {
+        self.writer.bytes()
+    }
+
+    /// Whether the peer has acknowledged all messages.
+    pub(crate) fn is_flushed(&self) -> bool {
+        self.sent.is_empty() && self.writer.bytes() == 0
+    }
+
+    /// When a segment was last acknowledged, or none was in flight.
+    pub(super) const fn waiting_since(&self) -> Instant {
+        self.waiting_since
+    }
+
+    /// For how long retransmissions have been without effect. A pause of this process has none.
+    pub(crate) fn silence(&self) -> Duration {
+        if self.timeouts >= 3 { self.timer.since(self.waiting_since) } else { Duration::ZERO }
+    }
+
+    pub(super) const fn rtt(&self) -> Option<Rtt> {
+        self.rtt
+    }
+
+    fn rto(&self) -> Duration {
+        let rto = self.rtt.map_or(RTO_INITIAL, retransmission_timeout);
+        (rto * (1 << self.timeouts.saturating_sub(1).min(8))).min(BACKOFF_MAX.max(rto))
+    }
+
+    /// Takes a packet, and returns the messages that it completes.
+    pub(crate) fn receive(
+        &mut self,
+        packet: Packet,
+        now: Instant,
+    ) -> Result<Vec<Bytes>, Malformed> {
+        self.echo = self.echo.max(packet.number);
+        self.measure(packet.echo, now);
+        self.on_acknowledgment(&packet, now);
+        if let Some((index, segment)) = packet.segment {
+            self.unacknowledged += 1;
+            let may_wait = self.assembler.push(index, segment, self.limits.window)
+                && self.unacknowledged < ACK_SEGMENTS;
+            self.ack_at = Some(if may_wait && index > 0 { now + ACK_DELAY } else { now });
+        }
+        std::iter::from_fn(|| self.assembler.pop(self.limits.message_bytes).transpose()).collect()
+    }
+
+    fn measure(&mut self, echo: u64, now: Instant) {
+        let echoed = self.timed.partition_point(|(number, _)| *number <= echo);
+        let last = self.timed.drain(..echoed).next_back().filter(|(number, _)| *number == echo);
+        if let Some((_, at)) = last {
+            self.rtt = Some(Rtt::with_sample(self.rtt, now.since(at)));
+        }
+    }
+
+    fn on_acknowledgment(&mut self, packet: &Packet, now: Instant) {
+        let patience = self.rtt.map_or(RTO_INITIAL, |rtt| {
+            let least = rtt.smoothed() + rtt.smoothed() / 4;
+            if self.has_reordered { least.max(rtt.timeout()) } else { least }
+        });
+        let mut has_progressed = false;
+        for place in 0..self.sent.len() {
+            let state = self.sent[place].1;
+            if state != State::Acknowledged && packet.acknowledges(self.first + place as u64) {
+                self.set_state(place, State::Acknowledged);
+                has_progressed = true;
+                // It was taken for lost, and no copy can have arrived yet.
+                self.has_reordered |= !matches!(state, State::InFlight(it, _) if it <= packet.echo);
+            } else if let State::InFlight(number, at) = state
+                && (number < packet.echo && now.since(at) > patience
+                    || number + REORDERING <= packet.echo && !self.has_reordered)
+            {
+                self.set_state(place, State::Lost);
+            }
+        }
+        while self.sent.front().is_some_and(|(_, state)| *state == State::Acknowledged) {
+            self.sent.pop_front();
+            self.first += 1;
+        }
+        if has_progressed {
+            (self.timeouts, self.timer, self.waiting_since) = (0, now, now);
+        }
+    }
+
+    fn set_state(&mut self, place: usize, new: State) {
+        let (segment, state) = &mut self.sent[place];
+        let (index, bytes) = (self.first + place as u64, self.limits.header_bytes + segment.len());
+        match std::mem::replace(state, new) {
+            State::InFlight(..) => self.in_flight -= bytes,
+            State::Lost => _ = self.lost.remove(&index),
+            State::Acknowledged => (),
+        }
+        match new {
+            State::InFlight(..) => self.in_flight += bytes,
+            State::Lost => _ = self.lost.insert(index),
+            State::Acknowledged => (),
+        }
+    }
+
+    /// The place in `sent` of the segment to send now.
+    fn next_segment(&mut self, bytes_max: usize, has_room: bool, now: Instant) -> Option<usize> {
+        if self.sent.is_empty() {
+            (self.timer, self.waiting_since) = (now, now);
+        } else if now >= self.timer + self.rto() {
+            (self.timer, self.timeouts) = (now, self.timeouts + 1);
+            // This needs no room: all that seems to be in flight may be lost.
+            return Some(0);
+        }
+        let lost = self.lost.first().map(|index| (index - self.first) as usize);
+        let is_due = self.send_at.is_some_and(|at| at.min(self.ack_at.unwrap_or(at)) <= now);
+        let has_data = lost.is_some() || is_due && self.sent.len() < self.limits.window;
+        self.blocked_at = (has_data && !has_room).then_some(now);
+        if !has_data || !has_room {
+            return None;
+        }
+        lost.or_else(|| {
+            self.sent.push_back((self.writer.segment(bytes_max), State::Lost));
+            self.send_at = self.send_at.filter(|_| self.writer.bytes() > 0);
+            Some(self.sent.len() - 1)
+        })
+    }
+
+    /// The next packet to send, of at most `packet_bytes`. A segment needs `room` on the path, and
+    /// uses it up.
+    pub(crate) fn poll(
+        &mut self,
+        packet_bytes: usize,
+        room: &mut usize,
+        now: Instant,
+    ) -> Option<Packet> {
+        let place = self.next_segment(packet_bytes - self.limits.header_bytes, *room > 0, now);
+        if place.is_none() && self.ack_at.is_none_or(|at| at > now) {
+            return None;
+        }
+        self.number += 1;
+        let segment = place.map(|place| {
+            if self.timed.len() >= self.limits.window {
+                self.timed.pop_front();
+            }
+            self.timed.push_back((self.number, now));
+            *room = room.saturating_sub(self.limits.header_bytes + self.sent[place].0.len());
+            self.set_state(place, State::InFlight(self.number, now));
+            (self.first + place as u64, self.sent[place].0.clone())
+        });
+        let packet = Packet { number: self.number, segment, ..Packet::default() };
+        if place.is_some() && self.assembler.bitmap_bytes() > SHARED_BITMAP_BYTES {
+            return Some(packet);
+        }
+        (self.ack_at, self.unacknowledged) = (None, 0);
+        let (next, received) = (self.assembler.next(), self.assembler.bitmap());
+        Some(Packet { echo: self.echo, next, received, ..packet })
+    }
+
+    /// The bytes of the segments that are neither acknowledged nor known to be lost.
+    pub(crate) const fn in_flight(&self) -> usize {
+        self.in_flight
+    }
+
+    /// Whether it waits for room on its path.
+    pub(crate) const fn is_blocked(&self) -> bool {
+        self.blocked_at.is_some()
+    }
+
+    /// When to poll again, once [`poll`](Self::poll) has returned nothing.
+    pub(crate) fn due(&self) -> Option<Instant> {
+        let timeout = (!self.sent.is_empty()).then(|| self.timer + self.rto());
+        let recheck = self.blocked_at.map(|at| at + ROOM_RECHECK);
+        let has_window = self.sent.len() < self.limits.window;
+        let send = recheck.or_else(|| self.send_at.filter(|_| has_window));
+        [timeout, send, self.ack_at].into_iter().flatten().min()
+    }
+}

@@ -1,0 +1,138 @@
+//! The handles by which layers make calls and answer them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::{MemberId, TopicId};
+use tokio::sync::{mpsc, oneshot};
+
+use super::client::CallId;
+use super::server::Ticket;
+use super::service::{Caller, Connections, Service};
+use super::{CallError, Priority, Request};
+use crate::env;
+
+/// Calls that wait for a listener. Further ones are refused.
+const WAITING_MAX: usize = 4096;
+
+/// The calls to one service.
+pub(crate) type Listener = mpsc::Receiver<Incoming>;
+
+impl Connections {
+    /// Receives the calls to a service, in place of an earlier listener, from members that may
+    /// publish on this topic.
+    pub(crate) fn listen(&self, service: TopicId, topic: &str) -> Listener {
+        let (calls, listener) = mpsc::channel(WAITING_MAX);
+        let mut state = self.lock();
+        let mut ended = std::mem::take(&mut state.services);
+        if !state.is_closed {
+            let open = ended.iter().filter(|(_, it)| !it.calls.is_closed()).map(|(id, _)| *id);
+            let open: Vec<_> = open.filter(|id| *id != service).collect();
+            state.services.extend(open.iter().filter_map(|id| ended.remove_entry(id)));
+            state.services.insert(service, Service { topic: topic.into(), calls });
+        }
+        // Their queues may hold responders, which take the lock.
+        drop((state, ended));
+        listener
+    }
+
+    /// Begins a call.
+    pub(crate) fn call(self: &Arc<Self>, request: &Request) -> Call {
+        let (result, receiver) = oneshot::channel();
+        let (server, answer_topic) = (request.to, Arc::clone(&request.answer_topic));
+        let id = self.change(|state, now| {
+            let id = (!state.is_closed).then(|| state.endpoint.client.call(request, now))?;
+            state.callers.insert(id, Caller { server, answer_topic, result });
+            Some(id)
+        });
+        Call { connections: Arc::clone(self), server, id, result: receiver }
+    }
+
+    /// Makes a call that changes nothing at its server, and repeats it once after a reset.
+    pub(crate) async fn fetch(
+        self: Arc<Self>,
+        request: Request,
+        patience: Duration,
+    ) -> Result<Bytes, CallError> {
+        let first = self.call(&request).answer(patience).await;
+        match first {
+            Err(CallError::Reset) => self.call(&request).answer(patience).await,
+            result => result,
+        }
+    }
+}
+
+/// An open call. Dropping it cancels the call, but its request may still arrive.
+#[derive(Debug)]
+pub(crate) struct Call {
+    connections: Arc<Connections>,
+    server: MemberId,
+    /// `None` once it has ended.
+    id: Option<CallId>,
+    result: oneshot::Receiver<Result<Bytes, CallError>>,
+}
+
+impl Call {
+    /// Waits for the answer, until the call has been without progress for `patience` and a few
+    /// timeouts of its path. After a [timeout](CallError::Timeout) it is still open.
+    pub(crate) async fn answer(&mut self, patience: Duration) -> Result<Bytes, CallError> {
+        let Some(id) = self.id else { return Err(CallError::Unavailable) };
+        let mut wait = patience;
+        loop {
+            if let Some(result) = env::timeout(wait, &mut self.result).await {
+                self.id = None;
+                return result.unwrap_or(Err(CallError::Unavailable));
+            }
+            let (state, now) = (self.connections.lock(), self.connections.clock.monotonic());
+            let deadline = state.endpoint.client.deadline(self.server, id, patience);
+            wait = deadline.map_or(patience, |deadline| deadline.since(now));
+            if wait.is_zero() {
+                return Err(CallError::Timeout);
+            }
+        }
+    }
+}
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        let Some(id) = self.id else { return };
+        self.connections.change(|state, now| {
+            state.callers.remove(&id);
+            state.endpoint.client.cancel(self.server, id, now);
+        });
+    }
+}
+
+/// A call from another member.
+#[derive(Debug)]
+pub(crate) struct Incoming {
+    pub(crate) caller: MemberId,
+    pub(crate) request: Bytes,
+    pub(crate) responder: Responder,
+}
+
+/// Answers one call. Dropping it refuses the call.
+#[derive(Debug)]
+pub(crate) struct Responder {
+    connections: Arc<Connections>,
+    ticket: Ticket,
+    answer: Option<(Priority, Bytes)>,
+}
+
+impl Responder {
+    pub(super) const fn new(connections: Arc<Connections>, ticket: Ticket) -> Self {
+        Self { connections, ticket, answer: None }
+    }
+
+    pub(crate) fn respond(mut self, priority: Priority, answer: Bytes) {
+        self.answer = Some((priority, answer));
+    }
+}
+
+impl Drop for Responder {
+    fn drop(&mut self) {
+        let (ticket, answer) = (self.ticket, self.answer.take());
+        self.connections.change(|state, now| state.endpoint.server.respond(ticket, answer, now));
+    }
+}

@@ -1,0 +1,252 @@
+//! The answering end: it accepts connections, collects requests, and sends their answers.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::wire::Malformed;
+use spinglass_core::{Instant, MemberId, TopicId};
+use spinglass_crypto::KeyShare;
+
+use super::endpoint::Cx;
+use super::session::{INTERLEAVED, Session};
+use super::wire::{Data, Frame, Handshake, Kind, Role, Step};
+use super::{IDLE_MAX, Priority, REQUEST_BYTES_MAX, SILENCE_MAX};
+use crate::env;
+
+/// A further connection replaces the least recent one: of its member, or else of all.
+const MEMBER_CONNECTIONS_MAX: usize = 4;
+const CONNECTIONS_MAX: usize = 8192;
+/// A connection's calls that wait for their answers. Further ones are refused.
+const CALLS_MAX: usize = 8192;
+/// The same for the bytes of their requests, and for those of its answers that wait to be sent.
+const CONNECTION_BYTES_MAX: usize = 32 << 20;
+/// The same for the answers of all connections. If their buffers hold more, the largest are reset.
+const TOTAL_BYTES_MAX: usize = 256 << 20;
+/// An answer of this size needs no room, and no announcement in an idle lane.
+const SMALL_ANSWER_BYTES: usize = 512;
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A client, and its number for the connection.
+type ConnectionId = (MemberId, u64);
+
+/// Where the answer to a call goes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Ticket {
+    connection: ConnectionId,
+    call: u64,
+}
+
+impl Ticket {
+    pub(super) const fn caller(&self) -> MemberId {
+        self.connection.0
+    }
+}
+
+#[derive(Debug)]
+struct Connection {
+    session: Session,
+    /// The answer to the hello, until the client has used the connection.
+    welcome: Option<Handshake>,
+    heard: Instant,
+    /// The requests that have partly arrived.
+    partial: BTreeMap<u64, Vec<u8>>,
+    /// The calls that wait for their answers, with the sizes of their requests, and their sum.
+    open: BTreeMap<u64, usize>,
+    open_bytes: usize,
+}
+
+impl Connection {
+    /// Returns the service and the body of the request that a frame completes.
+    fn on_frame(
+        &mut self,
+        Frame { kind, call, bytes }: Frame,
+        now: Instant,
+    ) -> Result<Option<(TopicId, Bytes)>, Malformed> {
+        let mut request = self.partial.remove(&call).unwrap_or_default();
+        request.extend_from_slice(&bytes);
+        if request.len() > REQUEST_BYTES_MAX || self.partial.len() > 2 * INTERLEAVED {
+            return Err(Malformed);
+        }
+        match kind {
+            Kind::Part => _ = self.partial.insert(call, request),
+            Kind::Abort => {
+                self.end(call);
+                self.session.withdraw(call);
+            }
+            Kind::Last if self.open.contains_key(&call) => return Err(Malformed),
+            Kind::Last if self.open.len() >= CALLS_MAX || self.is_full() => self.refuse(call, now),
+            Kind::Last => {
+                let service = TopicId(*request.first_chunk().ok_or(Malformed)?);
+                self.open.insert(call, request.len());
+                self.open_bytes += request.len();
+                return Ok(Some((service, Bytes::from(request).slice(service.0.len()..))));
+            }
+        }
+        Ok(None)
+    }
+
+    const fn is_full(&self) -> bool {
+        self.open_bytes >= CONNECTION_BYTES_MAX
+    }
+
+    /// Returns whether the call was open.
+    fn end(&mut self, call: u64) -> bool {
+        self.open.remove(&call).map(|bytes| self.open_bytes -= bytes).is_some()
+    }
+
+    fn refuse(&mut self, call: u64, now: Instant) {
+        self.session.lane_mut(Priority::High).notify(Kind::Abort, call, now);
+    }
+
+    fn buffered_bytes(&self) -> usize {
+        self.session.buffered_bytes() + self.partial.values().map(Vec::len).sum::<usize>()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Server {
+    connections: BTreeMap<ConnectionId, Connection>,
+    /// Connections that may have something to send.
+    active: BTreeSet<ConnectionId>,
+    /// Those that clients have used since the last poll, and that are not known here.
+    unknown: BTreeSet<ConnectionId>,
+    /// Bytes of all answers that wait to be sent, at most.
+    queued_bytes: usize,
+    /// Requests, each with its service. The host empties this.
+    pub(super) requests: Vec<(Ticket, TopicId, Bytes)>,
+    sweep_at: Instant,
+}
+
+impl Server {
+    pub(super) fn on_hello(&mut self, from: MemberId, hello: &Handshake, cx: &mut Cx<'_>) {
+        let (id, Some(path)) = ((from, hello.connection), cx.network.path(from)) else { return };
+        if !self.connections.contains_key(&id) && hello.is_valid(from, cx.network.own()) {
+            self.make_room(from);
+            let share = KeyShare::from_seed(env::crypto::random_bytes());
+            let welcome = Handshake::new((Step::Welcome, id.1, share.public()), from, cx.signer);
+            let key = share.session_key(&hello.share);
+            let connection = Connection {
+                session: Session::new((Role::Server, id.1), key, path.rtt, cx.now),
+                welcome: Some(welcome),
+                heard: cx.now,
+                partial: BTreeMap::new(),
+                open: BTreeMap::new(),
+                open_bytes: 0,
+            };
+            self.connections.insert(id, connection);
+        }
+        if let Some(welcome) = self.connections.get(&id).and_then(|it| it.welcome.as_ref()) {
+            cx.send_handshake(path.address, welcome);
+        }
+    }
+
+    /// Unused connections go first, so that replayed hellos end none that is in use.
+    fn make_room(&mut self, member: MemberId) {
+        let rank = |(id, it): (&ConnectionId, &Connection)| (it.welcome.is_none(), it.heard, *id);
+        let own = self.connections.range((member, 0)..=(member, u64::MAX));
+        let oldest = if own.clone().count() >= MEMBER_CONNECTIONS_MAX {
+            own.map(rank).min()
+        } else if self.connections.len() >= CONNECTIONS_MAX {
+            self.connections.iter().map(rank).min()
+        } else {
+            None
+        };
+        oldest.into_iter().for_each(|(.., id)| drop(self.connections.remove(&id)));
+    }
+
+    pub(super) fn on_data(&mut self, from: MemberId, data: Data, datagram: &[u8], now: Instant) {
+        let id = (from, data.connection);
+        let Some(connection) = self.connections.get_mut(&id) else {
+            self.unknown.insert(id);
+            return;
+        };
+        if !connection.session.is_authentic(datagram) {
+            return;
+        }
+        (connection.welcome, connection.heard) = (None, now);
+        self.active.insert(id);
+        let handled = connection.session.receive(data, now).and_then(|frames| {
+            frames.into_iter().try_for_each(|frame| {
+                let ticket = Ticket { connection: id, call: frame.call };
+                let request = connection.on_frame(frame, now)?;
+                self.requests.extend(request.map(|(service, body)| (ticket, service, body)));
+                Ok(())
+            })
+        });
+        if handled.is_err() {
+            self.connections.remove(&id);
+        }
+    }
+
+    /// Answers a call that is still open, or refuses it if there is no answer or no room for it.
+    pub(super) fn respond(
+        &mut self,
+        Ticket { connection: id, call }: Ticket,
+        answer: Option<(Priority, Bytes)>,
+        now: Instant,
+    ) {
+        if self.queued_bytes >= TOTAL_BYTES_MAX {
+            self.queued_bytes = self.connections.values().map(|it| it.session.queued_bytes()).sum();
+        }
+        let Some(connection) = self.connections.get_mut(&id) else { return };
+        if !connection.end(call) {
+            return;
+        }
+        self.active.insert(id);
+        let has_room = self.queued_bytes < TOTAL_BYTES_MAX
+            && connection.session.queued_bytes() < CONNECTION_BYTES_MAX;
+        let is_small = answer.as_ref().is_some_and(|(_, it)| it.len() <= SMALL_ANSWER_BYTES);
+        let Some((priority, answer)) = answer.filter(|_| has_room || is_small) else {
+            return connection.refuse(call, now);
+        };
+        let (session, lane) = (&mut connection.session, Session::lane_for(priority, answer.len()));
+        if !is_small || !session.lane(lane).is_idle() {
+            // The client then waits for as long as the lane makes progress.
+            session.lane_mut(lane).notify(Kind::Part, call, now);
+        }
+        self.queued_bytes += answer.len();
+        session.send(lane, call, answer);
+    }
+
+    pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
+        if cx.now >= self.sweep_at {
+            self.sweep(cx.now);
+        }
+        for (member, connection) in std::mem::take(&mut self.unknown) {
+            if let Some(path) = cx.network.path(member) {
+                let reset = Handshake::new((Step::Reset, connection, [0; 32]), member, cx.signer);
+                cx.send_handshake(path.address, &reset);
+            }
+        }
+        let mut due = self.sweep_at;
+        self.active.retain(|id| {
+            let Some(Connection { session, .. }) = self.connections.get_mut(id) else {
+                return false;
+            };
+            let Some(path) = cx.network.path(id.0).filter(|_| session.silence() <= SILENCE_MAX)
+            else {
+                self.connections.remove(id);
+                return false;
+            };
+            session.transmit(path.address, cx);
+            session.due().map(|next| due = due.min(next)).is_some()
+        });
+        (!self.connections.is_empty()).then_some(due)
+    }
+
+    fn sweep(&mut self, now: Instant) {
+        self.sweep_at = now + SWEEP_INTERVAL;
+        self.connections.retain(|_, it| now < it.heard + IDLE_MAX + IDLE_MAX / 4);
+        let sizes = self.connections.iter().map(|(id, it)| (it.buffered_bytes(), *id));
+        let mut sizes: Vec<_> = sizes.filter(|(bytes, _)| *bytes > 0).collect();
+        sizes.sort_unstable();
+        let mut total = 0;
+        for (bytes, id) in sizes {
+            total += bytes;
+            if total > TOTAL_BYTES_MAX {
+                self.connections.remove(&id);
+            }
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! Connects the endpoint to a node. Handles change it under a lock, and the node's task drives it.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Waker};
+
+use bytes::Bytes;
+use spinglass_core::rules::Action;
+use spinglass_core::{Instant, MemberId, Node as CoreNode, Now, TopicId};
+use spinglass_crypto::SigningKey;
+use tokio::sync::{mpsc, oneshot};
+
+use super::client::CallId;
+use super::endpoint::{Cx, Endpoint, Network, Path, Transmit};
+use super::handles::{Incoming, Responder};
+use super::{CallError, Priority};
+use crate::runtime::clock::Clock;
+use crate::runtime::layer::{Layer, Next, Turn};
+
+/// Larger datagrams, as on loopback, would only make a lane's window hold more memory.
+const PACKET_BYTES_MAX: usize = 8 << 10;
+/// The most that a lane sends in one turn. Its datagrams share the core's outbox with probes.
+const TURN_BYTES_MAX: usize = 128 << 10;
+
+/// A caller that waits for an answer.
+#[derive(Debug)]
+pub(super) struct Caller {
+    pub(super) server: MemberId,
+    pub(super) answer_topic: Arc<str>,
+    pub(super) result: oneshot::Sender<Result<Bytes, CallError>>,
+}
+
+/// A layer that answers calls.
+#[derive(Debug)]
+pub(super) struct Service {
+    /// The rules must let a caller publish on this topic.
+    pub(super) topic: Arc<str>,
+    pub(super) calls: mpsc::Sender<Incoming>,
+}
+
+#[derive(Debug)]
+pub(super) struct State {
+    pub(super) endpoint: Endpoint,
+    pub(super) callers: BTreeMap<CallId, Caller>,
+    pub(super) services: BTreeMap<TopicId, Service>,
+    pub(super) is_closed: bool,
+    /// Whether a handle has changed something since the last turn.
+    is_changed: bool,
+    task: Option<Waker>,
+}
+
+/// The connections of one node.
+#[derive(Debug)]
+pub(crate) struct Connections {
+    state: Mutex<State>,
+    pub(super) clock: Clock,
+}
+
+impl Connections {
+    pub(crate) fn new(clock: Clock, seed: u64) -> Arc<Self> {
+        let state = State {
+            endpoint: Endpoint::new(seed),
+            callers: BTreeMap::new(),
+            services: BTreeMap::new(),
+            is_closed: false,
+            is_changed: false,
+            task: None,
+        };
+        Arc::new(Self { state: Mutex::new(state), clock })
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the state, and wakes the node's task.
+    pub(super) fn change<T>(&self, change: impl FnOnce(&mut State, Instant) -> T) -> T {
+        let mut state = self.lock();
+        let result = change(&mut state, self.clock.monotonic());
+        state.is_changed = true;
+        let task = state.task.take();
+        drop(state);
+        task.into_iter().for_each(Waker::wake);
+        result
+    }
+
+    /// Passes results to their callers and requests to their services, as far as the rules allow.
+    fn dispatch(self: &Arc<Self>, mut state: MutexGuard<'_, State>, network: &dyn Network) {
+        let State { endpoint: Endpoint { client, server }, callers, services, .. } = &mut *state;
+        for (id, result) in client.finished.drain(..) {
+            let Some(caller) = callers.remove(&id) else { continue };
+            let is_allowed =
+                |answer| network.may_publish(caller.server, &caller.answer_topic).then_some(answer);
+            let result = result.and_then(|answer| is_allowed(answer).ok_or(CallError::Refused));
+            // The caller may have stopped waiting.
+            let _ = caller.result.send(result);
+        }
+        let route = |(ticket, service, request)| {
+            let responder = Responder::new(Arc::clone(self), ticket);
+            let service = services.get(&service);
+            let service = service.filter(|it| network.may_publish(ticket.caller(), &it.topic));
+            let incoming = Incoming { caller: ticket.caller(), request, responder };
+            (service.map(|it| it.calls.clone()), incoming)
+        };
+        let routed: Vec<_> = server.requests.drain(..).map(route).collect();
+        // A responder that is dropped refuses its call, and takes the lock for that.
+        drop(state);
+        for (service, incoming) in routed {
+            if let Some(calls) = service {
+                drop(calls.try_send(incoming));
+            }
+        }
+    }
+}
+
+/// The connections' part in their node's event loop.
+#[derive(Debug)]
+pub(crate) struct ConnectionLayer {
+    connections: Arc<Connections>,
+    signer: Arc<SigningKey>,
+    /// Whether a lane waits for room on its path, which any turn may bring.
+    is_blocked: bool,
+    due: Option<Instant>,
+}
+
+impl ConnectionLayer {
+    pub(crate) fn new(connections: &Arc<Connections>, signer: &Arc<SigningKey>) -> Self {
+        let (connections, signer) = (Arc::clone(connections), Arc::clone(signer));
+        Self { connections, signer, is_blocked: false, due: None }
+    }
+
+    /// Handles datagrams, and whatever else is due. Returns those to send, and when to step again.
+    pub(crate) fn step(
+        &mut self,
+        received: Vec<(MemberId, Vec<u8>)>,
+        network: &dyn Network,
+        now: Instant,
+    ) -> (Vec<Transmit>, Option<Instant>) {
+        let mut state = self.connections.lock();
+        let is_due = self.is_blocked || self.due.is_some_and(|due| due <= now);
+        if !std::mem::take(&mut state.is_changed) && !is_due && received.is_empty() {
+            return (Vec::new(), self.due);
+        }
+        let (now, signer) = (self.connections.clock.monotonic(), &*self.signer);
+        let mut cx = Cx { now, signer, network, is_blocked: false, out: Vec::new() };
+        for (sender, payload) in received {
+            state.endpoint.receive(sender, &payload.into(), &mut cx);
+        }
+        self.due = state.endpoint.poll(&mut cx);
+        self.is_blocked = cx.is_blocked;
+        self.connections.dispatch(state, network);
+        (cx.out, self.due)
+    }
+}
+
+impl Network for (&CoreNode, Now) {
+    fn own(&self) -> MemberId {
+        self.0.id()
+    }
+
+    fn packet_bytes(&self) -> usize {
+        self.0.unsigned_bytes_max().min(PACKET_BYTES_MAX)
+    }
+
+    fn path(&self, to: MemberId) -> Option<Path> {
+        let address = self.0.address_of(to).filter(|_| to != self.0.id())?;
+        Some(Path { address, rtt: self.0.rtt(to) })
+    }
+
+    fn room(&self, to: SocketAddr, lane: Priority, in_flight: usize) -> usize {
+        self.0.unsigned_room(self.1, to, lane == Priority::High, in_flight).min(TURN_BYTES_MAX)
+    }
+
+    fn may_publish(&self, member: MemberId, topic: &str) -> bool {
+        self.0.allows(member, &Action::Publish(topic)) == Some(true)
+    }
+}
+
+impl Layer for ConnectionLayer {
+    fn poll(&mut self, cx: &Context<'_>) -> bool {
+        let mut state = self.connections.lock();
+        state.task.get_or_insert_with(|| cx.waker().clone());
+        state.is_changed
+    }
+
+    fn turn(&mut self, Turn { driver, now, .. }: &mut Turn<'_>) -> Next {
+        let received = std::iter::from_fn(|| driver.node_mut().poll_unsigned()).collect();
+        let (out, due) = self.step(received, &(driver.node(), *now), now.monotonic);
+        for (address, priority, payload) in out {
+            driver.send_unsigned(*now, address, priority == Priority::High, &payload);
+        }
+        Next::By(due)
+    }
+
+    fn close(&mut self) {
+        let mut state = self.connections.lock();
+        (state.is_closed, state.task) = (true, None);
+        state.callers.clear();
+        let services = std::mem::take(&mut state.services);
+        // Their queues may hold responders, which take the lock.
+        drop((state, services));
+    }
+}

@@ -1,0 +1,195 @@
+//! The datagrams of connections, and the frames in their lanes.
+//! `docs/internals/connections.md` has the format.
+
+use bytes::Bytes;
+use spinglass_core::MemberId;
+use spinglass_core::crypto::{Domain, PublicKey, Signature};
+use spinglass_core::wire::{Malformed, Put as _, Reader};
+use spinglass_crypto::{SESSION_TAG_BYTES, SessionKey, SigningKey};
+
+use super::Priority;
+use super::channel::{Packet, SHARED_BITMAP_BYTES};
+use crate::env;
+
+const SIGNING_DOMAIN: &[u8] = b"spinglass connection v1";
+/// Bytes of a data datagram beside its segment, at most, while its numbers are below 2^42.
+pub(super) const HEADER_BYTES_MAX: usize =
+    1 + 8 + 4 * 6 + 1 + SHARED_BITMAP_BYTES + SESSION_TAG_BYTES;
+/// The first byte of a data datagram is this, plus 2 from the server, plus 1 in the normal lane.
+const DATA: u8 = 4;
+
+/// The end of a connection that has sent a datagram.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Role {
+    Client,
+    Server,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    /// The client asks for a connection.
+    Hello,
+    /// The server accepts it.
+    Welcome,
+    /// The server does not know it.
+    Reset,
+}
+
+/// A signed datagram that begins or ends a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Handshake {
+    pub(super) step: Step,
+    /// Drawn by the client.
+    pub(super) connection: u64,
+    /// The sender's half of the key exchange.
+    pub(super) share: [u8; 32],
+    key: PublicKey,
+    signature: Signature,
+}
+
+impl Handshake {
+    pub(super) fn new(
+        (step, connection, share): (Step, u64, [u8; 32]),
+        recipient: MemberId,
+        signer: &SigningKey,
+    ) -> Self {
+        let (key, signature) = (signer.public_key(), Signature([0; 64]));
+        let unsigned = Self { step, connection, share, key, signature };
+        Self { signature: env::crypto::sign(signer, &unsigned.text(recipient)), ..unsigned }
+    }
+
+    fn text(&self, recipient: MemberId) -> Vec<u8> {
+        let (step, connection) = ([self.step as u8], self.connection.to_le_bytes());
+        [SIGNING_DOMAIN, &recipient.0, &step, &connection, &self.share].concat()
+    }
+
+    pub(super) fn is_valid(&self, sender: MemberId, recipient: MemberId) -> bool {
+        spinglass_crypto::hash(Domain::Member, &self.key.0).0 == sender.0
+            && env::crypto::verify(&self.key, &self.text(recipient), &self.signature)
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let (step, connection) = ([self.step as u8], self.connection.to_le_bytes());
+        [&step[..], &connection, &self.share, &self.key.0, &self.signature.0].concat()
+    }
+}
+
+/// A packet of one of a connection's lanes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Data {
+    pub(super) sender: Role,
+    pub(super) lane: Priority,
+    pub(super) connection: u64,
+    pub(super) packet: Packet,
+}
+
+impl Data {
+    fn encode(&self) -> Vec<u8> {
+        let Packet { number, echo, next, received, segment } = &self.packet;
+        let bytes = segment.as_ref().map_or(received.len(), |(_, bytes)| bytes.len());
+        let mut out = Vec::with_capacity(HEADER_BYTES_MAX + bytes);
+        out.put_u8(DATA + 2 * self.sender as u8 + self.lane as u8);
+        out.put_u64(self.connection);
+        for value in [*number, *echo, *next, received.len() as u64] {
+            out.put_varint(value);
+        }
+        out.put(received);
+        if let Some((index, bytes)) = segment {
+            out.put_varint(*index);
+            out.put(bytes);
+        }
+        out
+    }
+
+    pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
+        let mut out = self.encode();
+        let tag = key.tag(&out);
+        out.put(&tag);
+        out
+    }
+}
+
+/// Whether a data datagram has the tag that this key gives it.
+pub(super) fn is_authentic(datagram: &[u8], key: &SessionKey) -> bool {
+    datagram.split_last_chunk().is_some_and(|(text, tag)| key.verify(text, tag))
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Datagram {
+    Handshake(Handshake),
+    Data(Data),
+}
+
+impl Datagram {
+    /// Parses a datagram, without verifying it.
+    pub(super) fn parse(bytes: &Bytes) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        let (kind, connection) = (reader.u8()?, reader.u64()?);
+        if let Some(&step) = [Step::Hello, Step::Welcome, Step::Reset].get(usize::from(kind)) {
+            let (share, key) = (reader.array()?, PublicKey(reader.array()?));
+            let signature = Signature(reader.array()?);
+            let handshake = Handshake { step, connection, share, key, signature };
+            return reader.is_empty().then_some(Self::Handshake(handshake)).ok_or(Malformed);
+        }
+        let bits = kind.checked_sub(DATA).filter(|bits| *bits < 4).ok_or(Malformed)?;
+        let sender = if bits & 2 == 0 { Role::Client } else { Role::Server };
+        let lane = if bits & 1 == 0 { Priority::High } else { Priority::Normal };
+        let (text, _) = reader.rest().split_last_chunk::<SESSION_TAG_BYTES>().ok_or(Malformed)?;
+        let reader = &mut Reader::new(text);
+        let (number, echo, next) = (reader.varint()?, reader.varint()?, reader.varint()?);
+        let length = usize::try_from(reader.varint()?).map_err(|_| Malformed)?;
+        let received = reader.bytes(length)?.to_vec();
+        let segment = match reader.is_empty() {
+            true => None,
+            false => Some((reader.varint()?, bytes.slice_ref(reader.rest()))),
+        };
+        let packet = Packet { number, echo, next, received, segment };
+        Ok(Self::Data(Data { sender, lane, connection, packet }))
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// A part of a request or an answer. An empty one says that an answer waits for its turn.
+    Part,
+    /// Its last part.
+    Last,
+    /// The client has cancelled the call, or the server has refused it.
+    Abort,
+}
+
+/// A message in a lane.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Frame {
+    pub(super) kind: Kind,
+    pub(super) call: u64,
+    pub(super) bytes: Bytes,
+}
+
+impl Frame {
+    /// The encoding in two parts, so that the bytes are not copied.
+    pub(super) fn encode(self) -> (Vec<u8>, Bytes) {
+        let mut head = vec![self.kind as u8];
+        head.put_varint(self.call);
+        (head, self.bytes)
+    }
+
+    pub(super) fn parse(bytes: &Bytes) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        let kinds = [Kind::Part, Kind::Last, Kind::Abort];
+        let kind = *kinds.get(usize::from(reader.u8()?)).ok_or(Malformed)?;
+        Ok(Self { kind, call: reader.varint()?, bytes: bytes.slice_ref(reader.rest()) })
+    }
+}
+
+/// Parses bytes as a datagram and as a frame, and encodes what is valid again, for the fuzzer.
+pub(crate) fn reencode(bytes: &Bytes) -> impl Iterator<Item = Vec<u8>> {
+    let datagram = Datagram::parse(bytes).map(|datagram| match datagram {
+        Datagram::Handshake(handshake) => handshake.encode(),
+        Datagram::Data(data) => {
+            [&data.encode(), &bytes[bytes.len() - SESSION_TAG_BYTES..]].concat()
+        }
+    });
+    let frame = Frame::parse(bytes).map(Frame::encode);
+    datagram.into_iter().chain(frame.map(|(head, bytes)| [&head[..], &bytes].concat()))
+}
