@@ -1,71 +1,82 @@
-//! The store's client for agents without a replica: each call goes to an agent that has one.
+//! The store's client for agents without a replica: each call goes to an agent that has one, over a
+//! connection.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use spinglass_core::{Draft, MESSAGE_BYTES_MAX, MemberId, Node as CoreNode, TopicId};
-use tokio::sync::{Notify, oneshot};
+use bytes::Bytes;
+use spinglass_core::{MESSAGE_BYTES_MAX, MemberId};
+use tokio::sync::Notify;
 
 use super::codec;
-use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
-use super::server::{LONG_POLL, URGENT_BYTES};
+use super::legacy_calls::TopicCalls;
+use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
+use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
-use crate::env::{self, Instant, Scoped};
+use crate::connection::{CallError, Priority, Request};
+use crate::env::{self, Instant};
 use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
-use crate::pubsub::counter_header::with_count;
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::subscription::Subscription;
 
-/// The least time after which a call is sent again. It doubles each time.
-const RESEND_AFTER: Duration = Duration::from_millis(500);
-/// The time without an answer after which later calls go to another server. A lease has time for
-/// several such changes.
+/// The time after which a refused call is made again. It doubles each time, up to the second one.
+pub(super) const RETRY_AFTER: Duration = Duration::from_millis(500);
+pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(2);
+/// The time without progress, beside a few timeouts of the path, after which later calls go to
+/// another server. A lease has time for several such changes.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
-/// Round trips to the server that are added to it: the call, the server's commit, and one repair.
-const CALL_ROUND_TRIPS: u32 = 4;
 /// The time for which a change is still sent to its server. No other server may get it.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
-/// The time for which a transfer extends these. A change's last copy then still reaches its server
-/// while that has the result.
-const TRANSFER_TIMEOUT: Duration = Duration::from_secs(40);
+/// The time by which a repeated call must have ended: its server forgets a result after a minute.
+const REPEAT_TIMEOUT: Duration = Duration::from_secs(40);
 
-type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
+/// The times that a call may take without progress.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Patience {
+    pub(super) started: Instant,
+    /// Until its server is suspect.
+    pub(super) suspect: Duration,
+    /// Until it fails.
+    pub(super) fail: Duration,
+}
 
-/// Sends calls and matches their answers.
+impl Patience {
+    fn of(call: &Call) -> Self {
+        let suspect = match call {
+            Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => LONG_POLL + SUSPECT_AFTER,
+            Call::Page { .. } | Call::See(View::Prefix(..)) => 4 * SUSPECT_AFTER,
+            Call::Change(_) | Call::See(_) | Call::Alive(_) => SUSPECT_AFTER,
+        };
+        let fail = if matches!(call, Call::Change(_)) { CHANGE_TIMEOUT } else { suspect };
+        Self { started: Instant::now(), suspect, fail }
+    }
+}
+
+/// Numbers the calls of an agent.
 #[derive(Debug)]
 pub(super) struct Client {
     calls: Group,
-    /// The topic of large answers.
-    answers: TopicId,
+    /// The topic on which a server needs the right to publish.
+    answers: Arc<str>,
     next: AtomicU64,
-    waiting: Mutex<Waiting>,
     /// Notified when a server becomes suspect.
     suspicion: Arc<Notify>,
-    _receiver: Scoped,
+    legacy: Arc<TopicCalls>,
 }
 
 impl Client {
     pub(super) fn new(node: &NodeHandle, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
-        let topic = node.topic(ANSWERS).for_member(own);
-        let answers = topic.subscribe();
-        Arc::new_cyclic(|client| Self {
+        let answers = node.topic(ANSWERS).for_member(own);
+        Arc::new(Self {
             calls: node.topic(CALLS),
-            answers: topic.topic(),
+            answers: answers.name().into(),
             // Calls of this agent's earlier runs must not be taken for later ones.
             next: AtomicU64::new(env::random() >> 1),
-            waiting: Mutex::default(),
             suspicion,
-            _receiver: Scoped::spawn(receive(Weak::clone(client), answers)),
+            legacy: TopicCalls::new(answers.subscribe()),
         })
-    }
-
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A connection to a run of a server's replica; run 0 for a released agent.
@@ -75,39 +86,13 @@ impl Client {
     }
 }
 
-async fn receive(client: Weak<Client>, mut answers: Subscription) {
-    while let Some(event) = answers.next().await {
-        let Some(client) = client.upgrade() else { continue };
-        match event {
-            Event::Message(message) => {
-                let Some((id, answer)) = Answer::read(&message.payload) else { continue };
-                let mut waiting = client.waiting();
-                if waiting.get(&id).is_some_and(|(server, _)| *server == message.stream.sender) {
-                    let _ = waiting.remove(&id).map(|(_, caller)| caller.send(answer));
-                }
-            }
-            Event::MemberDown { id, .. } => client.waiting().retain(|_, (server, _)| *server != id),
-            _ => (),
-        }
-    }
-}
-
-/// Forgets a call, also when its caller is cancelled.
-struct Pending<'a>(&'a Client, u64);
-
-impl Drop for Pending<'_> {
-    fn drop(&mut self) {
-        self.0.waiting().remove(&self.1);
-    }
-}
-
 /// A connection to one server: cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct Remote {
     client: Arc<Client>,
     pub(super) server: MemberId,
     pub(super) run: u64,
-    calls: Group,
+    pub(super) calls: Group,
     is_suspect: Arc<AtomicBool>,
 }
 
@@ -131,60 +116,66 @@ impl Remote {
     /// Calls the server. It executes a change once, however often that is sent.
     pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
         let id = self.client.next.fetch_add(1, Ordering::Relaxed);
-        let draft = with_count(Draft::from(call.encode(id)), REPLICA, self.run);
-        if draft.payload.len() > MESSAGE_BYTES_MAX {
-            return Err(OrderedError::TooLarge(draft.payload.len()));
+        let (patience, call) = (Patience::of(&call), call.encode(id));
+        if call.len() > MESSAGE_BYTES_MAX {
+            return Err(OrderedError::TooLarge(call.len()));
         }
-        let (patience, limit) = match call {
-            Call::Change(_) => (SUSPECT_AFTER, CHANGE_TIMEOUT),
-            Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => {
-                (LONG_POLL + SUSPECT_AFTER, Duration::ZERO)
-            }
-            Call::Page { .. } | Call::See(View::Prefix(..)) => (4 * SUSPECT_AFTER, Duration::ZERO),
-            Call::See(_) | Call::Alive(_) => (SUSPECT_AFTER, Duration::ZERO),
+        let mut pending = self.client.legacy.register(id, self.server);
+        let result = tokio::select! {
+            biased;
+            result = self.call(&call, patience) => result,
+            () = pending.server_down() => Err(CallError::Reset),
         };
-        let (caller, mut answered) = oneshot::channel();
-        self.client.waiting().insert(id, (self.server, caller));
-        let _pending = Pending(&self.client, id);
-        let (first_sent, mut wait) = (Instant::now(), RESEND_AFTER);
-        let (mut begun, mut is_in_transit) = (first_sent, false);
-        loop {
-            if !is_in_transit {
-                self.calls.publish(draft.clone()).await.map_err(|_| self.suspect())?;
-            }
-            match env::timeout(wait, &mut answered).await {
-                Some(Ok(Answer::Failed) | Err(_)) => break,
-                Some(Ok(answer)) => return Ok(answer),
-                None => (),
-            }
-            is_in_transit =
-                first_sent.elapsed() < TRANSFER_TIMEOUT && self.is_in_transit(&call, &draft).await;
-            if is_in_transit {
-                begun = Instant::now();
-                continue;
-            }
-            let timeout = self.calls.shared().timeout_of(self.server).await;
-            let patience = patience + timeout * CALL_ROUND_TRIPS;
-            if begun.elapsed() >= patience.max(limit) {
-                break;
-            } else if begun.elapsed() >= patience {
-                drop(self.suspect());
-            }
-            wait = (2 * wait).min(4 * RESEND_AFTER).max(timeout);
-        }
-        Err(self.suspect())
+        let answer = match result {
+            Ok(bytes) => Answer::read(&bytes).map(|(_, answer)| answer),
+            Err(CallError::Unavailable) => pending.ask(self, call, patience).await,
+            Err(_) => None,
+        };
+        answer.filter(|answer| *answer != Answer::Failed).ok_or_else(|| self.suspect())
     }
 
-    /// Whether a large call is still leaving, or a large answer still arriving, over a full path.
-    /// A copy would only delay it.
-    async fn is_in_transit(&self, call: &Call, draft: &Draft) -> bool {
-        let is_large = draft.payload.len() > URGENT_BYTES;
-        let may_be_large = matches!(call, Call::See(_) | Call::Page { .. } | Call::Changes { .. });
-        let (calls, answers, server) = (self.calls.topic(), self.client.answers, self.server);
-        let check = move |node: &CoreNode| {
-            is_large && node.is_sending(calls) || may_be_large && node.is_arriving(answers, server)
+    /// Makes a call over the connection, and again if that is reset or the server is not ready.
+    async fn call(&self, call: &Bytes, patience: Patience) -> Result<Bytes, CallError> {
+        if self.is_released() {
+            return Err(CallError::Unavailable);
+        }
+        let request = Request {
+            to: self.server,
+            service: self.calls.topic(),
+            answer_topic: Arc::clone(&self.client.answers),
+            priority: Priority::High,
+            body: [&self.run.to_le_bytes()[..], call].concat().into(),
+            answer_bytes_max: 2 * MESSAGE_BYTES_MAX,
         };
-        (is_large || may_be_large) && self.calls.shared().inspect(check).await == Some(true)
+        let (mut result, mut wait) = (self.attempt(&request, patience).await, Duration::ZERO);
+        while let Err(error @ (CallError::Reset | CallError::Refused)) = result {
+            // Only a first reset needs no pause.
+            wait = if error == CallError::Refused { wait.max(RETRY_AFTER) } else { wait };
+            env::sleep(wait).await;
+            wait = (2 * wait).clamp(RETRY_AFTER, RETRY_AFTER_MAX);
+            let elapsed = patience.started.elapsed();
+            if elapsed >= patience.fail {
+                break;
+            } else if elapsed >= patience.suspect {
+                drop(self.suspect());
+            }
+            let repeated = env::timeout(
+                REPEAT_TIMEOUT.saturating_sub(elapsed),
+                self.attempt(&request, patience),
+            );
+            result = repeated.await.unwrap_or(Err(CallError::Timeout));
+        }
+        result
+    }
+
+    async fn attempt(&self, request: &Request, patience: Patience) -> Result<Bytes, CallError> {
+        let mut call = self.calls.shared().connections.call(request);
+        let result = call.answer(patience.suspect).await;
+        if result != Err(CallError::Timeout) || patience.fail <= patience.suspect {
+            return result;
+        }
+        drop(self.suspect());
+        call.answer(patience.fail).await
     }
 
     /// Reads a part of the state. Returns also whether there is more.

@@ -24,6 +24,7 @@ mod history;
 mod identity;
 mod leases;
 mod legacy;
+mod legacy_calls;
 mod locks;
 mod options;
 mod placement;

@@ -20,7 +20,8 @@
 //!  7 compacted  the history, or the pinned snapshot, is gone
 //! ```
 //!
-//! Released agents know the kinds up to 4. Newer ones add the header [`REPLICA`].
+//! On a connection, a call follows the u64 that the header [`REPLICA`] has on a topic. Agents
+//! before `be049dba` know only the kinds up to 4, and send no such header.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 

@@ -4,22 +4,23 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bytes::Bytes;
-use spinglass_core::{Draft, MemberId, Message};
+use bytes::{Buf as _, Bytes};
+use spinglass_core::MemberId;
 use tokio::sync::mpsc;
 
 use super::codec;
 use super::command::{Change, Changed, Extended};
+use super::legacy_calls::AnswerTopics;
 use super::replica::{PAGE_BYTES, Replica};
-use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
+use super::rpc::{Answer, CALLS, Call, REPLICA, View};
 use super::signals::Watcher;
 use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
+use crate::connection::{Incoming, Priority, Responder};
 use crate::env::{self, Instant, Scoped};
 use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
 use crate::pubsub::counter_header::count_of;
 use crate::pubsub::event::Event;
-use crate::pubsub::group::Group;
 
 /// The longest time until the answer to a call that waits for something.
 pub(super) const LONG_POLL: Duration = Duration::from_secs(3);
@@ -34,10 +35,6 @@ const RESULTS_MAX: usize = 1 << 18;
 /// Snapshots that callers read page by page.
 const PINNED_MAX: usize = 64;
 const PINNED_FOR: Duration = Duration::from_secs(30);
-/// Callers whose topic is remembered. When there are more, all are forgotten.
-const CALLERS_MAX: usize = 4_096;
-/// Answers up to this size overtake other messages.
-pub(super) const URGENT_BYTES: usize = 32 << 10;
 
 /// A caller, and the number of its call or snapshot.
 type Id = (MemberId, u64);
@@ -45,15 +42,23 @@ type Id = (MemberId, u64);
 /// Pinned snapshots with their revisions, and when each was last read.
 type Pinned = Arc<Mutex<BTreeMap<Id, (Position, Entries, Instant)>>>;
 
+/// A call that is being executed.
+struct Running {
+    is_change: bool,
+    /// The connection of its last copy. `None` if that came on the topic.
+    responder: Option<Responder>,
+    _task: Scoped,
+}
+
 pub(super) struct Server {
     node: NodeHandle,
     replica: Replica,
-    /// Calls that are being executed, and whether each is a change.
-    running: BTreeMap<Id, (bool, Scoped)>,
+    running: BTreeMap<Id, Running>,
     results: BTreeMap<Id, Bytes>,
     results_by_age: VecDeque<(Instant, Id)>,
-    /// The topics of answers, by caller.
-    callers: BTreeMap<MemberId, Group>,
+    /// Whether any call has been executed.
+    is_used: bool,
+    topics: AnswerTopics,
     pinned: Pinned,
     /// In a legacy store, the callers' sessions: each one's lock, and its last renewal.
     sessions: BTreeMap<Id, (String, Instant)>,
@@ -67,7 +72,8 @@ impl Server {
             running: BTreeMap::new(),
             results: BTreeMap::new(),
             results_by_age: VecDeque::new(),
-            callers: BTreeMap::new(),
+            is_used: false,
+            topics: AnswerTopics::default(),
             pinned: Pinned::default(),
             sessions: BTreeMap::new(),
         }
@@ -75,44 +81,58 @@ impl Server {
 
     /// Answers until it is cancelled, or the node is gone.
     pub(super) async fn run(mut self) {
-        let mut calls = self.node.topic(CALLS).for_member(self.replica.own).subscribe();
+        let topic = self.node.topic(CALLS).for_member(self.replica.own);
+        let mut calls = topic.shared().connections.listen(topic.topic(), topic.name());
+        let mut published = topic.subscribe();
         let (done, mut answers) = mpsc::unbounded_channel();
         let mut sweep = env::sleep(Duration::ZERO);
         loop {
             tokio::select! {
                 biased;
-                () = &mut sweep, if !self.callers.is_empty() || !self.running.is_empty() => {
+                () = &mut sweep, if self.is_used => {
                     self.sweep();
                     sweep = env::sleep(Duration::from_secs(1));
                 }
                 Some((id, answer)) = answers.recv() => self.finish(id, &answer),
-                event = calls.next() => match event {
-                    Some(Event::Message(message)) => self.begin(&message, &done),
+                event = published.next() => match event {
+                    Some(Event::Message(message)) => {
+                        let (caller, run) = (message.stream.sender, count_of(&message, REPLICA));
+                        self.begin((caller, None), (run, &message.payload), &done);
+                    }
                     Some(_) => (),
                     None => return,
                 },
+                Some(Incoming { caller, mut request, responder }) = calls.recv() => {
+                    let run = request.try_get_u64_le().ok();
+                    self.begin((caller, Some(responder)), (run, &request), &done);
+                }
             }
         }
     }
 
-    fn begin(&mut self, message: &Message, done: &mpsc::UnboundedSender<(Id, Answer)>) {
-        let caller = message.stream.sender;
-        let Some((number, call)) = Call::read(&message.payload) else { return };
+    /// Begins a call for a `run` of the replica. One that is dropped here is made again.
+    fn begin(
+        &mut self,
+        (caller, responder): (MemberId, Option<Responder>),
+        (run, bytes): (Option<u64>, &Bytes),
+        done: &mpsc::UnboundedSender<(Id, Answer)>,
+    ) {
+        let Some((number, call)) = Call::read(bytes) else { return };
         let (id, is_change) = ((caller, number), matches!(call, Call::Change(_)));
         if let Some(result) = self.results.get(&id) {
-            return self.send(caller, result.clone());
-        }
-        let is_full =
-            self.running.len() >= CALLS_MAX || is_change && self.results.len() >= RESULTS_MAX;
-        if self.running.contains_key(&id) || is_full {
+            return self.send(caller, responder, result.clone());
+        } else if let Some(running) = self.running.get_mut(&id) {
+            running.responder = responder;
             return;
         }
-        if count_of(message, REPLICA).is_some_and(|run| run != self.replica.run) {
-            return self.send(caller, Answer::Failed.encode(number));
+        if self.running.len() >= CALLS_MAX || is_change && self.results.len() >= RESULTS_MAX {
+            return;
+        }
+        if run.is_some_and(|run| run != self.replica.run) {
+            return self.send(caller, responder, Answer::Failed.encode(number));
         }
         let is_closed = |state: &State| state.identity.as_ref().is_some_and(|it| !it.is_open);
         if self.replica.index().is_none() || self.replica.read(is_closed) {
-            // The caller sends it again.
             return;
         }
         self.note_sessions(caller, &call);
@@ -122,16 +142,18 @@ impl Server {
             let answer = execute(&replica, (&pinned, caller), call).await;
             let _ = done.send((id, answer.unwrap_or(Answer::Failed)));
         });
-        self.running.insert(id, (is_change, task));
+        self.running.insert(id, Running { is_change, responder, _task: task });
+        self.is_used = true;
     }
 
     fn finish(&mut self, id: Id, answer: &Answer) {
+        let Some(Running { is_change, responder, .. }) = self.running.remove(&id) else { return };
         let bytes = answer.encode(id.1);
-        if self.running.remove(&id).is_some_and(|(is_change, _)| is_change) {
+        if is_change {
             self.results.insert(id, bytes.clone());
             self.results_by_age.push_back((Instant::now(), id));
         }
-        self.send(id.0, bytes);
+        self.send(id.0, responder, bytes);
     }
 
     fn note_sessions(&mut self, caller: MemberId, call: &Call) {
@@ -184,16 +206,11 @@ impl Server {
         });
     }
 
-    fn send(&mut self, caller: MemberId, answer: Bytes) {
-        if self.callers.len() >= CALLERS_MAX {
-            self.callers.clear();
+    fn send(&mut self, caller: MemberId, responder: Option<Responder>, answer: Bytes) {
+        match responder {
+            Some(responder) => responder.respond(Priority::High, answer),
+            None => self.topics.send(&self.node, caller, answer),
         }
-        let node = &self.node;
-        let topic =
-            self.callers.entry(caller).or_insert_with(|| node.topic(ANSWERS).for_member(caller));
-        let topic = if answer.len() <= URGENT_BYTES { &topic.for_all() } else { topic };
-        // If there is no space, the caller asks again.
-        drop(topic.try_publish(Draft::from(answer)));
     }
 }
 

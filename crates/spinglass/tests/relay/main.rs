@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use spinglass::{
     Builder, Event, GroupKeys, MemberId, Node, PathChoice, PolicyFile, RelayError, SigningKey,
-    StartError, Value, ZonePath,
+    StartError, Store, StoreOptions, Value, VotingRole, ZonePath,
 };
 use spinglass_core::Reject;
 use spinglass_core::record::Entry;
@@ -174,6 +174,26 @@ async fn a_member_behind_a_relay_is_a_member_like_others() {
     assert_eq!((counters.admitted, counters.ended, counters.refused), (1, 0, 0));
     assert!(counters.datagrams_in > 20 && counters.datagrams_out > 20, "{counters:?}");
     assert_eq!((counters.foreign, counters.barred), (0, 0), "{counters:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_connection_passes_through_a_relay() {
+    let tls = Tls::new("connection");
+    let relay = Running::for_group(&tls).await;
+    let server = member().start().await.expect("it starts");
+    let store = Store::with_options(&server, StoreOptions::default().expect(1));
+    let value = vec![7; 1_000_000];
+    patiently("to write", store.set("large", value.clone(), None)).await.expect("it is stored");
+    let inside =
+        relayed(&relay, &tls).seeds([server.local_addr()]).start().await.expect("it starts");
+    let client = Store::with_options(&inside, StoreOptions::default().role(VotingRole::Client));
+    patiently("to connect", client.get("small")).await.expect("it is read");
+    let before = server.stats().await.protocol.packets_published;
+    let entry = patiently("to read", client.get("large")).await.expect("it is read");
+    assert!(entry.expect("it is there").value == value);
+    let published = server.stats().await.protocol.packets_published - before;
+    assert!(published < 400, "the value has come on a topic, in {published} packets");
+    assert_eq!(inside.stats().await.runtime.datagrams_direct, 0);
 }
 
 /// Waits until a member's address meets a condition.

@@ -1,0 +1,130 @@
+//! Calls and answers on topics, as released agents send them. Others use them only while no
+//! connection to the server can be opened.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+use bytes::Bytes;
+use spinglass_core::{Draft, MemberId};
+use tokio::sync::oneshot;
+
+use super::client::{Patience, RETRY_AFTER, RETRY_AFTER_MAX, Remote};
+use super::rpc::{ANSWERS, Answer, REPLICA};
+use crate::env::{self, Scoped};
+use crate::node::NodeHandle;
+use crate::pubsub::counter_header::with_count;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
+
+/// Timeouts of the path that a call may take: the call, the server's commit, and one repair.
+const CALL_TIMEOUTS: u32 = 4;
+/// Callers whose topic a server remembers. When there are more, all are forgotten.
+const CALLERS_MAX: usize = 4_096;
+/// Answers up to this size overtake other messages.
+const URGENT_BYTES: usize = 32 << 10;
+
+type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
+
+/// Matches answers to the calls of a client.
+#[derive(Debug)]
+pub(super) struct TopicCalls {
+    waiting: Mutex<Waiting>,
+    _receiver: Scoped,
+}
+
+impl TopicCalls {
+    pub(super) fn new(answers: Subscription) -> Arc<Self> {
+        Arc::new_cyclic(|calls| Self {
+            waiting: Mutex::default(),
+            _receiver: Scoped::spawn(receive(Weak::clone(calls), answers)),
+        })
+    }
+
+    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn register(&self, id: u64, server: MemberId) -> Pending<'_> {
+        let (caller, answered) = oneshot::channel();
+        self.waiting().insert(id, (server, caller));
+        Pending { calls: self, id, answered }
+    }
+}
+
+async fn receive(calls: Weak<TopicCalls>, mut answers: Subscription) {
+    while let Some(event) = answers.next().await {
+        let Some(calls) = calls.upgrade() else { continue };
+        match event {
+            Event::Message(message) => {
+                let Some((id, answer)) = Answer::read(&message.payload) else { continue };
+                let mut waiting = calls.waiting();
+                if waiting.get(&id).is_some_and(|(server, _)| *server == message.stream.sender) {
+                    let _ = waiting.remove(&id).map(|(_, caller)| caller.send(answer));
+                }
+            }
+            Event::MemberDown { id, .. } => calls.waiting().retain(|_, (server, _)| *server != id),
+            _ => (),
+        }
+    }
+}
+
+/// A call. It is forgotten when this is dropped.
+pub(super) struct Pending<'a> {
+    calls: &'a TopicCalls,
+    id: u64,
+    answered: oneshot::Receiver<Answer>,
+}
+
+impl Pending<'_> {
+    /// Waits until the server is declared down, while the call is not on its topic.
+    pub(super) async fn server_down(&mut self) {
+        let _ = (&mut self.answered).await;
+    }
+
+    /// Publishes the call until it is answered.
+    pub(super) async fn ask(
+        &mut self,
+        remote: &Remote,
+        call: Bytes,
+        Patience { started, suspect, fail }: Patience,
+    ) -> Option<Answer> {
+        let (draft, mut wait) = (with_count(Draft::from(call), REPLICA, remote.run), RETRY_AFTER);
+        loop {
+            remote.calls.publish(draft.clone()).await.ok()?;
+            if let Some(answer) = env::timeout(wait, &mut self.answered).await {
+                return answer.ok();
+            }
+            let timeout = remote.calls.shared().timeout_of(remote.server).await;
+            let suspect = suspect + timeout * CALL_TIMEOUTS;
+            if started.elapsed() >= suspect.max(fail) {
+                return None;
+            } else if started.elapsed() >= suspect {
+                drop(remote.suspect());
+            }
+            wait = (2 * wait).min(RETRY_AFTER_MAX).max(timeout);
+        }
+    }
+}
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        self.calls.waiting().remove(&self.id);
+    }
+}
+
+/// The topics on which a server answers, by caller.
+#[derive(Default)]
+pub(super) struct AnswerTopics(BTreeMap<MemberId, Group>);
+
+impl AnswerTopics {
+    pub(super) fn send(&mut self, node: &NodeHandle, caller: MemberId, answer: Bytes) {
+        if self.0.len() >= CALLERS_MAX {
+            self.0.clear();
+        }
+        let topic = self.0.entry(caller).or_insert_with(|| node.topic(ANSWERS).for_member(caller));
+        let topic = if answer.len() <= URGENT_BYTES { &topic.for_all() } else { topic };
+        // If there is no space, the caller asks again.
+        drop(topic.try_publish(Draft::from(answer)));
+    }
+}
