@@ -15,6 +15,8 @@
 //! 9 credit    state 16, until u64, and to resume: from u64
 //! 10 wait     as lacks, then milliseconds u32: a large response is on its way
 //! ```
+//!
+//! `lacks` and `wants` are also the requests of calls, whose answers replace 4, 6, 9 and 10.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use spinglass_core::crypto::{Domain, PublicKey, Signature as Signed};
@@ -24,7 +26,7 @@ use spinglass_order::{
     Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec,
 };
 
-use super::snapshot_window::Credit;
+use super::legacy::Credit;
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]

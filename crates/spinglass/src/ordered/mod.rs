@@ -27,9 +27,11 @@
 
 mod application;
 mod builder;
+mod calls;
 mod control;
 mod engine;
 mod gate;
+mod legacy;
 mod outgoing;
 mod payloads;
 mod pending;
@@ -43,9 +45,7 @@ mod rights;
 mod round_trips;
 mod runs;
 mod sequence;
-mod snapshot_pacing;
 mod snapshot_transfer;
-mod snapshot_window;
 mod snapshot_writer;
 mod task;
 mod wal_buffer;

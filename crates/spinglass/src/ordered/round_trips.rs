@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use spinglass_core::{Driver, MemberId, Now, TopicId};
+use spinglass_core::{Driver, MemberId, Now};
 use spinglass_order::{Protocol, RoundTrips};
 
 use super::snapshot_transfer::core_id;
-use crate::node::Shared;
+use crate::pubsub::group::Group;
 
 /// The time between two readings of the core's measurements.
 const READ_INTERVAL: Duration = Duration::from_millis(500);
@@ -28,8 +28,6 @@ pub(super) struct Reading {
     pub(super) round_trips: RoundTrips,
     /// The members whose messages are coming in over a full path, while this one lacks some.
     pub(super) arriving: Vec<MemberId>,
-    /// Whether a large response does.
-    pub(super) is_response_arriving: bool,
 }
 
 /// The members that one member waits for.
@@ -42,14 +40,12 @@ struct Peers {
 }
 
 impl RoundTripMeter {
-    /// A new reading, if one is due. The topics are those of the group's messages, and of large
-    /// responses to this member.
+    /// A new reading, if one is due.
     pub(super) async fn read(
         &mut self,
         now: Duration,
         protocol: &Protocol,
-        [messages, responses]: [TopicId; 2],
-        shared: &Shared,
+        group: &Group,
     ) -> Option<Reading> {
         // The probes then show at once which keepers are gone.
         let had_leader = std::mem::replace(&mut self.has_leader, protocol.has_leader());
@@ -65,14 +61,14 @@ impl RoundTripMeter {
         let is_behind = protocol.latest().at.index > protocol.delivered().at.index;
         let members = protocol.latest().members.iter().take_while(|_| is_behind);
         let mut members: Vec<MemberId> = members.map(|member| core_id(member.life)).collect();
+        let messages = group.topic();
         let read = move |driver: &mut Driver, now| {
             let (round_trips, is_complete) = peers.measure(driver, now, probes);
             let node = driver.node();
-            let is_response_arriving = members.iter().any(|it| node.is_arriving(responses, *it));
             members.retain(|member| node.is_arriving(messages, *member));
-            (Reading { round_trips, arriving: members, is_response_arriving }, is_complete)
+            (Reading { round_trips, arriving: members }, is_complete)
         };
-        let (reading, is_complete) = shared.act(read).await?;
+        let (reading, is_complete) = group.shared().act(read).await?;
         if probes {
             // A probe may be lost, or a keeper's address not be known yet.
             let pause = if is_complete { IDLE_PROBE_INTERVAL } else { READ_INTERVAL * 4 };

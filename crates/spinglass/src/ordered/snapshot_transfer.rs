@@ -1,37 +1,26 @@
-//! Transfers snapshots between members, in chunks.
+//! The snapshots that this member offers to others. Each is the answer to one call.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use spinglass_core::crypto::Domain;
+use spinglass_order::Life;
 use spinglass_order::message::StateName;
-use spinglass_order::{Index, Life, MemberId};
 
-use super::control::ControlMessage;
 use super::position::Position;
-use super::snapshot_window::{Credit, Window};
 
 /// The largest state.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
-/// The most bytes in one control message.
-pub(super) const PART_BYTES: usize = 64 << 10;
+/// A snapshot of this size needs no thread, and its transfers are not counted.
+pub(super) const SMALL_BYTES: usize = 64 << 10;
 /// Snapshots retained for other members. A member that asks later gets a newer one.
 const MADE_MAX: usize = 2;
-/// Maximum concurrent outgoing transfers. Further members retry.
-const SENT_MAX: usize = 8;
-/// The same for states that fit one control message: all members of a group may join at once.
-const SMALL_SENT_MAX: usize = 256;
-/// A transfer times out after this long without a chunk.
-const PATIENCE: Duration = Duration::from_secs(5);
-
-/// This member's snapshots, and the transfers in progress.
-#[derive(Debug, Default)]
-pub(super) struct SnapshotTransfer {
-    made: VecDeque<(StateName, Bytes)>,
-    sent: VecDeque<Sent>,
-    fetched: Option<Fetched>,
-}
+/// Maximum concurrent outgoing transfers, apart from small ones. Further members retry.
+pub(super) const SENT_MAX: usize = 8;
+/// A transfer fails after this long without progress.
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// A snapshot's name and its wire form, which begins with the position of its last message.
 #[derive(Debug, PartialEq, Eq)]
@@ -48,132 +37,49 @@ impl EncodedSnapshot {
     }
 }
 
-/// An outgoing transfer.
-#[derive(Debug)]
-struct Sent {
-    to: MemberId,
-    root: [u8; 16],
+#[derive(Debug, Default)]
+pub(super) struct Snapshots {
+    made: VecDeque<(StateName, Bytes)>,
+    /// Each large transfer holds a clone.
+    transfers: Arc<()>,
+}
+
+/// A snapshot that counts as a transfer until its last part has left.
+struct Transfer {
     state: Bytes,
-    next: usize,
-    /// The end of the receiver's credit, and when it last granted any.
-    until: usize,
-    credited: Duration,
+    _counted: Arc<()>,
 }
 
-/// An incoming transfer.
-#[derive(Debug)]
-struct Fetched {
-    at: Index,
-    state: StateName,
-    bytes: BytesMut,
-    deadline: Duration,
-    window: Option<Window>,
+impl AsRef<[u8]> for Transfer {
+    fn as_ref(&self) -> &[u8] {
+        &self.state
+    }
 }
 
-impl SnapshotTransfer {
+impl Snapshots {
     pub(super) fn keep(&mut self, EncodedSnapshot(name, state): EncodedSnapshot) -> StateName {
         self.made.truncate(MADE_MAX - 1);
         self.made.push_front((name, state));
         name
     }
 
-    /// Starts to fetch a snapshot from the member that offers it.
-    pub(super) fn fetch(&mut self, now: Duration, at: Index, state: StateName) -> ControlMessage {
-        let deadline = now + PATIENCE;
-        let window = (state.bytes > PART_BYTES as u64).then(Window::default);
-        self.fetched = Some(Fetched { at, state, bytes: BytesMut::new(), deadline, window });
-        ControlMessage::Wants(state.root)
+    pub(super) fn get(&self, root: [u8; 16]) -> Option<&Bytes> {
+        self.made.iter().find(|(name, _)| name.root == root).map(|(_, state)| state)
     }
 
-    pub(super) fn on_wants(&mut self, to: MemberId, root: [u8; 16]) {
-        let made = self.made.iter().find(|(name, _)| name.root == root);
-        let is_sent = self.sent.iter().any(|it| (it.to, it.root) == (to, root));
-        let most =
-            |state: &Bytes| if state.len() <= PART_BYTES { SMALL_SENT_MAX } else { SENT_MAX };
-        if let Some((_, state)) = made.filter(|it| !is_sent && self.sent.len() < most(&it.1)) {
-            let (state, until, credited) = (state.clone(), state.len(), Duration::ZERO);
-            self.sent.push_back(Sent { to, root, state, next: 0, until, credited });
+    /// A snapshot for another member, unless too many are on their way.
+    pub(super) fn serve(&self, root: [u8; 16]) -> Option<Bytes> {
+        let state = self.get(root)?.clone();
+        if state.len() <= SMALL_BYTES {
+            return Some(state);
         }
-    }
-
-    pub(super) fn on_credit(&mut self, now: Duration, to: MemberId, credit: Credit) {
-        if credit.resume.is_some() {
-            self.on_wants(to, credit.root);
-        }
-        if let Some(sent) = self.sent.iter_mut().find(|it| (it.to, it.root) == (to, credit.root)) {
-            let offset = |offset: u64| offset.min(sent.state.len() as u64) as usize;
-            sent.next = credit.resume.map_or(sent.next, offset);
-            (sent.until, sent.credited) = (offset(credit.until), now);
-        }
-    }
-
-    /// The next credit for the provider of the incoming transfer.
-    pub(super) fn poll_credit(&mut self, now: Duration) -> Option<Credit> {
-        let Fetched { state, bytes, window, .. } = self.fetched.as_mut()?;
-        window.as_mut()?.poll(now, state.root, bytes.len() as u64)
-    }
-
-    /// Whether a chunk can be sent.
-    pub(super) fn is_sending(&self) -> bool {
-        self.sent.iter().any(|it| it.next < it.until)
-    }
-
-    /// The next chunk to send, up to the given size, round-robin among the receivers.
-    pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
-        let ready = self.sent.iter().position(|it| it.next < it.until)?;
-        let sent = self.sent.remove(ready)?;
-        let (to, from, next) = (sent.to, sent.next, (sent.next + bytes).min(sent.until));
-        let part = ControlMessage::State(sent.root, from as u64, sent.state.slice(from..next));
-        if next < sent.state.len() {
-            self.sent.push_back(Sent { next, ..sent });
-        }
-        Some((to, part))
-    }
-
-    /// Handles a chunk. Returns the snapshot once it is complete.
-    pub(super) fn on_part(
-        &mut self,
-        now: Duration,
-        root: [u8; 16],
-        from: u64,
-        part: &Bytes,
-    ) -> Option<(Index, Bytes)> {
-        let fetched = self.fetched.as_mut().filter(|it| it.state.root == root)?;
-        let size = usize::try_from(fetched.state.bytes).ok()?;
-        let has = fetched.bytes.len();
-        if from != has as u64 || has + part.len() > size.min(STATE_BYTES_MAX) {
-            return None;
-        }
-        fetched.deadline = now + PATIENCE;
-        fetched.window.iter_mut().for_each(|window| window.on_chunk(now, from));
-        fetched.bytes.extend_from_slice(part);
-        if fetched.bytes.len() < size {
-            return None;
-        }
-        if root_of(&fetched.bytes) != root {
-            // Its sender is at fault: it counts as lost at once.
-            fetched.bytes.clear();
-            fetched.deadline = Duration::ZERO;
-            return None;
-        }
-        self.fetched.take().map(|fetched| (fetched.at, fetched.bytes.freeze()))
-    }
-
-    /// When the incoming transfer stalls or times out.
-    pub(super) fn deadline(&self) -> Option<Duration> {
-        let Fetched { deadline, window, .. } = self.fetched.as_ref()?;
-        Some(window.as_ref().map_or(*deadline, |window| window.stalls_at.min(*deadline)))
-    }
-
-    /// Abandons transfers that have timed out. Returns whether the incoming one has.
-    pub(super) fn give_up(&mut self, now: Duration) -> bool {
-        self.sent.retain(|it| it.next < it.until || now < it.credited + PATIENCE);
-        self.fetched.take_if(|fetched| fetched.deadline <= now).is_some()
+        let transfer = || Transfer { state, _counted: Arc::clone(&self.transfers) };
+        (Arc::strong_count(&self.transfers) <= SENT_MAX).then(transfer).map(Bytes::from_owner)
     }
 }
 
 /// The hash that names a snapshot.
-fn root_of(state: &[u8]) -> [u8; 16] {
+pub(super) fn root_of(state: &[u8]) -> [u8; 16] {
     spinglass_crypto::hash(Domain::Piece, state).0
 }
 
@@ -186,78 +92,16 @@ pub(super) const fn core_id(life: Life) -> spinglass_core::MemberId {
 mod tests {
     use super::*;
 
-    const MEMBER: MemberId = MemberId([1; 16]);
-
-    fn parts(states: &mut SnapshotTransfer) -> Vec<([u8; 16], u64, Bytes)> {
-        let mut parts = Vec::new();
-        while let Some((to, ControlMessage::State(root, from, part))) = states.next_part(PART_BYTES)
-        {
-            assert_eq!(to, MEMBER);
-            parts.push((root, from, part));
-        }
-        parts
-    }
-
     #[test]
-    fn a_state_travels_in_parts() {
-        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
-        let now = Duration::from_secs(1);
-        for size in [0, 1, PART_BYTES - 8, PART_BYTES, 3 * PART_BYTES + 5] {
-            let state: Vec<u8> = (0..size).map(|at| at as u8).collect();
-            let name = source.keep(EncodedSnapshot::new(Position(3), &state).unwrap());
-            let state = [&3_u64.to_le_bytes(), &*state].concat().into();
-            let ControlMessage::Wants(root) = receiver.fetch(now, Index(7), name) else { panic!() };
-            source.on_wants(MEMBER, root);
-            source.on_wants(MEMBER, root);
-            let parts = parts(&mut source);
-            let (last, first) = parts.split_last().unwrap();
-            for (root, from, part) in first {
-                assert_eq!(receiver.on_part(now, *root, *from, part), None);
-                assert_eq!(receiver.on_part(now, *root, *from, part), None, "a part comes twice");
-            }
-            let whole = receiver.on_part(now, last.0, last.1, &last.2);
-            assert_eq!(whole, Some((Index(7), state)));
-        }
-    }
-
-    /// The link carries 5 Mbit/s, drops what would wait for over 0.2 s, and loses one chunk.
-    #[test]
-    fn a_large_state_crosses_a_slow_link() {
-        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
-        let name = source.keep(EncodedSnapshot::new(Position(0), &vec![7; 5_000_000]).unwrap());
-        receiver.fetch(Duration::ZERO, Index(1), name);
-        let (mut link, mut busy_until, mut count) = (VecDeque::new(), Duration::ZERO, 0);
-        let arrives = (0..15_000).map(Duration::from_millis).any(|now| {
-            assert!(!receiver.give_up(now) && !source.give_up(now));
-            receiver.poll_credit(now).inspect(|credit| source.on_credit(now, MEMBER, *credit));
-            if now.is_zero() {
-                source.on_wants(MEMBER, name.root);
-            }
-            for part in parts(&mut source) {
-                count += 1;
-                if count != 30 && busy_until < now + Duration::from_millis(200) {
-                    busy_until =
-                        busy_until.max(now) + Duration::from_nanos(1600) * part.2.len() as u32;
-                    link.push_back((busy_until, part));
-                }
-            }
-            let mut due = link.drain(..link.partition_point(|(at, _)| *at <= now));
-            due.any(|(_, (root, from, part))| receiver.on_part(now, root, from, &part).is_some())
-        });
-        assert!(arrives);
-    }
-
-    #[test]
-    fn a_state_that_stops_coming_is_given_up() {
-        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
-        let name = source.keep(EncodedSnapshot::new(Position(0), b"state").unwrap());
-        receiver.fetch(Duration::ZERO, Index(1), name);
-        assert_eq!(receiver.deadline(), Some(PATIENCE));
-        assert!(!receiver.give_up(PATIENCE / 2) && receiver.give_up(PATIENCE));
-        assert_eq!(receiver.on_part(PATIENCE, name.root, 0, &source.made[0].1), None);
-        let spoilt = Bytes::from_static(b"\0\0\0\0\0\0\0\0stale");
-        receiver.fetch(PATIENCE, Index(1), name);
-        assert_eq!(receiver.on_part(PATIENCE, name.root, 0, &spoilt), None);
-        assert!(receiver.give_up(PATIENCE));
+    fn large_transfers_are_bounded_until_they_end() {
+        let mut made = Snapshots::default();
+        let mut keep =
+            |bytes| made.keep(EncodedSnapshot::new(Position(0), &vec![7; bytes]).unwrap());
+        let (small, large) = (keep(1).root, keep(SMALL_BYTES).root);
+        let mut transfers: Vec<_> = (0..2 * SENT_MAX).filter_map(|_| made.serve(large)).collect();
+        assert_eq!(transfers.len(), SENT_MAX);
+        assert!(made.serve(small).is_some());
+        transfers.pop();
+        assert_eq!(made.serve(large).as_ref(), made.get(large));
     }
 }

@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 
 use super::application::{Application, Snapshot};
 use super::position::Position;
-use super::snapshot_transfer::{EncodedSnapshot, PART_BYTES};
+use super::snapshot_transfer::{EncodedSnapshot, SMALL_BYTES};
 use crate::env;
 
 /// Snapshots that threads save at a time. The group's task saves further ones itself.
@@ -35,7 +35,7 @@ impl SnapshotWriter {
             Some(snapshot) => snapshot,
             None => {
                 let state = application.save();
-                if !has_capacity || state.len() <= PART_BYTES {
+                if !has_capacity || state.len() <= SMALL_BYTES {
                     return Some((at, EncodedSnapshot::new(position, &state)));
                 }
                 Box::new(move || state)

@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_core::{Draft, MemberId, Message, TopicId};
+use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Join, To};
 use spinglass_order::placement::Profile;
 use spinglass_order::{Generation, Incarnation, Input, Life, Packets};
@@ -18,9 +18,11 @@ use super::application::{
     Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
 };
 use super::builder::is_wide;
+use super::calls::Calls;
 use super::control::ControlMessage;
-use super::engine::{Engine, LARGE_ANSWER_BYTES, Step};
+use super::engine::{Engine, Step};
 use super::gate::Progress;
+use super::legacy::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
 use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
 use super::position::Position;
@@ -29,7 +31,6 @@ use super::reads::Reader;
 use super::rights::{self, Rights};
 use super::round_trips::RoundTripMeter;
 use super::sequence::Numbers;
-use super::snapshot_pacing::{self, SnapshotPacing};
 use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
@@ -130,8 +131,7 @@ pub(super) struct Task {
     start: Instant,
     group: Group,
     log: Group,
-    /// The topic by which this member is reached.
-    own_topic: TopicId,
+    calls: Calls,
     /// The topics by which single members are reached.
     members: BTreeMap<MemberId, Group>,
     /// The payload's topic, the log's, and this member's own.
@@ -185,9 +185,9 @@ impl Task {
     ) -> Self {
         let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
-        let own_topic = log.for_member(core_id(engine.member().protocol().own())).topic();
+        let calls = Calls::new(&log, core_id(engine.member().protocol().own()));
         Self {
-            own_topic,
+            calls,
             engine,
             options,
             rights: Rights::default(),
@@ -258,8 +258,7 @@ impl Task {
 
     async fn learn_round_trips(&mut self) {
         let (now, protocol) = (self.now(), self.engine.member().protocol());
-        let topics = [self.group.topic(), self.own_topic];
-        if let Some(reading) = self.meter.read(now, protocol, topics, self.group.shared()).await {
+        if let Some(reading) = self.meter.read(now, protocol, &self.group).await {
             self.engine.set_paths(reading);
         }
     }
@@ -295,7 +294,7 @@ impl Task {
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let [_, log, own] = &mut self.lines;
-        let mut is_ready = log.poll(cx) | own.poll(cx);
+        let mut is_ready = log.poll(cx) | own.poll(cx) | self.calls.poll(cx);
         if self.leaving.is_none() && self.pending.has_capacity() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
@@ -380,7 +379,7 @@ impl Task {
         }
         let stays = self.carry_out(now);
         let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
-        self.retry = is_sending.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
+        self.retry = is_sending.then(|| self.now() + legacy::AGAIN_AFTER);
         self.publish_status();
         stays
     }
@@ -431,6 +430,7 @@ impl Task {
                 self.engine.on_control(now, (from, right), message.payload);
             }
         }
+        self.calls.receive(&mut self.engine, now);
         self.lines.iter().all(|line| !line.subscription.is_closed())
     }
 
@@ -654,6 +654,7 @@ impl Task {
     /// Publishes all that waits, as far as there is space. Returns this member's own messages that
     /// left.
     fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
+        self.calls.send(&mut self.engine);
         // Large payloads are not urgent: heartbeats and votes would wait behind them. A large
         // response lies between its announcement and its end.
         let mut is_large = false;

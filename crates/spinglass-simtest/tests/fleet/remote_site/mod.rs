@@ -1,5 +1,6 @@
 //! Chosen histories of a data centre and one agent that is alone at a remote site.
 
+mod connections;
 mod handover;
 mod idle_traffic;
 mod leader_crash;

@@ -1,11 +1,14 @@
 //! The sans-IO state machine of one member of an ordered group: the protocol, and the payloads and
 //! snapshots that its log refers to.
 
+mod missing;
+mod snapshot;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf as _, Bytes};
+use bytes::Bytes;
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::placement::Profile;
@@ -14,9 +17,12 @@ use spinglass_order::{
     Settings, View, ViewMember,
 };
 
+use self::missing::{ANSWER_BYTES, Missing};
+use self::snapshot::Wanted;
 use super::application::OrderedView;
 use super::control::ControlMessage;
 use super::gate::{Gate, Progress};
+use super::legacy::{ChunkTransfer, Responses};
 use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
@@ -24,27 +30,12 @@ use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
 use super::rights::Right;
 use super::round_trips::Reading;
-use super::snapshot_transfer::{SnapshotTransfer, core_id};
+use super::snapshot_transfer::{Snapshots, core_id};
 use super::snapshot_writer::Saved;
 use super::wal_buffer::{WalBuffer, Write};
 use super::wal_format::Content;
+use crate::connection::CallError;
 
-/// The least time that a member gets to send packets before another one is asked.
-const ANSWER_TIME: Duration = Duration::from_millis(300);
-/// The same once it has announced a large response.
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
-/// How often members that do not answer are asked for packets.
-const QUESTIONS_MAX: u8 = 3;
-/// Superseded requests for packets whose responses are still accepted.
-const SUPERSEDED_MAX: usize = 8;
-/// Bytes of packets sent in one answer. The asker asks again for the rest.
-const ANSWER_BYTES: usize = 1 << 20;
-/// A larger answer may still be in flight when its request is repeated.
-pub(super) const LARGE_ANSWER_BYTES: usize = 64 << 10;
-/// The time for which large answers are remembered.
-const LARGE_ANSWERS_KEPT: Duration = Duration::from_secs(40);
-/// Maximum responses per second. Further requesters retry at another member.
-const ANSWERS_MAX: u32 = 32;
 /// The least time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
 /// The time that a byte takes on a slow link, of 1 Mbit/s.
@@ -60,7 +51,7 @@ pub(super) struct Engine {
     topic: [u8; 8],
     signer: Arc<SigningKey>,
     payloads: Payloads,
-    states: SnapshotTransfer,
+    snapshots: Snapshots,
     reads: Reads,
     /// The member's file, if it has one.
     written: Option<WalBuffer>,
@@ -71,16 +62,14 @@ pub(super) struct Engine {
     /// The position of the last delivered message.
     position: Position,
     paths: Reading,
-    lacking: Option<MissingPayloads>,
-    /// Earlier requests whose responses have not ended. The first message of a response often makes
-    /// the protocol want another sender's, and the rest is still needed.
-    superseded: VecDeque<(Life, Packets)>,
-    /// The member that last sent missing packets.
-    supplier: Option<MemberId>,
-    /// Sender and first packet of a large response that is on its way, and its deadline.
-    announced: Option<((Life, u64), Duration)>,
-    /// The member that last offered the snapshot that this one needs.
+    missing: Missing,
+    /// The snapshot that this member needs.
+    wanted: Option<Wanted>,
+    /// The member that last offered one.
     provider: Life,
+    /// Transfers with members that accept no connection.
+    chunks: ChunkTransfer,
+    responses: Responses,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
     /// The group as a witness last saw it. Such a keeper has no deliveries.
@@ -88,10 +77,7 @@ pub(super) struct Engine {
     /// Whether another group of this topic was seen since this one last worked.
     has_rival: bool,
     gate: Option<Arc<dyn Gate>>,
-    /// The second of the last answers, and how many there were.
-    answers: (u64, u32),
-    /// Asker, sender and first packet of recent large answers, and their times.
-    large_answers: Vec<((Life, Life, u64), Duration)>,
+    fetches: VecDeque<Fetch>,
     controls: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
 }
@@ -99,18 +85,15 @@ pub(super) struct Engine {
 /// The application's part of a member's file: a snapshot, and the messages after it.
 type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 
-/// Packets that were asked for.
-#[derive(Debug)]
-struct MissingPayloads {
-    sender: Life,
-    packets: Packets,
-    /// Members to ask, the next one last, and how often each of them was asked.
-    others: Vec<(Life, u8)>,
-    /// The one that was asked last.
-    asked: Option<(Life, u8)>,
-    /// The first packet that it was asked for.
-    first: u64,
-    deadline: Duration,
+/// A call to another member.
+#[derive(Debug, Clone)]
+pub(super) struct Fetch {
+    pub(super) to: Life,
+    /// It asks for missing payloads, or for a snapshot.
+    pub(super) request: ControlMessage,
+    pub(super) answer_bytes_max: usize,
+    /// The time for which it may make no progress.
+    pub(super) patience: Duration,
 }
 
 /// The next thing for the application, in order.
@@ -166,24 +149,23 @@ impl Engine {
             topic,
             signer,
             payloads: Payloads::default(),
-            states: SnapshotTransfer::default(),
+            snapshots: Snapshots::default(),
             reads: Reads::new(seed),
             written,
             restored: restored.filter(|_| is_inside),
             next,
             position: Position::default(),
             paths: Reading::default(),
-            lacking: None,
-            superseded: VecDeque::new(),
-            supplier: None,
-            announced: None,
+            missing: Missing::default(),
+            wanted: None,
+            chunks: ChunkTransfer::default(),
+            responses: Responses::default(),
             provider: Life::default(),
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
             gate: None,
-            answers: (0, 0),
-            large_answers: Vec::new(),
+            fetches: VecDeque::new(),
             controls: VecDeque::new(),
             steps: VecDeque::new(),
         }
@@ -383,35 +365,39 @@ impl Engine {
             {
                 self.input(now, Input::Message { from: life, message, signature });
             }
-            Some(ControlMessage::Lacks(sender, packets)) => self.answer(now, from, sender, packets),
+            Some(ControlMessage::Lacks(sender, packets)) => {
+                self.respond(now, from, sender, packets)
+            }
             Some(ControlMessage::Payload(sender, number, bytes)) => {
-                self.announced.take_if(|(it, _)| *it == (sender, number));
-                let until = number.saturating_add(1);
+                self.responses.on_arrived((sender, number));
                 let next = sent_by(self.member.protocol().latest(), sender).map(|it| it.next);
                 let is_member = || sent_by(self.member.protocol().latest(), from).is_some();
                 let may_resend = sender == from || self.gate.is_some() && is_member();
                 let is_resent = may_resend && next.is_some_and(|next| next <= number);
-                let is_lacking = self.is_lacking(sender, Packets { from: number, until });
-                if is_lacking {
-                    self.supplier = Some(from.member);
-                }
-                if is_resent || is_lacking {
+                if self.accepts(from, sender, number) || is_resent {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
-            Some(ControlMessage::End(sender, packets)) => self.on_end(now, from, sender, packets),
-            Some(ControlMessage::Wait(sender, packets, ms)) if self.is_lacking(sender, packets) => {
-                let until = now + Duration::from_millis(ms.into()).min(ANSWER_TIME_MAX);
-                self.announced = Some(((sender, packets.from), until));
+            Some(ControlMessage::End(sender, packets)) => {
+                self.responses.on_arrived((sender, packets.from));
+                self.on_end(now, from, sender, packets);
             }
-            Some(ControlMessage::Wants(root)) => self.states.on_wants(from.member, root),
+            Some(ControlMessage::Wait(sender, packets, ms)) if self.is_lacking(sender, packets) => {
+                let time = Duration::from_millis(ms.into());
+                self.responses.on_announced(now, (sender, packets.from), time);
+            }
+            Some(ControlMessage::Wants(root)) => {
+                self.chunks.on_wants(&self.snapshots, from.member, root);
+            }
             Some(ControlMessage::State(root, part_from, part)) => {
-                if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
+                if let Some((at, state)) = self.chunks.on_part(now, root, part_from, &part) {
                     self.load(now, at, state);
                 }
                 self.send_credit(now);
             }
-            Some(ControlMessage::Credit(credit)) => self.states.on_credit(now, from.member, credit),
+            Some(ControlMessage::Credit(credit)) => {
+                self.chunks.on_credit(&self.snapshots, now, from.member, credit);
+            }
             Some(ControlMessage::ReadRequest(round)) => {
                 let response = |it| (To::One(from), ControlMessage::ReadResponse(round, it));
                 self.controls.extend(self.member.protocol().read_status().map(response));
@@ -423,6 +409,38 @@ impl Engine {
         }
     }
 
+    /// The answer to a member's call. Payloads and snapshots are named so that those of different
+    /// groups cannot be confused, so no gate checks it.
+    pub(super) fn serve(&self, caller: MemberId, request: Bytes) -> Option<Bytes> {
+        match ControlMessage::read(self.topic, caller, request)? {
+            ControlMessage::Lacks(sender, packets) => Some(self.serve_payloads(sender, packets)),
+            ControlMessage::Wants(root) => self.snapshots.serve(root),
+            _ => None,
+        }
+    }
+
+    /// The next call to make.
+    pub(super) fn poll_fetch(&mut self) -> Option<Fetch> {
+        self.fetches.pop_front()
+    }
+
+    /// Takes the result of such a call.
+    pub(super) fn on_fetched(
+        &mut self,
+        now: Duration,
+        Fetch { to, request, .. }: &Fetch,
+        result: Result<Bytes, CallError>,
+    ) {
+        match *request {
+            ControlMessage::Lacks(sender, packets) => {
+                self.on_fetched_payloads(now, *to, (sender, packets), result);
+            }
+            ControlMessage::Wants(root) => self.on_fetched_snapshot(now, (*to, root), result),
+            _ => (),
+        }
+        self.process_outputs(now);
+    }
+
     /// Queues a linearizable read.
     pub(super) fn read(&mut self, reader: Reader) {
         self.reads.add(reader);
@@ -431,20 +449,13 @@ impl Engine {
     /// Runs everything that is due.
     pub(super) fn on_timeout(&mut self, now: Duration) {
         self.member.handle_timeout(now);
-        if self.lacking.as_ref().is_some_and(|lacking| lacking.deadline <= now) {
+        if self.missing.deadline().is_some_and(|deadline| deadline <= now) {
             self.ask_next(now);
         }
-        if self.states.give_up(now) {
-            self.handle_inputs(now, [Input::StateFailed]);
-        }
+        self.give_up_snapshot(now);
         self.send_credit(now);
         self.process_outputs(now);
         self.resend(now);
-    }
-
-    fn send_credit(&mut self, now: Duration) {
-        let credit = self.states.poll_credit(now).map(ControlMessage::Credit);
-        self.controls.extend(credit.map(|credit| (To::One(self.provider), credit)));
     }
 
     /// The sender and number of a message to resend if it stays out of the log.
@@ -484,9 +495,9 @@ impl Engine {
 
     /// When something is due next.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
-        let lacking = self.lacking.as_ref().map(|lacking| lacking.deadline);
+        let (missing, snapshot) = (self.missing.deadline(), self.snapshot_deadline());
         let resend = self.unordered.map(|(_, due)| due);
-        [self.member.poll_timeout(), lacking, resend, self.states.deadline(), self.reads.deadline()]
+        [self.member.poll_timeout(), missing, resend, snapshot, self.reads.deadline()]
             .into_iter()
             .flatten()
             .min()
@@ -499,12 +510,12 @@ impl Engine {
 
     /// The next snapshot chunk to send, up to the given size.
     pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
-        self.states.next_part(bytes)
+        self.chunks.next_part(bytes)
     }
 
-    /// Whether a snapshot is being sent to another member.
+    /// Whether there is such a chunk.
     pub(super) fn is_sending_snapshot(&self) -> bool {
-        self.states.is_sending()
+        self.chunks.is_sending()
     }
 
     /// The next bytes for the member's file.
@@ -543,7 +554,7 @@ impl Engine {
 
     /// Accepts the snapshot that a [`Step::Save`] requested.
     pub(super) fn snapshot_encoded(&mut self, now: Duration, (at, made): Saved) {
-        let state = made.map(|made| self.states.keep(made));
+        let state = made.map(|made| self.snapshots.keep(made));
         self.input(now, Input::StateMade { at, state });
     }
 
@@ -632,20 +643,6 @@ impl Engine {
         }
     }
 
-    /// Installs a received snapshot, if it is still needed.
-    fn load(&mut self, now: Duration, at: Index, mut state: Bytes) {
-        let position = state.try_get_u64_le().ok().map(Position);
-        let Some(position) = position else {
-            self.input(now, Input::StateFailed);
-            return;
-        };
-        if self.member.handle(now, Input::StateLoaded { at }).is_ok() {
-            self.position = position;
-            self.steps.push_back(Step::Load(position, state));
-        }
-        self.process_outputs(now);
-    }
-
     /// Carries out what the protocol wants.
     fn process_outputs(&mut self, now: Duration) {
         loop {
@@ -677,31 +674,9 @@ impl Engine {
                 }
                 self.handle_inputs(now, news);
             }
-            Notice::PacketsWanted { sender, packets } => {
-                let protocol = self.member.protocol();
-                let own = protocol.own();
-                let latest = protocol.latest();
-                let others = holders(latest).map(|member| (member.life, 0));
-                let mut others: Vec<(Life, u8)> = others.filter(|(it, _)| *it != own).collect();
-                // Keepers have them for certain, so they are asked first. Some may be down.
-                others.sort_by_key(|(it, _)| {
-                    (latest.is_keeper(*it), Some(it.member) == self.supplier)
-                });
-                if let Some(earlier) = self.lacking.take() {
-                    self.superseded.push_front((earlier.sender, earlier.packets));
-                    self.superseded.truncate(SUPERSEDED_MAX);
-                }
-                let (asked, first, deadline) = (None, packets.from, now);
-                self.lacking =
-                    Some(MissingPayloads { sender, packets, others, asked, first, deadline });
-                self.ask_next(now);
-            }
+            Notice::PacketsWanted { sender, packets } => self.want_payloads(now, sender, packets),
             Notice::StateOffered { at, state, provider } => {
-                let control = self.states.fetch(now, at, state);
-                self.provider = provider;
-                // The credit comes first, or the provider would begin without a limit.
-                self.send_credit(now);
-                self.controls.push_back((To::One(provider), control));
+                self.want_snapshot(now, at, state, provider);
             }
             Notice::Out => {
                 (self.passed, self.has_rival) = (Roster::default(), false);
@@ -725,113 +700,6 @@ impl Engine {
             }
             Notice::Unanswered => (),
         }
-    }
-
-    // --- packets that the multicast lost
-
-    fn is_lacking(&self, sender: Life, packets: Packets) -> bool {
-        let is_it = |it: &MissingPayloads| it.sender == sender && it.packets.overlaps(packets);
-        let was_requested = |it: &(Life, Packets)| it.0 == sender && it.1.overlaps(packets);
-        let delivered = sent_by(self.member.protocol().delivered(), sender).map_or(0, |it| it.next);
-        self.lacking.as_ref().is_some_and(is_it)
-            || packets.from >= delivered && self.superseded.iter().any(was_requested)
-    }
-
-    /// Handles the end of an answer. A member that had the first packets is asked for the next.
-    fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
-        self.announced.take_if(|(it, _)| *it == (sender, packets.from));
-        self.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
-        let is_current =
-            |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
-        let Some(lacking) = self.lacking.as_mut().filter(is_current) else { return };
-        lacking.others.extend(lacking.asked.take());
-        lacking.others.retain(|(life, _)| life.member != from.member);
-        if self.payloads.first_missing(sender, packets) > packets.from {
-            lacking.others.push((from, 0));
-        }
-        self.ask_next(now);
-    }
-
-    /// Asks another member for the missing packets, or gives them up. One that did not answer is
-    /// asked again after the others.
-    fn ask_next(&mut self, now: Duration) {
-        let deadline = now + ANSWER_TIME.max(self.response_timeout());
-        let Some(lacking) = &mut self.lacking else { return };
-        let (sender, packets) = (lacking.sender, lacking.packets);
-        // Only some of them fit into one response.
-        let rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
-        if rest.from > packets.from {
-            // The protocol merges gaps when there are many, and so may want packets that are here.
-            let packets = Packets { until: rest.from, ..packets };
-            let _ = self.member.handle(now, Input::Fetched { sender, packets });
-        }
-        if rest.is_empty() {
-            self.lacking = None;
-            return;
-        }
-        // A copy would only take the link from the original, unless a later message shows its loss.
-        let later = Packets { from: rest.from, until: u64::MAX };
-        let is_on_its_way = self.paths.arriving.contains(&core_id(sender))
-            && self.payloads.some(sender, later).next().is_none();
-        let is_announced =
-            self.announced.is_some_and(|(it, until)| it == (sender, rest.from) && now < until);
-        let is_answered = self.paths.is_response_arriving && lacking.asked.is_some();
-        if is_on_its_way || is_announced || is_answered {
-            (lacking.first, lacking.deadline) = (rest.from, deadline);
-            return;
-        }
-        let silent = lacking.asked.take().filter(|(_, times)| *times < QUESTIONS_MAX);
-        silent.into_iter().for_each(|silent| lacking.others.insert(0, silent));
-        if let Some((next, times)) = lacking.others.pop() {
-            lacking.asked = Some((next, times + 1));
-            (lacking.first, lacking.deadline) = (rest.from, deadline);
-            self.controls.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
-            return;
-        }
-        self.lacking = None;
-        self.handle_inputs(now, [Input::Unfetched { sender, packets }]);
-    }
-
-    /// Sends a member the packets that it lacks, as far as they are here.
-    fn answer(&mut self, now: Duration, to: Life, sender: Life, packets: Packets) {
-        if self.answers.0 != now.as_secs() {
-            self.answers = (now.as_secs(), 0);
-        }
-        if self.answers.1 >= ANSWERS_MAX {
-            return;
-        }
-        let request = (to, sender, packets.from);
-        self.large_answers.retain(|(_, at)| now < *at + LARGE_ANSWERS_KEPT);
-        // Each repetition doubles the pause, or the answers alone would fill a slow link.
-        let mut earlier = self.large_answers.iter().filter(|it| it.0 == request).zip(0..);
-        if earlier.any(|((_, at), repeats)| now < *at + RESEND_AFTER * (1 << repeats)) {
-            return;
-        }
-        self.answers.1 += 1;
-        // Later packets are of no use without the first.
-        let has_first = self.payloads.first_missing(sender, packets) > packets.from;
-        let start = self.controls.len();
-        let bytes = if has_first { self.send_payloads(to, sender, packets) } else { 0 };
-        if bytes > LARGE_ANSWER_BYTES {
-            self.large_answers.push((request, now));
-            let ms = (SLOW_BYTE_TIME * bytes as u32).as_millis() as u32;
-            self.controls.insert(start, (To::One(to), ControlMessage::Wait(sender, packets, ms)));
-        }
-        self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
-    }
-
-    /// Sends the first of some messages that are here. Returns about how many bytes they have.
-    fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
-        let mut budget = ANSWER_BYTES;
-        for (number, bytes) in self.payloads.some(sender, packets) {
-            // One message always fits.
-            if budget < ANSWER_BYTES && budget < bytes.len() {
-                break;
-            }
-            budget = budget.saturating_sub(bytes.len() + 1);
-            self.controls.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
-        }
-        ANSWER_BYTES - budget
     }
 }
 
@@ -966,6 +834,12 @@ mod tests {
         let is_request = |it: &ControlMessage| matches!(it, ControlMessage::Lacks(..));
         let is_payload = |it: &ControlMessage| matches!(it, ControlMessage::Payload(..));
         asker.on_notice(now, Notice::PacketsWanted { sender, packets });
+        let refuse_calls = |engine: &mut Engine, now| {
+            while let Some(fetch) = engine.poll_fetch() {
+                engine.on_fetched(now, &fetch, Err(CallError::Unavailable));
+            }
+        };
+        refuse_calls(&mut asker, now);
         let request = controls(&mut asker).into_iter().find(is_request).unwrap().encode();
         controls(&mut holder);
         holder.on_control(now, (asker.own, None), request);
@@ -975,8 +849,26 @@ mod tests {
         for (seconds, is_repeated) in [(5, false), (9, true)] {
             let now = now + Duration::from_secs(seconds);
             asker.on_timeout(now);
+            refuse_calls(&mut asker, now);
             assert_eq!(controls(&mut asker).iter().any(is_request), is_repeated);
         }
+    }
+
+    #[test]
+    fn missing_payloads_are_fetched_by_one_call_however_long_it_takes() {
+        let ([mut asker, mut holder], now) = cut_pair();
+        let (sender, packets) = (holder.own, Packets { from: 0, until: 3 });
+        holder.sent(now, vec![(0, vec![Bytes::from(vec![7; 400_000]); 3])]);
+        asker.on_notice(now, Notice::PacketsWanted { sender, packets });
+        for (seconds, first_missing) in [(60, 2), (120, 3)] {
+            let (fetch, now) = (asker.poll_fetch().unwrap(), now + Duration::from_secs(seconds));
+            asker.on_timeout(now);
+            assert!(asker.poll_fetch().is_none());
+            let answer = holder.serve(asker.own.member, fetch.request.encode()).unwrap();
+            asker.on_fetched(now, &fetch, Ok(answer));
+            assert_eq!(asker.payloads.first_missing(sender, packets), first_missing);
+        }
+        assert!(asker.poll_fetch().is_none());
     }
 
     /// It may wait a long time to commit.

@@ -3,22 +3,22 @@
 
 use std::time::Duration;
 
-use super::snapshot_transfer::PART_BYTES;
+use super::chunks::PART_BYTES;
 
 /// A chunk takes at least 1/`SHARES` of the queue, and leaves 2/`SHARES` free.
 const SHARES: usize = 8;
 /// The time after which a chunk is sent even if others fill the queue: they may never pause.
 const STARVES_AFTER: Duration = Duration::from_millis(20);
 /// The time after which the queue is checked again.
-pub(super) const AGAIN_AFTER: Duration = Duration::from_millis(1);
+pub(crate) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 
 /// When the last chunk was sent.
 #[derive(Debug, Default)]
-pub(super) struct SnapshotPacing(Duration);
+pub(crate) struct SnapshotPacing(Duration);
 
 impl SnapshotPacing {
     /// The size of the chunk that may be sent now, given the queue's length and its limit `most`.
-    pub(super) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
+    pub(crate) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
         let share = (most / SHARES).clamp(1, PART_BYTES);
         let free = most.saturating_sub(waiting + 2 * (most / SHARES));
         let is_starved = waiting > most - most / SHARES && now >= self.0 + STARVES_AFTER;

@@ -19,10 +19,10 @@ const STALL: Duration = Duration::from_millis(1500);
 /// Lets a provider send a snapshot up to an offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Credit {
-    pub(super) root: [u8; 16],
-    pub(super) until: u64,
+    pub(crate) root: [u8; 16],
+    pub(crate) until: u64,
     /// The offset at which to start, or to start again.
-    pub(super) resume: Option<u64>,
+    pub(crate) resume: Option<u64>,
 }
 
 #[derive(Debug, Default)]

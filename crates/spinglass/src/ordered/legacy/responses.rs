@@ -1,0 +1,60 @@
+//! Limits on the responses with missing payloads. A topic gives neither side a sign of progress.
+
+use std::time::Duration;
+
+use spinglass_order::Life;
+
+/// A larger response may still be in flight when its request is repeated.
+pub(crate) const LARGE_ANSWER_BYTES: usize = 64 << 10;
+/// The time for which large responses are remembered, and the first pause before one is repeated.
+const LARGE_KEPT: Duration = Duration::from_secs(40);
+const REPEAT_AFTER: Duration = Duration::from_secs(2);
+/// Maximum responses per second. Further requesters retry at another member.
+const RESPONSES_MAX: u32 = 32;
+/// The longest time that a member gets once it has announced a large response.
+const ANNOUNCED_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The sender and the number of the first payload that is requested.
+type First = (Life, u64);
+
+#[derive(Debug, Default)]
+pub(crate) struct Responses {
+    /// The second of the last responses, and how many there were.
+    count: (u64, u32),
+    /// The requesters of recent large responses, and their times.
+    large: Vec<((Life, First), Duration)>,
+    /// A large response that is on its way to this member, and its deadline.
+    announced: Option<(First, Duration)>,
+}
+
+impl Responses {
+    /// Whether to respond to a request.
+    pub(crate) fn admit(&mut self, now: Duration, request: (Life, First)) -> bool {
+        if self.count.0 != now.as_secs() {
+            self.count = (now.as_secs(), 0);
+        }
+        self.large.retain(|(_, at)| now < *at + LARGE_KEPT);
+        // Each repetition doubles the pause, or the responses alone would fill a slow link.
+        let mut earlier = self.large.iter().filter(|it| it.0 == request).zip(0..);
+        let is_admitted = self.count.1 < RESPONSES_MAX
+            && earlier.all(|((_, at), repeats)| now >= *at + REPEAT_AFTER * (1 << repeats));
+        self.count.1 += u32::from(is_admitted);
+        is_admitted
+    }
+
+    pub(crate) fn on_large_sent(&mut self, now: Duration, request: (Life, First)) {
+        self.large.push((request, now));
+    }
+
+    pub(crate) fn on_announced(&mut self, now: Duration, first: First, time: Duration) {
+        self.announced = Some((first, now + time.min(ANNOUNCED_TIME_MAX)));
+    }
+
+    pub(crate) fn on_arrived(&mut self, first: First) {
+        self.announced.take_if(|(it, _)| *it == first);
+    }
+
+    pub(crate) fn is_announced(&self, now: Duration, first: First) -> bool {
+        self.announced.is_some_and(|(it, until)| it == first && now < until)
+    }
+}
