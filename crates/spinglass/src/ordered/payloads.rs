@@ -7,10 +7,14 @@ use bytes::Bytes;
 use spinglass_order::{Index, Input, Life, MEMBERS_MAX, Packets};
 
 use super::runs::Runs;
+use super::snapshot_transfer::STATE_BYTES_MAX;
 
 /// Bytes of messages held at most. Beyond it, the oldest delivered ones go first; then new ones
 /// count as lost, and are fetched once it is their turn.
-const HELD_BYTES_MAX: usize = 64 << 20;
+pub(super) const HELD_BYTES_MAX: usize = 64 << 20;
+/// The same for those that a member with a file has fetched. After a restart of all, nothing is
+/// delivered until a quorum holds the whole log, which may have twice its snapshot's size.
+pub(super) const FETCHED_BYTES_MAX: usize = HELD_BYTES_MAX + 2 * STATE_BYTES_MAX;
 /// Bytes of delivered messages held at most.
 const KEPT_BYTES_MAX: usize = 16 << 20;
 /// The memory overhead of a message, in bytes.
@@ -75,13 +79,13 @@ impl Payloads {
         None
     }
 
-    /// Stores a received message. Adds to `news` what the protocol must know. Returns whether the
-    /// message is here now, and was not before.
+    /// Stores a received message, within `bytes_max`. Adds to `news` what the protocol must know.
+    /// Returns whether the message is here now, and was not before.
     pub(super) fn take(
         &mut self,
-        life: Life,
-        number: u64,
+        (life, number): (Life, u64),
         bytes: Bytes,
+        bytes_max: usize,
         news: &mut Vec<Input>,
     ) -> bool {
         if !self.has_capacity_for(life) {
@@ -95,7 +99,7 @@ impl Payloads {
             news.push(Input::Lost { sender: life, packets });
         }
         let packets = Packets { from: number, until };
-        let Some(is_new) = self.keep(life, number, bytes) else {
+        let Some(is_new) = self.keep((life, number), bytes, bytes_max) else {
             if is_next {
                 news.push(Input::Lost { sender: life, packets });
             }
@@ -116,7 +120,7 @@ impl Payloads {
     }
 
     /// Holds a message. Returns whether it was not here before, or `None` if there is no space.
-    pub(super) fn keep(&mut self, life: Life, number: u64, bytes: Bytes) -> Option<bool> {
+    fn keep(&mut self, (life, number): (Life, u64), bytes: Bytes, most: usize) -> Option<bool> {
         if !self.has_capacity_for(life) {
             return None;
         }
@@ -124,7 +128,7 @@ impl Payloads {
         while self.bytes + size > HELD_BYTES_MAX && self.drop_oldest() {}
         let sender = self.senders.entry(life).or_default();
         sender.next = sender.next.max(number.saturating_add(1));
-        if self.bytes + size > HELD_BYTES_MAX {
+        if self.bytes + size > most {
             return None;
         }
         let is_new = sender.messages.insert(number, bytes);
@@ -276,7 +280,7 @@ mod tests {
 
     fn take(payloads: &mut Payloads, number: u64) -> Vec<Input> {
         let mut news = Vec::new();
-        payloads.take(SENDER, number, vec![number as u8; 1000].into(), &mut news);
+        payloads.take((SENDER, number), vec![number as u8; 1000].into(), HELD_BYTES_MAX, &mut news);
         news
     }
 
@@ -322,7 +326,7 @@ mod tests {
         let mut news = Vec::new();
         let large = Bytes::from(vec![0; 1 << 20]);
         for number in 0..200 {
-            payloads.take(SENDER, number, large.clone(), &mut news);
+            payloads.take((SENDER, number), large.clone(), HELD_BYTES_MAX, &mut news);
         }
         assert!(payloads.bytes <= HELD_BYTES_MAX);
         let is_lost = |input: &&Input| matches!(input, Input::Lost { .. });
@@ -333,7 +337,7 @@ mod tests {
             for incarnation in 0..4 {
                 let life =
                     Life { member: MemberId([byte; 16]), incarnation: Incarnation(incarnation) };
-                payloads.take(life, 0, Bytes::new(), &mut news);
+                payloads.take((life, 0), Bytes::new(), HELD_BYTES_MAX, &mut news);
             }
         }
         assert!(payloads.senders.len() <= SENDERS_MAX);

@@ -116,7 +116,7 @@ impl Engine {
             }
         }
         if !runs.is_empty() {
-            self.on_payloads(now, runs);
+            self.take_payloads(now, runs, true);
         }
         self.missing.calls.retain(|it| *it != (sender, packets.from));
         let deadline = now + ANSWER_TIME.max(self.response_timeout());

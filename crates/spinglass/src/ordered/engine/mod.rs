@@ -24,7 +24,7 @@ use super::control::ControlMessage;
 use super::gate::{Gate, Progress};
 use super::legacy::{ChunkTransfer, Responses};
 use super::outgoing::OwnBatch;
-use super::payloads::{Payloads, Run};
+use super::payloads::{FETCHED_BYTES_MAX, HELD_BYTES_MAX, Payloads, Run};
 use super::position::Position;
 use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
@@ -317,6 +317,17 @@ impl Engine {
 
     /// Handles received payloads.
     pub(super) fn on_payloads(&mut self, now: Duration, runs: impl IntoIterator<Item = Run>) {
+        self.take_payloads(now, runs, false);
+    }
+
+    fn take_payloads(
+        &mut self,
+        now: Duration,
+        runs: impl IntoIterator<Item = Run>,
+        are_fetched: bool,
+    ) {
+        let may_exceed = are_fetched && self.written.is_some();
+        let bytes_max = if may_exceed { FETCHED_BYTES_MAX } else { HELD_BYTES_MAX };
         let mut news = Vec::new();
         // Once this member is in the group, its file begins with all messages that are here.
         let is_inside = self.member.protocol().is_inside();
@@ -326,7 +337,8 @@ impl Engine {
                 if written.is_some() { Some(run) } else { self.payloads.take_next(run, &mut news) };
             let Some(Run { sender, first, messages }) = left else { continue };
             for (bytes, number) in messages.into_iter().zip(first..=u64::MAX) {
-                let is_new = self.payloads.take(sender, number, bytes.clone(), &mut news);
+                let is_new =
+                    self.payloads.take((sender, number), bytes.clone(), bytes_max, &mut news);
                 if let Some(written) = written.as_mut().filter(|_| is_new) {
                     written.message(sender, number, &bytes);
                 }
@@ -366,7 +378,7 @@ impl Engine {
                 self.input(now, Input::Message { from: life, message, signature });
             }
             Some(ControlMessage::Lacks(sender, packets)) => {
-                self.respond(now, from, sender, packets)
+                self.respond(now, from, sender, packets);
             }
             Some(ControlMessage::Payload(sender, number, bytes)) => {
                 self.responses.on_arrived((sender, number));
@@ -374,8 +386,10 @@ impl Engine {
                 let is_member = || sent_by(self.member.protocol().latest(), from).is_some();
                 let may_resend = sender == from || self.gate.is_some() && is_member();
                 let is_resent = may_resend && next.is_some_and(|next| next <= number);
-                if self.accepts(from, sender, number) || is_resent {
-                    self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
+                let is_fetched = self.accepts(from, sender, number);
+                if is_fetched || is_resent {
+                    let run = Run { sender, first: number, messages: vec![bytes] };
+                    self.take_payloads(now, [run], is_fetched);
                 }
             }
             Some(ControlMessage::End(sender, packets)) => {

@@ -88,6 +88,8 @@ fn a_long_log_is_replayed_after_a_power_failure() {
                 let value = Bytes::from(vec![1; bytes]);
                 let mut last = None;
                 for number in 0..writes {
+                    // A member whose disk falls behind would begin a new file.
+                    sleep(Duration::from_nanos(100) * bytes as u32).await;
                     last = it
                         .store
                         .set(&format!("key/{}", number % 60), value.clone(), None)
