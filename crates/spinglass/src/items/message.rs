@@ -198,6 +198,25 @@ impl Message {
     }
 }
 
+/// The answer to a call: messages, each behind its length.
+pub(super) fn encode_answer(messages: &[Message]) -> Vec<u8> {
+    let mut out = Vec::new();
+    for bytes in messages.iter().map(Message::encode) {
+        out.put_varint(bytes.len() as u64);
+        out.put(&bytes);
+    }
+    out
+}
+
+/// The encoded messages of an answer, as far as it is valid.
+pub(super) fn split_answer(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let mut reader = Reader::new(bytes);
+    std::iter::from_fn(move || {
+        let length = usize::try_from(reader.varint().ok()?).ok()?;
+        reader.bytes(length).ok()
+    })
+}
+
 impl Digest {
     fn encode(&self, out: &mut Vec<u8>) {
         out.put(&self.head.to_be_bytes());

@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use spinglass_core::{Node as CoreNode, Pattern, StreamId};
+use spinglass_core::{MESSAGE_BYTES_MAX, MemberId, Node as CoreNode, Pattern, TopicId};
 use tokio::sync::{Notify, broadcast, watch};
 
 use super::follow::{CONTROL_TOPIC, Follows, Lease, Reach, carrier};
 use super::item::Change;
-use super::message::{Credentials, Message};
-use super::replica::{Local, Now, Replica, SourceId, TICK_MS};
+use super::message::{Credentials, Message, Request, encode_answer, split_answer};
+use super::replica::{Local, Now, REQUESTED_BYTES_MAX, Replica, SourceId, TICK_MS};
 use super::space::ItemSpace;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
+use crate::connection::{self, CallError, Incoming, Listener, Priority};
 use crate::env::{self, Instant, Scoped};
 use crate::node::{NodeStatus, Shared};
 use crate::pubsub::topics::id_of;
@@ -25,6 +26,12 @@ const CHANGES_MAX: usize = 1024;
 const RECHECK_TICKS: u64 = 20;
 /// After a longer pause between two ticks, the node may have missed changes.
 const PAUSE: Duration = Duration::from_secs(2);
+/// The time for which a call for a page may make no progress.
+const CALL_PATIENCE: Duration = Duration::from_secs(1);
+/// The time after which it ends anyway, so that a holder cannot block a source by a trickle.
+const CALL_TIME_MAX: Duration = Duration::from_secs(300);
+/// A page is full at its requested size, so its last records may exceed that.
+const ANSWER_BYTES_MAX: usize = 2 * REQUESTED_BYTES_MAX as usize + MESSAGE_BYTES_MAX;
 /// Rounds for which a new node waits for its seeds, or for the members that it remembers.
 const JOIN_ROUNDS: u32 = 30;
 
@@ -157,8 +164,10 @@ impl Service {
     async fn run(self: Arc<Self>) {
         self.shared.want_fast_rejoin(true).await;
         // Tasks of their own, so that a flood in one direction cannot starve the others.
-        let (sender, timer) = (Arc::clone(&self), Arc::clone(&self));
+        let (sender, timer, server) = (Arc::clone(&self), Arc::clone(&self), Arc::clone(&self));
+        let calls = self.shared.connections.listen(self.service_name(), CONTROL_TOPIC);
         let _tasks = [
+            Scoped::spawn(async move { _ = server.serve_all(calls).await }),
             Scoped::spawn(async move { _ = sender.send_all().await }),
             Scoped::spawn(async move { _ = timer.keep_time().await }),
         ];
@@ -171,20 +180,57 @@ impl Service {
     async fn receive_all(&self, mut subscription: Subscription) {
         while let Some(event) = subscription.next().await {
             if let Event::Message(message) = event {
-                self.receive(message.stream, &message.payload).await;
-                // A batch can take milliseconds, and the node may run on the same thread.
-                if message.payload.len() > 4096 {
-                    tokio::task::yield_now().await;
-                }
+                self.receive(message.stream.sender, message.stream.topic, &message.payload).await;
             }
         }
     }
 
-    /// Handles a message, or drops it if it is invalid.
-    async fn receive(&self, stream: StreamId, bytes: &[u8]) -> Option<()> {
+    /// The name under which this space listens for calls.
+    fn service_name(&self) -> TopicId {
+        id_of(&carrier(self.space.prefix))
+    }
+
+    async fn serve_all(&self, mut calls: Listener) -> Result<(), ItemError> {
+        while let Some(Incoming { caller, request, responder }) = calls.recv().await {
+            if let Ok(Message::Request(request)) = Message::parse(&request, &self.space.limits)
+                && let Some(page) =
+                    self.with(|state, now| state.replica.serve(caller, &request, now))?
+            {
+                if page.is_empty() {
+                    self.has_output.notify_one();
+                }
+                responder.respond(Priority::Normal, encode_answer(&page).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Calls a holder for a page.
+    async fn fetch(self: Arc<Self>, request: Request) {
+        let (id, to) = ((Arc::clone(&request.topic), request.publisher), request.to);
+        let carrier = carrier(&id.0);
+        let call = connection::Request {
+            to,
+            service: self.service_name(),
+            answer_topic: carrier.as_str().into(),
+            priority: Priority::Normal,
+            body: Message::Request(request).encode().into(),
+            answer_bytes_max: ANSWER_BYTES_MAX,
+        };
+        let answer = Arc::clone(&self.shared.connections).fetch(call, CALL_PATIENCE);
+        let answer = env::timeout(CALL_TIME_MAX, answer).await.unwrap_or(Err(CallError::Timeout));
+        for message in split_answer(answer.as_deref().unwrap_or_default()) {
+            self.receive(to, id_of(&carrier), message).await;
+        }
+        let _ = self.with(|state, now| state.replica.on_call_end(&id, answer.map(drop), now));
+        self.has_output.notify_one();
+    }
+
+    /// Handles a message that a member may publish on a carrier, or drops it if it is invalid.
+    async fn receive(&self, sender: MemberId, carrier: TopicId, bytes: &[u8]) -> Option<()> {
         let message = Message::parse(bytes, &self.space.limits).ok()?;
         let topic = message.topic().cloned();
-        (id_of(&carrier_of(topic.as_deref())) == stream.topic).then_some(())?;
+        (id_of(&carrier_of(topic.as_deref())) == carrier).then_some(())?;
         let mut author = None;
         if let Message::Batch(batch) = &message {
             let id = (Arc::clone(&batch.topic), batch.credentials.id());
@@ -200,18 +246,25 @@ impl Service {
                 self.has_output.notify_one();
             }
             if topic.is_none_or(|topic| state.follows.receives(&topic)) {
-                state.replica.receive(stream.sender, message, author, now);
+                state.replica.receive(sender, message, author, now);
             }
             if state.replica.may_request() {
                 self.has_output.notify_one();
             }
         });
+        // A batch can take milliseconds, and the node may run on the same thread.
+        if bytes.len() > 4096 {
+            tokio::task::yield_now().await;
+        }
         handled.ok()
     }
 
-    async fn send_all(&self) -> Result<(), ItemError> {
+    async fn send_all(self: &Arc<Self>) -> Result<(), ItemError> {
         let mut carriers = BTreeMap::new();
         loop {
+            while let Some(request) = self.with(|state, _| state.replica.poll_call())? {
+                env::spawn(Arc::clone(self).fetch(request));
+            }
             let message = self.with(|state, now| {
                 let hello = state.follows.poll_hello(now.ms).map(Message::Hello);
                 let message = hello.or_else(|| state.replica.poll_transmit());

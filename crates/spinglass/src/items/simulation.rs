@@ -10,10 +10,11 @@ use spinglass_core::crypto::{PublicKey, Signature};
 use spinglass_core::{Draft, MemberId, Pattern, Prng};
 
 use super::follow::{Follows, Reach};
-use super::message::{Credentials, Message};
+use super::message::{Credentials, Message, Request};
 use super::record::{Record, Signer};
 use super::replica::{Author, Limits, Local, Now, Replica, TICK_MS};
 use super::{Item, ItemError, Publisher};
+use crate::connection::CallError;
 
 const TOPIC: &str = "ships";
 const EPOCH_MS: u64 = 1_800_000_000_000;
@@ -91,6 +92,17 @@ struct World {
     sent: Vec<Message>,
     /// Member 0's link, if it is slow: bytes per ms, and when it has passed what it queues.
     slow_link: Option<(u64, u64)>,
+    /// Whether no member accepts connections, as released agents.
+    is_legacy: bool,
+    /// The answers to calls, by the time at which they arrive.
+    answers: BTreeMap<u64, Vec<Answer>>,
+}
+
+struct Answer {
+    /// The caller, and its incarnation.
+    to: (usize, u64),
+    request: Request,
+    result: Result<Vec<Message>, CallError>,
 }
 
 impl World {
@@ -109,6 +121,8 @@ impl World {
             numbers,
             sent,
             slow_link: None,
+            is_legacy: false,
+            answers: BTreeMap::new(),
         };
         world.members = (0..members).map(|key| world.member(key, false)).collect();
         world
@@ -181,15 +195,19 @@ impl World {
         }
     }
 
-    fn send(&mut self, at: usize, message: &Message) {
-        let message = Message::parse(&message.encode(), &Limits::DEFAULT).unwrap();
-        let (from, side) = (self.members[at].id(), self.members[at].side);
-        if let Message::Batch(batch) = &message {
+    fn note_numbers(&mut self, from: MemberId, message: &Message) {
+        if let Message::Batch(batch) = message {
             for record in batch.records.iter().filter(|it| !it.is_checkpoint()) {
                 let number = || self.model[&(from, record.key.to_string())].number;
                 self.numbers.entry(record.fingerprint).or_insert_with(number);
             }
         }
+    }
+
+    fn send(&mut self, at: usize, message: &Message) {
+        let message = Message::parse(&message.encode(), &Limits::DEFAULT).unwrap();
+        let (from, side) = (self.members[at].id(), self.members[at].side);
+        self.note_numbers(from, &message);
         for to in (0..self.members.len()).filter(|to| *to != at && self.members[*to].side == side) {
             let (is_lost, is_late) =
                 (self.rng.chance_ppm(self.loss_ppm), self.rng.chance_ppm(self.loss_ppm / 4));
@@ -210,16 +228,57 @@ impl World {
         self.sent.push(message);
     }
 
+    fn call(&mut self, at: usize, request: Request) {
+        let (caller, side) = (self.members[at].id(), self.members[at].side);
+        let is_holder = |it: &Member| it.id() == request.to && it.side == side && !self.is_legacy;
+        let mut result = Err(CallError::Unavailable);
+        if let Some(holder) = self.members.iter().position(is_holder) {
+            let now = self.now(holder);
+            result =
+                self.members[holder].replica.serve(caller, &request, now).ok_or(CallError::Refused);
+        }
+        let mut arrival = self.ms + TICK_MS;
+        for message in result.iter().flatten() {
+            self.note_numbers(request.to, message);
+            if let Some((bytes_per_ms, free_at)) = self.slow_link.as_mut().filter(|_| at == 0) {
+                *free_at = self.ms.max(*free_at) + message.encode().len() as u64 / *bytes_per_ms;
+                arrival = free_at.next_multiple_of(TICK_MS) + TICK_MS;
+            }
+            self.sent.push(message.clone());
+        }
+        if self.rng.chance_ppm(self.loss_ppm / 2) {
+            result = result.and(Err(CallError::Timeout));
+            arrival += self.rng.below(30) * TICK_MS;
+        }
+        let to = (at, self.members[at].replica.local.incarnation);
+        self.answers.entry(arrival).or_default().push(Answer { to, request, result });
+    }
+
+    fn answer(&mut self, Answer { to: (at, incarnation), request, result }: Answer) {
+        if self.members[at].replica.local.incarnation == incarnation {
+            let result =
+                result.map(|it| it.into_iter().for_each(|it| self.deliver(at, request.to, it)));
+            let now = self.now(at);
+            self.members[at].replica.on_call_end(&(request.topic, request.publisher), result, now);
+        }
+    }
+
     fn run(&mut self, ms: u64) {
         for _ in 0..ms / TICK_MS {
             self.ms += TICK_MS;
             for (to, from, message) in self.flying.remove(&self.ms).unwrap_or_default() {
                 self.deliver(to, from, message);
             }
+            while let Some(due) = self.answers.first_entry().filter(|it| *it.key() <= self.ms) {
+                due.remove().into_iter().for_each(|answer| self.answer(answer));
+            }
             for at in 0..self.members.len() {
                 let now = self.now(at);
                 self.members[at].replica.tick(now);
                 self.observe(at);
+                while let Some(request) = self.members[at].replica.poll_call() {
+                    self.call(at, request);
+                }
                 while let Some(message) = self.members[at].replica.poll_transmit() {
                     self.send(at, &message);
                 }
@@ -273,6 +332,7 @@ fn random_history(seed: u64) {
     let limits = Limits { garbage_bytes, ..Limits::DEFAULT };
     let mut world = World::new(seed, 3 + (seed % 3) as u8, limits);
     world.loss_ppm = [0, 50_000, 200_000, 500_000][world.rng.index(4)];
+    world.is_legacy = seed % 5 == 4;
     for step in 0..150 {
         let (at, key) = (world.rng.index(world.members.len()), world.rng.below(6));
         let ttl_ms = [500, 5_000, HOUR_MS, HOUR_MS][world.rng.index(4)];
@@ -376,8 +436,8 @@ fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
 
 #[test]
 fn a_reader_at_250_kbit_fetches_each_record_about_once() {
-    for publishers in [1, 8] {
-        let mut world = World::new(1, 1 + publishers, Limits::DEFAULT);
+    for (publishers, is_legacy) in [(1, false), (8, false), (1, true), (8, true)] {
+        let mut world = World { is_legacy, ..World::new(1, 1 + publishers, Limits::DEFAULT) };
         for key in 0..8_000 {
             world.write(1 + key % usize::from(publishers), key as u64, Some(HOUR_MS)).unwrap();
         }
@@ -390,10 +450,12 @@ fn a_reader_at_250_kbit_fetches_each_record_about_once() {
 
 #[test]
 fn readers_that_start_together_share_the_responses() {
-    let mut world = World::new(1, 11, Limits::DEFAULT);
-    (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
-    let sent = refetch(&mut world, 10, 10);
-    assert!(sent < 6_000, "{sent} records");
+    for is_legacy in [false, true] {
+        let mut world = World { is_legacy, ..World::new(1, 11, Limits::DEFAULT) };
+        (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
+        let sent = refetch(&mut world, 10, 10);
+        assert!(sent < 6_000, "{sent} records");
+    }
 }
 
 /// Member 2 still has an item whose tombstone the others have dropped by a checkpoint.

@@ -8,7 +8,7 @@ use crate::compat::RELEASED_GATEWAY_SPACE;
 #[non_exhaustive]
 pub struct ItemSpace {
     /// The start of all its topics. Empty for applications, which have all that are not reserved.
-    prefix: &'static str,
+    pub(super) prefix: &'static str,
     pub(super) limits: Limits,
     /// The kind, text and advice of the alarm about a full index.
     pub(super) full_alarm: [&'static str; 3],

@@ -1,30 +1,32 @@
-//! The requester's side of a transfer: it asks for one page after another, within a window.
-//!
-//! The multicast does not slow down for one follower of many, so the requester sets the rate.
+//! The requester's side of a transfer: it calls a holder for one page of records after another.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use spinglass_core::MemberId;
 
-use super::{Now, Replica};
+use super::{Now, Replica, SourceId};
+use crate::connection::CallError;
 use crate::items::message::{Digest, LIST_MAX, Message, PageEnd, Request};
 
-/// The time for the response to a request. It doubles with each attempt.
+/// The pause after a request that has not ended a fetch. It doubles with each attempt.
 pub(super) const RETRY_MS: u64 = 1_000;
 const RETRY_DOUBLINGS_MAX: u32 = 2;
 /// After this many attempts without progress, or a refusal for lack of memory, requests are rare.
 pub(super) const ATTEMPTS_FAST: u32 = 8;
 pub(super) const RETRY_SLOW_MS: u64 = 20_000;
-/// Bounds of the bytes that are requested and have not arrived, over all sources.
-const WINDOW_MIN: u64 = 2 << 10;
-pub(super) const WINDOW_MAX: u64 = 1 << 20;
+/// The size of a page, and the bytes that are requested of one holder and have not arrived.
+const PAGE_BYTES: u64 = 256 << 10;
+pub(in crate::items) const REQUESTED_BYTES_MAX: u64 = 1 << 20;
+/// The same for all holders, so that a few slow ones hold up no others.
+const ALL_REQUESTED_BYTES_MAX: u64 = 16 << 20;
+/// The least that a call counts for.
+const CALL_BYTES_MIN: u64 = 2 << 10;
+/// The first page is small: its holder does not know yet whether others want it too. This is also
+/// all that is requested on the topic, where a page must arrive before the retry.
+const SMALL_PAGE_BYTES: u64 = 16 << 10;
 /// Bytes that a response has beside its records.
 const OVERHEAD_BYTES: u64 = 256;
-/// The window grows while pages take at most this much longer than the fastest one, and shrinks if
-/// they take twice as much longer.
-const QUEUE_MS: u64 = 120;
-/// A longer round trip is taken for a queue.
-const TRIP_MAX_MS: u64 = 400;
 
 /// The attempt to get what another replica has announced.
 #[derive(Debug)]
@@ -43,8 +45,12 @@ pub(super) struct Fetch {
 #[derive(Debug, Default)]
 pub(super) struct Paging {
     start: u64,
-    /// The time of the open request, and the estimated size of its response.
-    open: Option<(u64, u64)>,
+    /// The time of the last request, until its page has ended.
+    open: Option<u64>,
+    /// Whether the holder accepts no connection, so that the next request goes on the topic.
+    is_legacy: bool,
+    /// The estimated size of the page that is requested there.
+    legacy_bytes: u64,
     /// Whether the holder has answered the last request, and has further pages.
     pub(super) is_under_way: bool,
     /// Whether new records have arrived since the last page.
@@ -59,7 +65,7 @@ impl Fetch {
 
     /// Notes that a holder was heard. A request that a partition has lost is then repeated soon.
     pub(super) fn on_holder_heard(&mut self) {
-        if let Some((at, _)) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
+        if let Some(at) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
             self.request_at = self.request_at.min(at + (RETRY_MS << RETRY_DOUBLINGS_MAX));
         }
     }
@@ -67,91 +73,101 @@ impl Fetch {
     pub(super) const fn is_overdue(&self, now: Now) -> bool {
         now.ms >= self.overdue_at
     }
-}
 
-/// Limits the requested bytes by the delay of the responses.
-#[derive(Debug)]
-pub(super) struct Window {
-    bytes: u64,
-    shortest_ms: u64,
-    last_ms: u64,
-    /// The time at which a response has made room, until requests are made again.
-    pub(super) freed_at: Option<u64>,
-}
-
-impl Window {
-    pub(super) const NEW: Self =
-        Self { bytes: 2 * WINDOW_MIN, shortest_ms: TRIP_MAX_MS, last_ms: 0, freed_at: None };
-
-    fn on_page(&mut self, bytes: u64, took_ms: u64) {
-        self.shortest_ms = self.shortest_ms.min(took_ms);
-        self.last_ms = took_ms.min(2 * RETRY_MS);
-        if took_ms <= self.shortest_ms + QUEUE_MS {
-            self.bytes = WINDOW_MAX.min(self.bytes + bytes);
-        } else if took_ms > self.shortest_ms + 2 * QUEUE_MS {
-            self.shrink(bytes / 2);
+    fn retry_ms(&self) -> u64 {
+        match self.attempts {
+            ..=ATTEMPTS_FAST => {
+                RETRY_MS << self.attempts.saturating_sub(1).min(RETRY_DOUBLINGS_MAX)
+            }
+            _ => RETRY_SLOW_MS,
         }
-    }
-
-    /// Frees the part of a fetch that has become unnecessary.
-    pub(super) fn release(&mut self, fetch: &Fetch, now: Now) {
-        if let Some((at, bytes)) = fetch.paging.open {
-            self.on_page(bytes.min(WINDOW_MIN), now.ms - at);
-            self.freed_at = Some(now.ms);
-        }
-    }
-
-    fn shrink(&mut self, bytes: u64) {
-        self.bytes = WINDOW_MIN.max(self.bytes.saturating_sub(bytes));
     }
 }
 
 impl Replica {
-    /// Makes the requests that are due and fit the window, the longest due first.
+    /// Makes the requests that are due and have room, the longest due first.
     pub(super) fn request_pages(&mut self, now_ms: u64) {
-        let (mut due, mut open_bytes, mut is_idle) = (Vec::new(), 0, true);
-        let slack_ms = 2 * self.window.last_ms;
+        let (mut due, mut legacy_bytes) = (Vec::new(), 0);
         for (id, source) in &mut self.sources {
             let Some(fetch) = &mut source.fetch else { continue };
-            is_idle = false;
-            if fetch.request_at <= now_ms {
+            if fetch.request_at <= now_ms && !self.open_calls.contains_key(id) {
                 due.push((id, &source.records, fetch));
-            } else if let Some((at, bytes)) = fetch.paging.open
-                && now_ms < at + RETRY_MS + slack_ms
-            {
-                open_bytes += bytes;
+            } else if fetch.paging.open.is_some_and(|at| now_ms < at + 2 * RETRY_MS) {
+                legacy_bytes += fetch.paging.legacy_bytes;
             }
-        }
-        if is_idle {
-            self.window = Window::NEW;
         }
         due.sort_by_key(|(.., fetch)| fetch.request_at);
-        for ((topic, publisher), records, fetch) in due {
-            if let Some((_, bytes)) = fetch.paging.open.take() {
-                fetch.paging.is_under_way = false;
-                self.window.shrink(bytes);
+        let (mut of_holders, mut of_all) = (BTreeMap::<MemberId, u64>::new(), 0);
+        for (holder, bytes) in self.open_calls.values() {
+            *of_holders.entry(*holder).or_default() += bytes;
+            of_all += bytes;
+        }
+        for (id @ (topic, publisher), records, fetch) in due {
+            let paging = &mut fetch.paging;
+            if paging.open.take().is_some() {
+                (paging.is_under_way, paging.is_legacy, paging.legacy_bytes) = (false, false, 0);
             }
-            let room = self.window.bytes.saturating_sub(open_bytes);
-            let bytes = room.min(fetch.theirs.bytes.saturating_add(OVERHEAD_BYTES));
-            if bytes == room && room < WINDOW_MIN / 2 {
-                break;
-            }
-            let wait_ms = match fetch.attempts {
-                ..ATTEMPTS_FAST => RETRY_MS << fetch.attempts.min(RETRY_DOUBLINGS_MAX),
-                _ => RETRY_SLOW_MS,
+            let of_holder = of_holders.entry(fetch.from).or_default();
+            let has_room = match paging.is_legacy {
+                true => legacy_bytes < SMALL_PAGE_BYTES,
+                false => *of_holder < REQUESTED_BYTES_MAX && of_all < ALL_REQUESTED_BYTES_MAX,
             };
-            (fetch.request_at, fetch.attempts) = (now_ms + wait_ms + slack_ms, fetch.attempts + 1);
-            fetch.paging.open = Some((now_ms, bytes));
-            open_bytes += bytes;
+            if !has_room {
+                continue;
+            }
+            let is_small = paging.is_legacy || paging.start == 0;
+            let page = if is_small { SMALL_PAGE_BYTES } else { PAGE_BYTES };
+            let bytes = page.min(fetch.theirs.bytes.saturating_add(OVERHEAD_BYTES));
             let count = ((records.live.count + records.dead.count) / 2).clamp(1, LIST_MAX);
-            self.control.push_back(Message::Request(Request {
+            let request = Request {
                 topic: Arc::clone(topic),
                 publisher: *publisher,
                 to: fetch.from,
-                start: fetch.paging.start,
+                start: paging.start,
                 bytes,
                 buckets: records.buckets(count),
-            }));
+            };
+            if paging.is_legacy {
+                (paging.legacy_bytes, legacy_bytes) = (bytes, legacy_bytes + bytes);
+                self.control.push_back(Message::Request(request));
+            } else {
+                let bytes = bytes.max(CALL_BYTES_MIN);
+                (*of_holder, of_all) = (*of_holder + bytes, of_all + bytes);
+                self.open_calls.insert(id.clone(), (fetch.from, bytes));
+                self.calls.push_back(request);
+            }
+            (paging.open, fetch.attempts) = (Some(now_ms), fetch.attempts + 1);
+            fetch.request_at = now_ms + fetch.retry_ms();
+        }
+    }
+
+    /// The next call to make. The host passes the messages of its answer to
+    /// [`receive`](Self::receive), and then reports [its end](Self::on_call_end).
+    pub(in crate::items) fn poll_call(&mut self) -> Option<Request> {
+        if let Some(now_ms) = self.freed_at.take() {
+            self.request_pages(now_ms);
+        }
+        self.calls.pop_front()
+    }
+
+    pub(in crate::items) fn on_call_end(
+        &mut self,
+        id: &SourceId,
+        result: Result<(), CallError>,
+        now: Now,
+    ) {
+        self.open_calls.remove(id);
+        self.freed_at = Some(now.ms);
+        let fetch = self.sources.get_mut(id).and_then(|it| it.fetch.as_mut());
+        let Some(fetch) = fetch.filter(|it| it.paging.open.is_some()) else { return };
+        match result {
+            // The page comes by multicast.
+            Ok(()) => fetch.request_at = now.ms + fetch.retry_ms(),
+            Err(CallError::Unavailable) => {
+                (fetch.paging.open, fetch.paging.is_legacy) = (None, true);
+                (fetch.request_at, fetch.attempts) = (now.ms, fetch.attempts.saturating_sub(1));
+            }
+            Err(_) => (),
         }
     }
 
@@ -159,10 +175,9 @@ impl Replica {
         let (is_own, is_full) = (end.requester == self.id(), self.is_full(now));
         let source = self.sources.get_mut(&(end.topic, end.publisher));
         let fetch = source.and_then(|it| it.fetch.as_mut());
-        let Some(fetch) = fetch.filter(|it| is_own && it.paging.start == end.start) else { return };
-        let Some((at, bytes)) = fetch.paging.open else { return };
-        self.window.on_page(end.bytes.min(bytes), now.ms - at);
-        self.window.freed_at = Some(now.ms);
+        let is_awaited = |it: &&mut Fetch| it.paging.start == end.start && it.paging.open.is_some();
+        let Some(fetch) = fetch.filter(|it| is_own && is_awaited(it)) else { return };
+        self.freed_at = Some(now.ms);
         let is_under_way = end.next > end.start;
         if is_under_way {
             // A pass is one attempt, however many pages it has.
@@ -170,6 +185,7 @@ impl Replica {
             fetch.attempts = fetch.attempts.saturating_sub(1).min(most);
             (fetch.from, fetch.heard_at, fetch.request_at) = (from, now.ms, now.ms);
         }
-        fetch.paging = Paging { start: end.next, is_under_way, ..Paging::default() };
+        let is_legacy = is_under_way && fetch.paging.is_legacy;
+        fetch.paging = Paging { start: end.next, is_legacy, is_under_way, ..Paging::default() };
     }
 }

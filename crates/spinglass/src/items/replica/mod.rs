@@ -1,11 +1,12 @@
 //! The item protocol, as a state machine without I/O. `docs/internals/items.md` explains it.
 //!
 //! A *source* is one publisher on one topic. `write.rs` makes this member's records, `records.rs`
-//! merges them, and `sync.rs` and `fetch.rs` exchange them with other replicas.
+//! merges them, and `sync.rs`, `fetch.rs` and `serve.rs` exchange them with other replicas.
 
 mod fetch;
 mod queue;
 mod records;
+mod serve;
 mod sync;
 mod write;
 
@@ -14,11 +15,12 @@ use std::sync::Arc;
 
 use spinglass_core::{MemberId, Pattern, Prng};
 
-use self::fetch::{Fetch, Window};
+use self::fetch::Fetch;
+pub(super) use self::fetch::REQUESTED_BYTES_MAX;
 use self::queue::Queue;
 use self::records::{Emit, Records};
 use super::item::{Change, Item, Publisher};
-use super::message::{Credentials, Message, PageEnd};
+use super::message::{Batch, Credentials, Message, PageEnd, Request};
 use super::record::{Record, Signer};
 use super::{INDEX_BYTES_MAX, ITEMS_MAX, PUBLISHER_BYTES_MAX};
 
@@ -92,6 +94,8 @@ struct Source {
     repairs: Queue,
     /// These leave after the repairs.
     page_ends: Vec<PageEnd>,
+    /// The last few followers that have called for a page, and when.
+    callers: Vec<(MemberId, u64)>,
     /// Present while another replica may have records that this one lacks.
     fetch: Option<Fetch>,
     announce_at: u64,
@@ -122,6 +126,19 @@ impl Source {
         self.update(topic, changes, |records, emit| records.merge(record, emit));
     }
 
+    /// A batch of some of its records; `None` if there are none.
+    fn batch(&self, topic: &Arc<str>, records: Vec<Arc<Record>>, is_own: bool) -> Option<Batch> {
+        let Credentials { key, name, chain } = &self.author.as_ref()?.credentials;
+        let chain = if is_own { Vec::new() } else { chain.clone() };
+        (!records.is_empty()).then(|| Batch {
+            topic: Arc::clone(topic),
+            credentials: Credentials { key: *key, name: name.clone(), chain },
+            digest: self.records.digest,
+            has_more: !self.updates.is_empty(),
+            records,
+        })
+    }
+
     fn set_clock(&mut self, topic: &Arc<str>, wall_ms: u64, changes: &mut Vec<Change>) {
         self.update(topic, changes, |records, emit| records.set_clock(wall_ms, emit));
     }
@@ -150,7 +167,11 @@ pub(super) struct Replica {
     /// Fingerprints of the records that were repaired since a time.
     repaired: BTreeSet<u64>,
     repaired_since: u64,
-    window: Window,
+    /// Calls that the host has yet to make, and the holder and estimated size of each open one.
+    calls: VecDeque<Request>,
+    open_calls: BTreeMap<SourceId, (MemberId, u64)>,
+    /// The time at which a response has made room, until requests are made again.
+    freed_at: Option<u64>,
     /// Requests and announcements. No more are made until these have left.
     control: VecDeque<Message>,
     /// This replica's place among those that could announce a source, in thousandths.
@@ -174,7 +195,9 @@ impl Replica {
             repair_budget: 0,
             repaired: BTreeSet::new(),
             repaired_since: 0,
-            window: Window::NEW,
+            calls: VecDeque::new(),
+            open_calls: BTreeMap::new(),
+            freed_at: None,
             control: VecDeque::new(),
             turn: rng.below(1000),
             rng,

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use spinglass_core::{MemberId, Pattern};
 
-use super::fetch::{ATTEMPTS_FAST, Fetch, Paging, RETRY_MS, RETRY_SLOW_MS, WINDOW_MAX};
+use super::fetch::{ATTEMPTS_FAST, Fetch, Paging, RETRY_MS, RETRY_SLOW_MS};
 use super::{Author, Now, Replica, SourceId};
-use crate::items::message::{Batch, Credentials, Digest, LIST_MAX, Message, PageEnd, Request};
+use crate::items::message::{Batch, Digest, LIST_MAX, Message, Request};
 
 /// A replica announces a source that nobody has confirmed for this time, plus up to as much again.
 const ANNOUNCE_MS: u64 = 3_000;
@@ -25,8 +25,6 @@ const SENT_HASHES_MAX: usize = 1024;
 const REPAIR_BYTES: usize = 256 << 10;
 /// A record is repaired once in this time, since the response reaches all requesters.
 const REPAIR_ONCE_MS: u64 = 300;
-/// Open requests for one source. Further requesters ask again.
-const REQUESTERS_MAX: usize = 256;
 
 impl Replica {
     /// Handles a message. A batch needs its `author`, unless the source's author is known.
@@ -60,35 +58,10 @@ impl Replica {
     }
 
     fn on_request(&mut self, requester: MemberId, request: Request, now: Now) {
-        let (own, id) = (self.id(), (request.topic, request.publisher));
-        let Some(source) = self.sources.get_mut(&id) else { return };
-        if request.to == own {
-            let differing = source.records.differing(&request.buckets);
-            let mut records: Vec<_> = differing.filter(|it| it.key_hash >= request.start).collect();
-            records.sort_unstable_by_key(|it| it.key_hash);
-            let (mut bytes, mut next) = (0, 0);
-            for records in records.chunk_by(|a, b| a.key_hash == b.key_hash) {
-                if bytes >= request.bytes.clamp(1, WINDOW_MAX) {
-                    next = records[0].key_hash;
-                    break;
-                }
-                for record in records {
-                    bytes += record.bytes().len() as u64;
-                    if self.repaired.insert(record.fingerprint) {
-                        source.repairs.push(record);
-                    }
-                }
-            }
-            let ((topic, publisher), start) = (id.clone(), request.start);
-            source.page_ends.retain(|it| it.requester != requester);
-            source.page_ends.truncate(REQUESTERS_MAX - 1);
-            source.page_ends.push(PageEnd { topic, publisher, requester, start, next, bytes });
-            if bytes == 0 {
-                // The digest shows the requester that nothing is left to fetch.
-                source.announce_at = now.ms;
-            }
-            self.repairing.insert(id);
-        } else if let Some(fetch) = source.fetch.as_mut().filter(|it| it.attempts == 0)
+        if request.to == self.id() {
+            self.multicast_page(requester, &request, now);
+        } else if let Some(source) = self.sources.get_mut(&(request.topic, request.publisher))
+            && let Some(fetch) = source.fetch.as_mut().filter(|it| it.attempts == 0)
             && !fetch.paging.is_under_way
             && request.buckets.iter().fold(0, |all, it| all ^ it) == source.records.digest.hash
         {
@@ -159,8 +132,8 @@ impl Replica {
         let is_equal = theirs.hash == ours.hash;
         let is_known = is_equal || has_expired || source.sent_hashes.contains(&theirs.hash);
         let is_done = |it: &mut Fetch| it.theirs.hash == ours.hash || is_known && it.from == from;
-        if let Some(fetch) = source.fetch.take_if(is_done) {
-            self.window.release(&fetch, now);
+        if source.fetch.take_if(is_done).is_some() {
+            self.freed_at = Some(now.ms);
         }
         if is_equal {
             source.announce_at = next_announcement;
@@ -202,8 +175,9 @@ impl Replica {
         let next_announcement = self.next_announcement(now);
         self.request_pages(now.ms);
         let mut announcements: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for ((topic, publisher), source) in &mut self.sources {
-            source.fetch.take_if(|fetch| now.ms > fetch.heard_at + FETCH_TIMEOUT_MS);
+        for (id @ (topic, publisher), source) in &mut self.sources {
+            let is_called = || self.open_calls.contains_key(id);
+            source.fetch.take_if(|it| now.ms > it.heard_at + FETCH_TIMEOUT_MS && !is_called());
             let records = &source.records;
             let is_catching_up = source.fetch.as_ref().is_some_and(|fetch| fetch.attempts < 2);
             let is_due = source.announce_at <= now.ms && now.wall_ms < records.digest.retain_ms;
@@ -225,14 +199,11 @@ impl Replica {
 
     /// Whether a response has made room for further requests.
     pub(in crate::items) const fn may_request(&self) -> bool {
-        self.window.freed_at.is_some()
+        self.freed_at.is_some()
     }
 
     /// The next message to send.
     pub(in crate::items) fn poll_transmit(&mut self) -> Option<Message> {
-        if let Some(now_ms) = self.window.freed_at.take() {
-            self.request_pages(now_ms);
-        }
         loop {
             if let Some(message) = self.control.pop_front() {
                 return Some(message);
@@ -269,14 +240,6 @@ impl Replica {
         } else {
             self.repairing.insert(id.clone());
         }
-        let Credentials { key, name, chain } = &source.author.as_ref()?.credentials;
-        let chain = if is_own { Vec::new() } else { chain.clone() };
-        (!records.is_empty()).then(|| Batch {
-            topic: id.0,
-            credentials: Credentials { key: *key, name: name.clone(), chain },
-            digest: source.records.digest,
-            has_more: !source.updates.is_empty(),
-            records,
-        })
+        source.batch(&id.0, records, is_own)
     }
 }
