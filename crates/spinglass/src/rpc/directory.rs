@@ -14,8 +14,10 @@ use crate::{MemberId, Row, Value};
 pub(super) const ATTRIBUTE: &str = "&serves";
 /// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
-/// Messages wait this long for a transient group whose last worker has withdrawn.
+/// Messages wait this long for a transient group whose last worker has withdrawn, and so many round
+/// trips: the next worker connects, announces itself, and is found by a query.
 const TRANSIENT_VACANCY_MAX: Duration = Duration::from_secs(2);
+const VACANCY_ROUND_TRIPS: u32 = 4;
 const VACANT_ENTRIES_MAX: usize = 1024;
 /// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
 const LEVELS: usize = 8;
@@ -180,10 +182,10 @@ impl Directory {
     }
 
     /// How long queued messages wait while their group has no worker.
-    pub(super) fn vacancy_max(&self, group: GroupId) -> Duration {
+    pub(super) fn vacancy_max(&self, group: GroupId, round_trip: Duration) -> Duration {
         let lasts = group.policy == QueuePolicy::Persistent
             || self.vacant.keys().any(|it| it.group == group);
-        if lasts { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX }
+        if lasts { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX + round_trip * VACANCY_ROUND_TRIPS }
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {

@@ -20,9 +20,9 @@ const JOIN_WITHIN: Duration = Duration::from_secs(5);
 const JOIN_ROUND_TRIPS: u32 = 4;
 /// The longest such time.
 const JOIN_TIMEOUT_MAX: Duration = Duration::from_secs(8);
-/// For how long a join goes on after its caller has given up. On a long path or with slow disks,
-/// founding a group takes longer than a call waits, and the next call must not begin anew.
-const DETACHED_JOIN_TIME: Duration = Duration::from_secs(45);
+/// A join goes on for so many such times after its caller has given up. On a long path or with slow
+/// disks, founding a group takes longer than a call waits, and the next call must not begin anew.
+const DETACHED_JOIN_TIMEOUTS: u32 = 9;
 /// Members of a group from which the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
 const MEMBERS_ENOUGH: usize = 16;
@@ -51,7 +51,7 @@ impl Store {
         env::spawn(async move {
             let given_up = async {
                 answer.closed().await;
-                sleep(DETACHED_JOIN_TIME).await;
+                sleep(store.join_timeout().await * DETACHED_JOIN_TIMEOUTS).await;
             };
             let named = store.0.node.topic(&topic);
             let entered = tokio::select! {

@@ -97,8 +97,8 @@ impl Client {
                 let may_fail = match call.deadline {
                     Some(_) => self.is_complete && !(call.work.again && call.retries),
                     None => {
-                        cx.now > lane.staffed
-                            && cx.now >= lane.staffed + self.directory.vacancy_max(call.work.group)
+                        let wait = self.directory.vacancy_max(call.work.group, self.round_trip);
+                        cx.now > lane.staffed && cx.now >= lane.staffed + wait
                     }
                 };
                 match choice {
