@@ -107,7 +107,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: Some(4180),
+        failing_seed: Some(1084),
     },
     Exclusion {
         name: "MQTT order after a move",
