@@ -26,7 +26,7 @@ const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(30);
 /// Timeouts of the path that a call may take without progress: for the request, the work at the
 /// server, the answer, and one retransmission.
-const CALL_TIMEOUTS: u32 = 4;
+pub(crate) const CALL_TIMEOUTS: u32 = 4;
 
 pub(super) type CallId = u64;
 

@@ -24,6 +24,7 @@ use bytes::Bytes;
 use spinglass_core::{MESSAGE_BYTES_MAX, MemberId, TopicId};
 
 pub(crate) use self::channel::{Channel, Limits, Packet};
+pub(crate) use self::client::CALL_TIMEOUTS;
 #[cfg(test)]
 pub(crate) use self::endpoint::{Network, Path};
 pub(crate) use self::handles::{Incoming, Listener, Responder};

@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 
 use super::client::{Patience, RETRY_AFTER, RETRY_AFTER_MAX, Remote};
 use super::rpc::{ANSWERS, Answer, REPLICA};
+use crate::connection::CALL_TIMEOUTS;
 use crate::env::{self, Scoped};
 use crate::node::NodeHandle;
 use crate::pubsub::counter_header::with_count;
@@ -17,8 +18,6 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// Timeouts of the path that a call may take: the call, the server's commit, and one repair.
-const CALL_TIMEOUTS: u32 = 4;
 /// Callers whose topic a server remembers. When there are more, all are forgotten.
 const CALLERS_MAX: usize = 4_096;
 /// Answers up to this size overtake other messages.
