@@ -34,7 +34,7 @@ const SHARED_PERCENT_MIN: u64 = 6;
 pub(crate) enum Class {
     /// Data, requests for packets, and the table.
     Essential,
-    /// Digests and announcements. Most of them tell their receivers nothing new, so they yield
+    /// Digests and announcements. Most of them report nothing new to receivers, so they yield
     /// first: a link that they fill would lose data, and need yet more of them.
     Redundant,
 }
