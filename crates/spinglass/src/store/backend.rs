@@ -4,7 +4,8 @@
 
 use super::client::Remote;
 use super::codec;
-use super::command::{Change, Changed, Extended};
+use super::command::{Change, Changed};
+use super::lease_length::Renewal;
 use super::replica::Replica;
 use super::rpc::{Answer, Call, View};
 use super::snapshot::Snapshot;
@@ -42,14 +43,20 @@ impl Backend {
             Self::Local(replica) => return replica.propose(change).await,
             Self::Remote(remote) => remote,
         };
-        let call = match change {
-            Change::Extended(Extended::Renew(sessions)) => Call::Alive(sessions.clone()),
-            change => Call::Change(codec::change(change)),
-        };
-        match remote.ask(call).await? {
+        match remote.ask(Call::Change(codec::change(change))).await? {
             Answer::Changed(changed) => Ok(changed),
-            Answer::Alive(sessions) => Ok(Changed::Renewed(sessions)),
             _ => Err(remote.suspect()),
+        }
+    }
+
+    /// Renews sessions. Returns those that are alive, with the lease that they may rely on.
+    pub(super) async fn renew(&self, request: Renewal) -> Result<Renewal, OrderedError> {
+        match self {
+            Self::Local(replica) => replica.renew(request).await,
+            Self::Remote(remote) => match remote.ask(Call::Alive(request.encode())).await? {
+                Answer::Alive(numbers) => Ok(Renewal::decode(numbers)),
+                _ => Err(remote.suspect()),
+            },
         }
     }
 

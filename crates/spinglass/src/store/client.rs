@@ -49,7 +49,8 @@ impl Patience {
             Call::Page { .. } | Call::See(View::Prefix(..)) => 4 * SUSPECT_AFTER,
             Call::Change(_) | Call::See(_) | Call::Alive(_) => SUSPECT_AFTER,
         };
-        let fail = if matches!(call, Call::Change(_)) { CHANGE_TIMEOUT } else { suspect };
+        let is_change = matches!(call, Call::Change(_) | Call::Alive(_));
+        let fail = if is_change { CHANGE_TIMEOUT } else { suspect };
         Self { started: Instant::now(), suspect, fail }
     }
 }

@@ -11,7 +11,7 @@
 //!  4 extended  JSON
 //! state   fence u64, count u32, (key, entry) …,
 //!         count u32, (name, fence u64, holder, count u32, holder …) …, count u32, (name, run) …;
-//!         in an upgraded store then: the identity as a text of JSON, applied u64, timers, history
+//!         in an upgraded store then: the header as a text of JSON, applied u64, timers, history
 //! entry   revision u64, ttl u32, value
 //! holder  member 16, session u64
 //! timers  ticks u64, now u64, count u32, (timer, revision u64, duration u64) …,
@@ -24,10 +24,12 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use serde::{Deserialize, Serialize};
 use spinglass_core::MemberId;
 
 use super::command::{Change, KeyChange};
 use super::history::{History, KeyEvents};
+use super::identity::Identity;
 use super::locks::{Holder, Lock};
 use super::state::{Entry, State};
 use super::timers::{Timer, Timers};
@@ -134,8 +136,17 @@ fn take_ttl(from: &mut &[u8]) -> Option<Option<Duration>> {
 }
 
 /// Serializes a value of the store's own, which can't fail: none has a map.
-pub(super) fn json(value: &impl serde::Serialize) -> Vec<u8> {
+pub(super) fn json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
+}
+
+/// The part of an upgraded state that can grow: released agents ignore unknown fields.
+#[derive(Serialize, Deserialize)]
+struct Header {
+    #[serde(flatten)]
+    identity: Identity,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    extensions: Vec<(u64, Duration)>,
 }
 
 pub(super) fn state(state: &State) -> Bytes {
@@ -159,8 +170,9 @@ pub(super) fn state(state: &State) -> Bytes {
         put(&mut bytes, name.as_bytes());
         put(&mut bytes, run.as_bytes());
     }
-    if let Some(identity) = &state.identity {
-        put(&mut bytes, &json(identity));
+    if let Some(identity) = state.identity.clone() {
+        let extensions = state.extensions.clone().into_iter().collect();
+        put(&mut bytes, &json(&Header { identity, extensions }));
         bytes.put_u64_le(state.applied.0);
         put_timers(&mut bytes, &state.timers);
         bytes.put_u64_le(state.history.floor.0);
@@ -190,7 +202,8 @@ pub(super) fn read_state(mut bytes: &[u8]) -> Option<State> {
         state.locks.runs.push_back((text(from)?, text(from)?));
     }
     if !from.is_empty() {
-        state.identity = Some(serde_json::from_slice(&take(from)?).ok()?);
+        let Header { identity, extensions } = serde_json::from_slice(&take(from)?).ok()?;
+        (state.identity, state.extensions) = (Some(identity), extensions.into_iter().collect());
         (state.applied, state.timers) = (position(from)?, timers(from)?);
         state.history = History::starting(position(from)?);
         for _ in 0..from.try_get_u32_le().ok()? {

@@ -57,7 +57,7 @@ pub(super) enum Extended {
     /// Lets a new store serve.
     Open,
     Tick(Tick),
-    /// Renews the leases of these sessions.
+    /// An encoded [`Renewal`](super::lease_length::Renewal).
     Renew(Vec<u64>),
     DeletePrefix(String),
     /// Freezes the store's rank, with this many keepers.

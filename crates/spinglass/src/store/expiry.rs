@@ -4,12 +4,16 @@
 //!
 //! The leader ticks. The other members take over in turn if it does not, and their waiting proposal
 //! also makes the group replace a dead leader at once.
+//!
+//! The task also renews the sessions whose leases are [longer](super::lease_length) than their
+//! timers. It proposes no tick that would expire one of them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::command::{Change, Changed, Extended};
 use super::replica::Replica;
+use super::rpc::SESSIONS_MAX;
 use super::state::State;
 use super::timers::Tick;
 use crate::env::{self, Instant};
@@ -23,6 +27,10 @@ const LEADER_FIRST: Duration = Duration::from_millis(800);
 const MEMBER_FIRST: Duration = Duration::from_millis(200);
 /// A tick that takes longer to commit shows a pause, in which clients could not renew.
 const COMMIT_MAX: Duration = Duration::from_secs(1);
+/// The time before a timer fires at which the leader extends a longer lease, and at which the other
+/// members do. That is early, since a released replica may have joined, whose ticks do not wait.
+const LEADER_EXTENDS_AT: Duration = Duration::from_secs(5);
+const MEMBER_EXTENDS_AT: Duration = Duration::from_secs(4);
 /// Keys in a legacy request. The rest follows soon.
 const KEYS_MAX: usize = 1_000;
 /// The time that each member of a legacy store leaves to the one before it.
@@ -47,17 +55,27 @@ pub(super) async fn run(replica: Replica) {
             last.1 = Instant::now();
             continue;
         };
-        let delay =
-            if replica.is_leader() { Duration::ZERO } else { LEADER_FIRST + MEMBER_FIRST * index };
+        let (delay, extends_at) = match replica.is_leader() {
+            true => (Duration::ZERO, LEADER_EXTENDS_AT),
+            false => (LEADER_FIRST + MEMBER_FIRST * index, MEMBER_EXTENDS_AT),
+        };
         let interval = (due / 4).clamp(TICK_MIN, TICK_MAX) + delay;
         let proposed = Instant::now();
-        let elapsed = proposed.since(last.1);
+        // More time has passed only if this process was stopped, or the clock had no timers.
+        let elapsed = proposed.since(last.1).min(interval + COMMIT_MAX);
+        let mut sessions = replica.read(|state| state.sessions_to_extend(elapsed.max(extends_at)));
+        if !sessions.is_empty() {
+            sessions.truncate(SESSIONS_MAX);
+            let result = replica.propose(&Extended::Renew(sessions).into()).await;
+            if !matches!(result, Ok(Changed::Renewed(_))) {
+                env::sleep(TICK_MIN).await;
+            }
+            continue;
+        }
         if elapsed < interval {
             env::timeout(interval - elapsed, replica.signals.timers.notified()).await;
             continue;
         }
-        // More time has passed only if this process was stopped, or the clock had no timers.
-        let elapsed = elapsed.min(interval + COMMIT_MAX);
         let elapsed_ms = u64::try_from(elapsed.as_millis()).unwrap_or(0);
         let applied = replica.read(|state| state.applied.0);
         let tick = Extended::Tick(Tick { number, elapsed_ms, applied });

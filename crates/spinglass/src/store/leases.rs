@@ -7,6 +7,8 @@
 //!  8.5 s its work must be gone
 //!  10 s  the store may grant the lock again, counted from no earlier than that renewal's commit
 //! ```
+//!
+//! Over long paths and with slow disks, a renewal grants a [longer](super::lease_length) lease.
 
 use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -15,24 +17,20 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::command::{Change, Changed, Extended};
+use super::backend::Backend;
+use super::command::{Change, Changed};
+use super::lease_length::{Lease, Renewal};
 use super::rpc::SESSIONS_MAX;
 use super::{Shared, Store, StoreError, check};
 use crate::env::{self, Instant, Scoped};
 use crate::ordered::{OrderedError, Position};
 
-/// The time after a renewal for which the store keeps a session.
-pub(super) const LEASE: Duration = Duration::from_secs(10);
-/// The time after a renewal for which the holder relies on it.
-const HELD_FOR: Duration = Duration::from_secs(6);
 /// The time after [`Guard::lost`] within which the holder's work must be gone. The rest of the
 /// lease allows for clocks whose rates differ by a tenth.
 pub const LOCK_GRACE: Duration = Duration::from_millis(2_500);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 /// The interval at which a waiter repeats its request, which renews its session.
 const WAITER_RENEWS_EVERY: Duration = Duration::from_secs(3);
-/// A grant that took longer is confirmed first, so that the holder has time to renew it.
-const GRANT_AGE_MAX: Duration = Duration::from_secs(3);
 
 /// The time until which a lock is held; `None` once it is lost.
 type Deadline = watch::Sender<Option<Instant>>;
@@ -45,6 +43,9 @@ pub(super) struct Leases(Mutex<Table>);
 struct Table {
     deadlines: BTreeMap<u64, Deadline>,
     renewer: Option<Scoped>,
+    /// The times that the last two grants or renewals took. The shorter one counts: a pause ends,
+    /// and a slow path or disk stays.
+    commit_times: [Duration; 2],
 }
 
 impl Leases {
@@ -67,8 +68,31 @@ impl Leases {
         }
     }
 
+    fn note_commit_time(&self, time: Duration) {
+        let times = &mut self.table().commit_times;
+        *times = [time, times[0]];
+    }
+
+    /// The lease that a renewal asks for.
+    fn wanted(&self) -> Lease {
+        let [last, before] = self.table().commit_times;
+        Lease::for_commit_time(last.min(before))
+    }
+
+    /// Renews sessions. Returns those that are alive, and until when they may be relied on.
+    async fn renew(
+        &self,
+        backend: &Backend,
+        sessions: Vec<u64>,
+    ) -> Result<(Vec<u64>, Instant), OrderedError> {
+        let sent = Instant::now();
+        let granted = backend.renew(Renewal { sessions, lease: Some(self.wanted()) }).await?;
+        self.note_commit_time(sent.elapsed());
+        Ok((granted.sessions, sent + granted.lease.unwrap_or(Lease::BASE).held_for()))
+    }
+
     /// Takes the result of a renewal. A lease that has run out meanwhile stays lost.
-    fn confirm(&self, asked: &[u64], mut alive: Vec<u64>, sent: Instant) {
+    fn confirm(&self, asked: &[u64], mut alive: Vec<u64>, renewed_until: Instant) {
         alive.sort_unstable();
         let (mut table, now) = (self.table(), Instant::now());
         for session in asked {
@@ -76,7 +100,7 @@ impl Leases {
             deadline.send_modify(|until| {
                 let held =
                     until.filter(|until| now < *until && alive.binary_search(session).is_ok());
-                *until = held.map(|until| until.max(sent + HELD_FOR));
+                *until = held.map(|until| until.max(renewed_until));
             });
             if deadline.borrow().is_none() {
                 table.deadlines.remove(session);
@@ -92,25 +116,26 @@ async fn renew(store: Weak<Shared>) {
         let Some(store) = store.upgrade().map(Store) else { return };
         let now = Instant::now();
         let table = store.0.link.leases.table();
-        let held = table.deadlines.iter().filter(|(_, it)| it.borrow().is_some_and(|it| now < it));
-        let sessions: Vec<u64> = held.map(|(session, _)| *session).collect();
+        let deadlines = table.deadlines.iter().filter_map(|(id, it)| Some((*id, (*it.borrow())?)));
+        let held: Vec<(u64, Instant)> = deadlines.filter(|(_, until)| now < *until).collect();
         drop(table);
-        for sessions in sessions.chunks(SESSIONS_MAX) {
-            let (store, sessions) = (store.clone(), sessions.to_vec());
-            env::spawn(
-                async move { _ = env::timeout(HELD_FOR, renew_once(&store, sessions)).await },
-            );
+        // The lease takes the place of one session.
+        for held in held.chunks(SESSIONS_MAX - 1) {
+            let sessions = held.iter().map(|(session, _)| *session).collect();
+            let time_left =
+                held.iter().map(|(_, until)| until.since(now)).max().unwrap_or_default();
+            let limit = time_left + Lease::BASE.held_for();
+            let renewal = renew_once(store.clone(), sessions);
+            env::spawn(async move { _ = env::timeout(limit, renewal).await });
         }
     }
 }
 
-async fn renew_once(store: &Store, sessions: Vec<u64>) {
+async fn renew_once(store: Store, sessions: Vec<u64>) {
     let Ok(backend) = store.backend_in(&mut None).await else { return };
-    let (sent, renewal) = (Instant::now(), Extended::Renew(sessions.clone()).into());
-    match backend.propose(&renewal).await {
-        Ok(Changed::Renewed(alive)) => store.0.link.leases.confirm(&sessions, alive, sent),
-        Ok(_) => store.0.link.leases.confirm(&sessions, Vec::new(), sent),
-        Err(_) => (),
+    let leases = &store.0.link.leases;
+    if let Ok((alive, until)) = leases.renew(&backend, sessions.clone()).await {
+        leases.confirm(&sessions, alive, until);
     }
 }
 
@@ -159,7 +184,7 @@ impl Store {
     ) -> Result<Locked, StoreError> {
         check(name)?;
         run.map_or(Ok(()), check)?;
-        let (session, run) = (env::random(), run.map(String::from));
+        let (session, run) = (env::random().max(Renewal::SESSION_MIN), run.map(String::from));
         let request = Change::Lock { name: name.into(), session, waits, run: run.clone() };
         let mut guard = Guard {
             store: self.clone(),
@@ -175,8 +200,11 @@ impl Store {
             let backend = self.backend_in(&mut guard.epoch).await?;
             let sent = Instant::now();
             let outcome = match self.while_routed(&backend, backend.propose(&request)).await {
-                Ok(Changed::Held(fence)) if sent.elapsed() < GRANT_AGE_MAX => {
-                    guard.hold(fence, sent)?;
+                Ok(Changed::Held(fence)) => {
+                    let Some(until) = self.first_deadline(&backend, session, sent).await else {
+                        continue;
+                    };
+                    guard.hold(fence, until)?;
                     return Ok(Locked::Held(guard));
                 }
                 Ok(Changed::Waiting) => {
@@ -184,7 +212,7 @@ impl Store {
                     continue;
                 }
                 // The request may be repeated: a lock that was granted is still this session's.
-                Ok(Changed::Held(_)) | Err(OrderedError::LeftOut | OrderedError::Unknown) => {
+                Err(OrderedError::LeftOut | OrderedError::Unknown) => {
                     continue;
                 }
                 Ok(Changed::Refused) => Ok(Locked::Busy),
@@ -196,6 +224,25 @@ impl Store {
             return outcome;
         }
     }
+
+    /// The time until which a granted lock is held, if that leaves time to renew it. A grant has
+    /// the base lease, so a slow one is renewed before the caller gets the lock.
+    async fn first_deadline(
+        &self,
+        backend: &Backend,
+        session: u64,
+        sent: Instant,
+    ) -> Option<Instant> {
+        let (leases, commit_time) = (&self.0.link.leases, sent.elapsed());
+        leases.note_commit_time(commit_time);
+        if Lease::for_commit_time(commit_time) == Lease::BASE {
+            return Some(sent + Lease::BASE.held_for());
+        }
+        let (sent, renewal) = (Instant::now(), leases.renew(backend, vec![session]));
+        let (alive, until) = self.while_routed(backend, renewal).await.ok()?;
+        let needed = RENEW_EVERY + sent.elapsed();
+        (alive == [session] && until.since(Instant::now()) > needed).then_some(until)
+    }
 }
 
 // A panic can't leave a guard, or the store behind it, half changed.
@@ -203,12 +250,12 @@ impl UnwindSafe for Guard {}
 impl RefUnwindSafe for Guard {}
 
 impl Guard {
-    fn hold(&mut self, fence: Position, sent: Instant) -> Result<(), StoreError> {
+    fn hold(&mut self, fence: Position, until: Instant) -> Result<(), StoreError> {
         let shared = &self.store.0;
         let mut table = shared.link.leases.table();
         // Checked under the table's lock, so that `lose_all` can't miss this lease.
         shared.check_epoch(self.epoch)?;
-        let (deadline, receiver) = watch::channel(Some(sent + HELD_FOR));
+        let (deadline, receiver) = watch::channel(Some(until));
         (self.fence, self.deadline) = (fence, Some(receiver));
         table.deadlines.insert(self.session, deadline);
         table.renewer.get_or_insert_with(|| Scoped::spawn(renew(Arc::downgrade(shared))));
@@ -297,8 +344,8 @@ impl Drop for Guard {
         let (store, epoch) = (self.store.clone(), self.epoch);
         let unlock = Change::Unlock { name: self.name.clone(), session: self.session, done: None };
         // If it fails, the lease runs out.
-        env::spawn(
-            async move { drop(env::timeout(LEASE, unlock_in(&store, epoch, &unlock)).await) },
-        );
+        env::spawn(async move {
+            drop(env::timeout(Lease::MAX.length(), unlock_in(&store, epoch, &unlock)).await)
+        });
     }
 }

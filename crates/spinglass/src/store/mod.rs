@@ -22,6 +22,7 @@ mod fuzz;
 mod gate;
 mod history;
 mod identity;
+mod lease_length;
 mod leases;
 mod legacy;
 mod legacy_calls;

@@ -1,13 +1,16 @@
 //! An agent's own copy of the store, and the operations on it.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::MemberId;
+use tokio::sync::watch;
 
 use super::codec;
-use super::command::{Change, Changed};
+use super::command::{Change, Changed, Extended};
 use super::history::Batch;
+use super::lease_length::{Lease, Renewal};
 use super::signals::{Signals, Watcher};
 use super::state::State;
 use crate::ordered::{Ordered, OrderedError, OrderedStatus, Position, Replicated};
@@ -23,6 +26,16 @@ pub(super) struct Replica {
     pub(super) run: u64,
     pub(super) state: Replicated<State>,
     pub(super) signals: Arc<Signals>,
+    pub(super) lease_terms: watch::Sender<LeaseTerms>,
+}
+
+/// The facts that decide which leases a replica grants. The supervisor keeps them up to date.
+#[derive(Debug, Default)]
+pub(super) struct LeaseTerms {
+    /// The round trip to the farthest keeper.
+    pub(super) round_trip: Duration,
+    /// The members that are known to extend leases.
+    pub(super) extending: Vec<MemberId>,
 }
 
 /// Whether a member is in the group, and in contact with a leader.
@@ -70,6 +83,29 @@ impl Replica {
         let unknown =
             |error| if error == OrderedError::Closed { OrderedError::Unknown } else { error };
         self.state.call(change).await.map_err(unknown)
+    }
+
+    /// Renews sessions. Returns those that are alive, with the lease that they may rely on.
+    pub(super) async fn renew(&self, request: Renewal) -> Result<Renewal, OrderedError> {
+        let least = Lease::for_round_trip(self.lease_terms.borrow().round_trip);
+        let lease = request.lease.map(|lease| lease.max(least));
+        let lease = lease.filter(|lease| *lease > Lease::BASE && self.do_all_extend());
+        let command = Extended::Renew(Renewal { lease, ..request }.encode());
+        let sessions = match self.propose(&command.into()).await? {
+            Changed::Renewed(sessions) => sessions,
+            _ => Vec::new(),
+        };
+        Ok(Renewal { sessions, lease: lease.filter(|_| self.do_all_extend()) })
+    }
+
+    /// Whether no member would expire a longer lease early.
+    fn do_all_extend(&self) -> bool {
+        let extending = self.lease_terms.borrow().extending.clone();
+        self.read(|state| {
+            state.identity.is_some()
+                && !state.members.is_empty()
+                && state.members.iter().all(|member| extending.contains(member))
+        })
     }
 
     /// Reads the state once it has every change that was acknowledged anywhere before this call.

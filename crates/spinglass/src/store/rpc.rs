@@ -6,14 +6,14 @@
 //!  1 change  the change
 //!  2 wait    the lock's name, session u64: until it is this caller's turn, or some seconds
 //!  3 watch   revision u64: until there is a later change, or some seconds
-//!  4 alive   the sessions that hold or want locks
+//!  4 alive   the sessions that hold or want locks, and perhaps a lease: see `Renewal`
 //!  5 page    prefix, snapshot u64, 0 or 1 and the key after which to begin: of a pinned snapshot
 //!  6 changes prefix, revision u64: the changes after it, waiting some seconds for one
 //! answer  id u64, kind u8, body
 //!  0 seen    more u8, a part of the state
 //!  1 changed kind u8, revision u64
 //!  2 done    revision u64
-//!  3 alive   those of the sessions that the store knows
+//!  3 alive   those of the sessions that the store knows, and perhaps a lease
 //!  4 failed  the store does not work there; a change may still take effect
 //!  5 page    revision u64, more u8, a part of the state
 //!  6 changes until u64, count u32, revisions as in the state's history

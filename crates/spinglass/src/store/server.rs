@@ -9,7 +9,8 @@ use spinglass_core::MemberId;
 use tokio::sync::mpsc;
 
 use super::codec;
-use super::command::{Change, Changed, Extended};
+use super::command::Change;
+use super::lease_length::Renewal;
 use super::legacy_calls::AnswerTopics;
 use super::replica::{PAGE_BYTES, Replica};
 use super::rpc::{Answer, CALLS, Call, REPLICA, View};
@@ -232,10 +233,9 @@ async fn execute(
         Call::Watch(since) => {
             Answer::Done(env::timeout(LONG_POLL, replica.changed(since)).await.unwrap_or(since))
         }
-        Call::Alive(sessions) => match replica.propose(&Extended::Renew(sessions).into()).await? {
-            Changed::Renewed(sessions) => Answer::Alive(sessions),
-            _ => Answer::Alive(Vec::new()),
-        },
+        Call::Alive(numbers) => {
+            Answer::Alive(replica.renew(Renewal::decode(numbers)).await?.encode())
+        }
         Call::Page { prefix, snapshot, after } => {
             let copy = |state: &State| (state.history.last(), state.entries.clone());
             let fresh =

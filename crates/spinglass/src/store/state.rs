@@ -16,7 +16,7 @@ use super::codec;
 use super::command::{Change, Changed, Extended, KeyChange};
 use super::history::{History, KeyEvents};
 use super::identity::{Absorbed, Identity, StoreId};
-use super::leases::LEASE;
+use super::lease_length::{Lease, Renewal};
 use super::locks::{Holder, Locks};
 use super::signals::Signals;
 use super::timers::{Tick, Timer, Timers};
@@ -64,6 +64,9 @@ pub(super) struct State {
     /// `None` in a legacy store.
     pub(super) identity: Option<Identity>,
     pub(super) timers: Timers,
+    /// The part of each session's lease that its timer does not cover yet. It never changes the
+    /// result of a command, since released replicas do not know it.
+    pub(super) extensions: BTreeMap<u64, Duration>,
     pub(super) history: History,
     /// The revision of the last command.
     pub(super) applied: Position,
@@ -73,7 +76,8 @@ pub(super) struct State {
     sessions: BTreeMap<u64, String>,
     /// Bytes of keys and values.
     bytes: usize,
-    members: Vec<MemberId>,
+    /// The members of the last view.
+    pub(super) members: Vec<MemberId>,
     /// Whether a legacy snapshot was just loaded. It does not name its revision.
     lacks_revision: bool,
     signals: Arc<Signals>,
@@ -92,6 +96,7 @@ impl State {
         if let Some(Lost { id: former, revision, copy }) = lost {
             if let Some(copy) = copy {
                 (state.entries, state.locks) = (copy.entries.clone(), copy.locks.clone());
+                state.extensions.clone_from(&copy.extensions);
                 identity.writes = copy.writes();
                 identity.absorbed =
                     copy.identity.iter().flat_map(|it| &it.absorbed).copied().collect();
@@ -125,6 +130,7 @@ impl State {
             locks: self.locks.clone(),
             identity: self.identity.clone(),
             timers: self.timers.clone(),
+            extensions: self.extensions.clone(),
             history: self.history.clone(),
             applied: self.applied,
             ..Self::default()
@@ -157,7 +163,7 @@ impl State {
             }
         }
         for session in self.sessions.keys() {
-            self.timers.arm(Timer::Session(*session), self.applied.0, LEASE);
+            self.timers.arm(Timer::Session(*session), self.applied.0, Lease::BASE.length());
         }
     }
 
@@ -214,9 +220,10 @@ impl State {
         let Some(identity) = &mut self.identity else { return Changed::Unknown };
         match command {
             Extended::Tick(tick) => return self.tick(tick),
-            Extended::Renew(mut sessions) => {
+            Extended::Renew(numbers) => {
+                let Renewal { mut sessions, lease } = Renewal::decode(numbers);
                 sessions.retain(|session| self.sessions.contains_key(session));
-                sessions.iter().for_each(|session| self.arm(Timer::Session(*session), LEASE));
+                sessions.iter().for_each(|it| self.renew(*it, lease.unwrap_or(Lease::BASE)));
                 return Changed::Renewed(sessions);
             }
             Extended::DeletePrefix(prefix) => {
@@ -268,12 +275,33 @@ impl State {
     /// Expires a lock whose lease was not renewed: the next waiter acquires it. A session that was
     /// only waiting leaves the queue.
     fn expire_lock(&mut self, session: u64) {
+        self.extensions.remove(&session);
         let Some(name) = self.sessions.remove(&session) else { return };
         if let Some(caller) = self.locks.caller(&name, session) {
             self.locks.give_up(self.applied, &name, caller);
             self.signals.locks.send_replace(());
             self.signals.changed.send_replace(self.applied);
         }
+    }
+
+    /// Starts a session's timer again. An earlier lease that ends later than this one still holds.
+    fn renew(&mut self, session: u64, lease: Lease) {
+        let (timer, base) = (Timer::Session(session), Lease::BASE.length());
+        let gained = base.saturating_sub(self.timers.time_left(&timer).unwrap_or(base));
+        let earlier = self.extensions.remove(&session).unwrap_or_default();
+        let extension = earlier.saturating_sub(gained).max(lease.extension());
+        if !extension.is_zero() {
+            self.extensions.insert(session, extension);
+        }
+        self.arm(timer, base);
+    }
+
+    /// The sessions whose timers would fire within this time, and before their leases end.
+    pub(super) fn sessions_to_extend(&self, within: Duration) -> Vec<u64> {
+        let is_due = |session: &u64| {
+            self.timers.time_left(&Timer::Session(*session)).is_some_and(|left| left <= within)
+        };
+        self.extensions.keys().copied().filter(is_due).collect()
     }
 
     fn arm(&mut self, timer: Timer, duration: Duration) {
@@ -298,13 +326,14 @@ impl State {
         identity.writes += u64::from(self.locks.fence != fence);
         if let Some(name) = lock {
             self.sessions.insert(session, name);
-            self.arm(Timer::Session(session), LEASE);
+            self.renew(session, Lease::BASE);
         } else if self
             .sessions
             .get(&session)
             .is_some_and(|it| self.locks.caller(it, session).is_none())
         {
             self.sessions.remove(&session);
+            self.extensions.remove(&session);
             self.timers.cancel(&Timer::Session(session));
         }
     }

@@ -59,6 +59,11 @@ impl Timers {
         self.deadlines.insert_mut(timer, deadline);
     }
 
+    /// The time until a timer fires. `None` while it is pending, or if it is not armed.
+    pub(super) fn time_left(&self, timer: &Timer) -> Option<Duration> {
+        Some(Duration::from_millis(self.deadlines.get(timer)?.saturating_sub(self.now_ms)))
+    }
+
     /// The time until a tick has something to do. `None` if there are no timers.
     pub(super) fn next_due(&self) -> Option<Duration> {
         if !self.pending.is_empty() {

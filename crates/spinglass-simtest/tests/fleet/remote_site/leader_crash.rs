@@ -1,10 +1,10 @@
-//! The leader fails, and the remaining quorum spans a long path.
+//! Locks over a long path, when the leader or the holder fails.
 
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
 use spinglass::env::{sleep, timeout};
-use spinglass::{Locked, VotingRole};
+use spinglass::{LOCK_GRACE, Locked, VotingRole};
 
 use super::{REMOTE, SEED, simulation, start};
 
@@ -50,11 +50,52 @@ fn run(seed: u64, round_trip: Duration) -> (Duration, bool) {
 #[test]
 fn the_survivors_elect_a_leader_in_time_to_keep_their_locks() {
     let mut is_well = true;
-    for (seed, round_trip_ms) in (0..).zip([2, 80, 80, 300, 300, 300, 600, 600]) {
+    for (seed, round_trip_ms) in (0..).zip([2, 80, 80, 300, 300, 300, 600, 600, 600, 1080, 1080]) {
         let (took, are_kept) = run(seed, Duration::from_millis(round_trip_ms));
         println!("at {round_trip_ms} ms: writes after {took:?}, locks kept: {are_kept}");
-        // At 600 ms an election takes about as long as a holder waits for a renewal.
-        is_well &= took < 8 * S && (are_kept || round_trip_ms > 300);
+        is_well &= took < if round_trip_ms > 600 { 15 * S } else { 8 * S } && are_kept;
     }
     assert!(is_well);
+}
+
+/// Cuts off a holder at the remote site. Returns the times after which it counts its lock as lost,
+/// and after which another agent gets it.
+fn cut_off_holder(seed: u64, round_trip: Duration, role: VotingRole) -> (Duration, Duration) {
+    let (simulation, link) = simulation(seed, 4, round_trip);
+    simulation.block_on(async move {
+        for machine in [SEED, 2] {
+            drop(start(machine, Some(VotingRole::Auto), async |store| {
+                sleep(10 * S).await;
+                store.set("key", "value", None).await.unwrap();
+                std::future::pending::<()>().await;
+            }));
+        }
+        let holder = start(REMOTE, Some(role), async |store| {
+            sleep(20 * S).await;
+            let lock = store.lock("lock", false, None).await.unwrap();
+            let Locked::Held(guard) = lock else { panic!("the lock is free") };
+            guard.lost().await;
+            time() - CRASH
+        });
+        let waiter = start(3, Some(VotingRole::Auto), async |store| {
+            sleep(CRASH).await;
+            assert!(matches!(store.lock("lock", true, None).await, Ok(Locked::Held(_))));
+            time() - CRASH
+        });
+        sleep(CRASH).await;
+        link.cut_off.set(Some(REMOTE));
+        (holder.await.unwrap(), timeout(80 * S, waiter).await.unwrap().unwrap())
+    })
+}
+
+#[test]
+fn a_holder_with_a_longer_lease_still_gives_up_first() {
+    let (replica, client) = (VotingRole::Auto, VotingRole::Client);
+    let cases = [(2, replica, 4), (600, replica, 12), (1080, replica, 20), (1500, client, 8)];
+    for (seed, (round_trip_ms, role, held_seconds)) in (0..).zip(cases) {
+        let (lost, granted) = cut_off_holder(seed, Duration::from_millis(round_trip_ms), role);
+        println!("at {round_trip_ms} ms: lost after {lost:?}, granted again after {granted:?}");
+        assert!(lost > held_seconds * S);
+        assert!((lost + LOCK_GRACE..lost.mul_f64(1.3) + 12 * S).contains(&granted));
+    }
 }

@@ -382,7 +382,8 @@ impl Supervisor {
         let builder = builder.gate(Arc::clone(&gate) as _);
         let builder = self.files.log.iter().fold(builder, |builder, log| builder.on_disk(log));
         let state = Replicated::start(builder, state).await?;
-        let replica = Replica { own: self.own, run: (env::random() >> 1).max(1), state, signals };
+        let (run, lease_terms) = ((env::random() >> 1).max(1), Default::default());
+        let replica = Replica { own: self.own, run, state, signals, lease_terms };
         let server = Scoped::spawn(Server::new(&self.node, replica.clone()).run());
         Ok(Member {
             tasks: vec![server, Scoped::spawn(expiry::run(replica.clone()))],

@@ -12,6 +12,7 @@ use crate::env::{self, Instant};
 use crate::store::beacon::{Beacon, FRESH, Traits};
 use crate::store::options::machine_number;
 use crate::store::placement::{self, Agent};
+use crate::store::replica::LeaseTerms;
 
 /// The time for which an absent keeper with a disk keeps its vote, unless another agent replaces
 /// it: one that has announced its restart, and a server. Without a limit, keepers that are gone for
@@ -63,7 +64,7 @@ impl Profiles {
         self.addresses.get(&member).copied()
     }
 
-    /// Whether a member is known to be of a version that names its machine.
+    /// Whether a member is known to be of a version that names its machine, and extends leases.
     pub(super) fn is_upgraded(&self, member: MemberId) -> bool {
         self.sent.get(&member).is_some_and(|traits| traits.machine != 0)
     }
@@ -110,7 +111,7 @@ impl Supervisor {
     pub(super) async fn place(&mut self) {
         let Some(mut member) = self.member.take() else { return };
         self.learn_traits(&mut member);
-        self.learn_addresses(&mut member).await;
+        self.learn_paths(&mut member).await;
         self.resolve_machines(&mut member);
         let profile = |(id, traits): (&MemberId, &Traits)| {
             let mut profile = placement::profile(traits);
@@ -146,13 +147,20 @@ impl Supervisor {
         sent.insert(self.own, observed.own);
     }
 
-    async fn learn_addresses(&self, member: &mut Member) {
-        let members = member.status.view.members.clone();
+    /// Looks up the members' addresses and round trips, and updates the terms of leases.
+    async fn learn_paths(&self, member: &mut Member) {
+        let view = &member.status.view;
+        let (members, keepers) = (view.members.clone(), view.keepers.clone());
         let look_up = move |node: &spinglass_core::Node| {
-            members.into_iter().filter_map(|id| Some((id, node.address_of(id)?))).collect()
+            let addresses = members.into_iter().filter_map(|id| Some((id, node.address_of(id)?)));
+            let round_trips = keepers.into_iter().filter_map(|id| Some(node.rtt(id)?.smoothed()));
+            (addresses.collect::<Vec<_>>(), round_trips.max().unwrap_or_default())
         };
-        let found: Option<Vec<_>> = self.node.shared().inspect(look_up).await;
-        member.profiles.addresses.extend(found.unwrap_or_default());
+        let (addresses, round_trip) = self.node.shared().inspect(look_up).await.unwrap_or_default();
+        member.profiles.addresses.extend(addresses);
+        let upgraded = view.members.iter().filter(|id| member.profiles.is_upgraded(**id));
+        let terms = LeaseTerms { round_trip, extending: upgraded.copied().collect() };
+        member.replica.lease_terms.send_replace(terms);
     }
 
     fn resolve_machines(&self, member: &mut Member) {

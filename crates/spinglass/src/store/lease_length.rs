@@ -1,0 +1,102 @@
+//! The length of a lease, and the renewal that asks for one.
+//!
+//! A lease should outlast the replacement of a leader, which takes many round trips. But released
+//! replicas start a timer of [`Lease::BASE`] for each renewal, and all replicas must expire a lock
+//! at the same entry of the log. So a longer lease does not change that timer. The state records
+//! the *extension* beside it, and replicas renew the session for a silent holder until that is used
+//! up (`expiry.rs`).
+
+use std::time::Duration;
+
+/// The round trips from the last renewal that a failed leader confirms to the first of the next
+/// one, with a failed term and some repairs. [`FAILOVER_MIN`] is the part that depends on no path.
+const FAILOVER_ROUND_TRIPS: u32 = 24;
+const FAILOVER_MIN: Duration = Duration::from_secs(2);
+/// The same in commits, whose time includes the disks and the holder's own path.
+const FAILOVER_COMMITS: u32 = 8;
+/// The time that a lease leaves for the holder's work to end.
+const STOP_TIME: Duration = Duration::from_secs(3);
+
+/// The time after a renewal for which the store keeps a session, in seconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Lease(u64);
+
+impl Lease {
+    pub(super) const BASE: Self = Self(10);
+    /// It bounds the time for which a dead holder keeps its lock.
+    pub(super) const MAX: Self = Self(60);
+
+    /// The lease for this round trip to the farthest keeper.
+    pub(super) fn for_round_trip(rtt: Duration) -> Self {
+        Self::covering(FAILOVER_MIN + rtt.saturating_mul(FAILOVER_ROUND_TRIPS))
+    }
+
+    /// The lease for a holder whose renewals take this long.
+    pub(super) fn for_commit_time(time: Duration) -> Self {
+        Self::covering(time.saturating_mul(FAILOVER_COMMITS))
+    }
+
+    fn covering(time: Duration) -> Self {
+        (Self::BASE.0..Self::MAX.0).map(Self).find(|it| it.held_for() >= time).unwrap_or(Self::MAX)
+    }
+
+    pub(super) const fn length(self) -> Duration {
+        Duration::from_secs(self.0)
+    }
+
+    /// The time after a renewal for which the holder relies on it. It allows for clocks whose rates
+    /// differ by a tenth.
+    pub(super) fn held_for(self) -> Duration {
+        self.length() / 10 * 9 - STOP_TIME
+    }
+
+    pub(super) fn extension(self) -> Duration {
+        self.length() - Self::BASE.length()
+    }
+}
+
+/// Sessions with the lease that they request, or that they are granted.
+///
+/// In the log and in calls it is a list of numbers, in which the lease follows the sessions.
+/// Released agents ignore it as an unknown session, and so leave it out of their answers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Renewal {
+    pub(super) sessions: Vec<u64>,
+    /// `None` stands for [`Lease::BASE`], which a server must not raise.
+    pub(super) lease: Option<Lease>,
+}
+
+impl Renewal {
+    /// The lowest number of a session.
+    pub(super) const SESSION_MIN: u64 = Lease::MAX.0 + 1;
+
+    pub(super) fn decode(mut numbers: Vec<u64>) -> Self {
+        let lease = numbers.pop_if(|last| (Lease::BASE.0..=Lease::MAX.0).contains(last));
+        Self { sessions: numbers, lease: lease.map(Lease) }
+    }
+
+    pub(super) fn encode(mut self) -> Vec<u64> {
+        self.sessions.extend(self.lease.map(|lease| lease.0));
+        self.sessions
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::LOCK_GRACE;
+
+    #[test]
+    fn the_work_of_a_holder_with_a_slow_clock_ends_within_any_lease() {
+        for lease in (Lease::BASE.0..=Lease::MAX.0).map(Lease) {
+            assert!((lease.held_for() + LOCK_GRACE).div_f64(0.9) < lease.length(), "{lease:?}");
+        }
+    }
+
+    #[test]
+    fn only_long_round_trips_extend_a_lease() {
+        let seconds = |ms| Lease::for_round_trip(Duration::from_millis(ms)).0;
+        assert_eq!([0, 160, 300, 600, 1_080, 4_000].map(seconds), [10, 10, 14, 22, 35, 60]);
+        assert_eq!(Lease::BASE.held_for(), Duration::from_secs(6));
+    }
+}
