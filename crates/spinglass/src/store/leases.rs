@@ -240,8 +240,7 @@ impl Store {
         }
         let (sent, renewal) = (Instant::now(), leases.renew(backend, vec![session]));
         let (alive, until) = self.while_routed(backend, renewal).await.ok()?;
-        let needed = RENEW_EVERY + sent.elapsed();
-        (alive == [session] && until.since(Instant::now()) > needed).then_some(until)
+        (alive == [session] && until.since(Instant::now()) > sent.elapsed()).then_some(until)
     }
 }
 
@@ -345,7 +344,7 @@ impl Drop for Guard {
         let unlock = Change::Unlock { name: self.name.clone(), session: self.session, done: None };
         // If it fails, the lease runs out.
         env::spawn(async move {
-            drop(env::timeout(Lease::MAX.length(), unlock_in(&store, epoch, &unlock)).await)
+            drop(env::timeout(Lease::MAX.length(), unlock_in(&store, epoch, &unlock)).await);
         });
     }
 }

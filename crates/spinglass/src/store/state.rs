@@ -693,6 +693,36 @@ mod tests {
     }
 
     #[test]
+    fn a_longer_lease_outlasts_a_snapshot_and_is_used_up_by_renewals() {
+        const SESSION: u64 = 1_000;
+        let (mut first, mut it) = (state(), state());
+        upgrade(&mut first, 1);
+        apply(&mut first, 2, ONE, lock(SESSION, true, None));
+        let renewed = apply(&mut first, 3, ONE, Extended::Renew(vec![SESSION, 22]).into());
+        assert_eq!(renewed, Changed::Renewed(vec![SESSION]));
+        it.load(&first.snapshot().unwrap().save()).unwrap();
+        let mut unextended = state();
+        unextended.load(&it.save()).unwrap();
+        let seconds_held = |state: &mut State, extends: bool| {
+            (0..100).find(|second| {
+                let (at, due) = (4 + 2 * second, state.sessions_to_extend(Duration::from_secs(4)));
+                apply(
+                    state,
+                    at,
+                    TWO,
+                    Extended::Renew(if extends { due } else { Vec::new() }).into(),
+                );
+                apply(state, at + 1, TWO, tick(*second, 1_000, at));
+                state.locks.held.is_empty()
+            })
+        };
+        // Each of the two renewals is pending for one tick.
+        assert_eq!(seconds_held(&mut it, true), Some(24));
+        assert_eq!(seconds_held(&mut unextended, false), Some(10), "as at a released replica");
+        assert!(it.extensions.is_empty() && unextended.extensions.is_empty());
+    }
+
+    #[test]
     fn revisions_and_tokens_rise_above_those_of_a_store_that_gave_way() {
         let mut it = state();
         upgrade(&mut it, 1);

@@ -45,9 +45,10 @@ Examples:
   spinglass lock                                      the locks that are held
 
 A signal is forwarded to the command and its descendants, which are killed 10 s later. If this
-machine cannot renew the lock for 6 s, they get SIGTERM, and are killed before another machine can
-take the lock. SPINGLASS_FENCE is greater than that of every earlier holder: storage that refuses a
-lower number than it has seen is safe even from a machine that was suspended.")]
+machine cannot renew the lock for 6 s (longer over slow paths), they get SIGTERM, and are killed
+before another machine can take the lock. SPINGLASS_FENCE is greater than that of every earlier
+holder: storage that refuses a lower number than it has seen is safe even from a machine that
+was suspended.")]
 pub(crate) struct LockCommand {
     /// The lock's name; without one, the locks that are held are listed
     name: Option<String>,
