@@ -38,7 +38,7 @@ const DOWN_ROUNDS_MAX: u8 = 6;
 /// The shortest round: less says more about the hosts' schedulers than about the path.
 const ROUND_MIN: Duration = Duration::from_millis(10);
 /// The window also covers this time, for which a busy receiver may not run.
-const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
+pub(super) const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
 /// The most bytes that it adds: half of what a socket holds.
 const ALLOWANCE_BYTES_MAX: u64 = 2 << 20;
 /// The time after which the shortest round trip is measured again, and for how long.

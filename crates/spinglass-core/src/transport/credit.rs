@@ -28,6 +28,9 @@ const FREE_PERCENT_MIN: u64 = 12;
 /// least this share, in per cent.
 const SHARED_PATHS: u64 = 4;
 const SHARED_PERCENT_MIN: u64 = 6;
+/// Redundant gossip yields to a longer queue, before that overflows: the target of LEDBAT
+/// (RFC 6817). A quarter of the round trip is added for jitter.
+const QUEUE_DELAY_MAX: Duration = Duration::from_millis(100);
 
 /// The kinds of traffic that have an account of their own on each path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,19 +67,30 @@ pub(super) struct Credit {
     essential: i64,
     redundant: i64,
     datagram: u64,
+    min_rtt: Duration,
     /// The redundant bytes of the last sample with a loss, and all of its bytes.
     last_loss: (u64, u64),
     /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
     pub(super) is_local: bool,
     /// Whether it has got the credit for a first window of data.
     is_granted: bool,
+    /// Whether the next debt is forgiven: it has had ample credit since the last one.
+    is_forgiven: bool,
 }
 
 impl Credit {
     pub(super) fn new(datagram: u64, common: &CommonLoss) -> Self {
         let (last_loss, is_local, is_granted) = ((0, 0), false, false);
-        let mut credit =
-            Self { essential: 0, redundant: 0, datagram, last_loss, is_local, is_granted };
+        let mut credit = Self {
+            essential: 0,
+            redundant: 0,
+            datagram,
+            min_rtt: Duration::MAX,
+            last_loss,
+            is_local,
+            is_granted,
+            is_forgiven: false,
+        };
         credit.restart(common);
         credit
     }
@@ -110,6 +124,7 @@ impl Credit {
     }
 
     pub(super) fn spend(&mut self, class: Class, bytes: u64) {
+        self.is_forgiven |= self.essential > Class::Essential.initial_credit().cast_signed();
         self.add(class, -bytes.cast_signed());
     }
 
@@ -128,6 +143,8 @@ impl Credit {
     /// includes the loss of the way back, and twice as much is tolerated.
     pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
+        self.min_rtt = self.min_rtt.min(sample.rtt);
+        let is_queued = sample.rtt > self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX;
         let share = |bytes: u64, (part, whole)| bytes.saturating_mul(part) / u64::max(whole, 1);
         // A surplus makes up for bytes that the last sample with a loss has missed.
         let surplus = delivered.saturating_sub(acknowledged);
@@ -151,7 +168,13 @@ impl Credit {
             } else {
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
             };
-            self.add(class, earned);
+            let yields = class == Class::Redundant && is_queued;
+            self.add(class, if yields { earned.min(sent.cast_signed() / 2) } else { earned });
+        }
+        // One lost burst must not stop a path for seconds. As TCP after a timeout, it goes on with
+        // one datagram once nothing is in flight.
+        if self.essential <= 0 && sample.in_flight == 0 && core::mem::take(&mut self.is_forgiven) {
+            self.essential = 1;
         }
     }
 
@@ -214,6 +237,12 @@ impl CommonLoss {
     /// Whether it is more than data tolerates.
     pub(super) fn is_high(&self) -> bool {
         self.percent() > Class::Essential.tolerated_loss()
+    }
+
+    /// Whether it is half of what redundant gossip tolerates. One full path among several may then
+    /// carry none.
+    pub(super) fn is_notable(&self) -> bool {
+        self.percent() > Class::Redundant.tolerated_loss() / 2
     }
 
     /// The part of some credit that a path gets without an acknowledgment. It falls between the

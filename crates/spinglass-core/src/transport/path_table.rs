@@ -17,7 +17,7 @@ use core::time::Duration;
 use super::credit::Class;
 use super::direct_queue::Traffic;
 use super::frames::Answer;
-use super::rtt::{RTT_LOCAL, RTT_MAX, Rtt};
+use super::rtt::{RTT_MAX, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
@@ -199,9 +199,14 @@ impl PathTable {
         }
     }
 
-    /// Whether a path is local. If so, its window learns that too.
+    /// Whether a path is known to be local.
+    pub(crate) fn is_local(&self, to: SocketAddr) -> bool {
+        self.rtt(to).is_some_and(|rtt| rtt.is_local())
+    }
+
+    /// The same. If it is, its window learns that too.
     fn find_local(&mut self, to: SocketAddr) -> bool {
-        let is_local = self.rtt(to).is_some_and(|rtt| rtt.min() <= RTT_LOCAL);
+        let is_local = self.is_local(to);
         self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
         is_local
     }

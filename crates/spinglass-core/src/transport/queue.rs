@@ -1,4 +1,5 @@
 //! The data that waits for one path's window. Urgent flows go first, and the others take turns.
+//! Repairs have every other turn: their receivers can deliver nothing later without them.
 //!
 //! A flow that has been too long for a while loses what arrives, until half of it has left. So a
 //! burst waits whole, a publisher has time to stop, and a stream that is too fast loses long runs
@@ -22,8 +23,8 @@ const FLOWS_MAX: usize = 1024;
 pub(crate) struct FlowId {
     /// Messages for all subscribers are urgent, and sort first.
     is_usual: bool,
-    pub(crate) stream: StreamId,
     is_repair: bool,
+    pub(crate) stream: StreamId,
 }
 
 impl FlowId {
@@ -98,8 +99,9 @@ pub(super) struct Limit {
 pub(super) struct FairQueue {
     flows: BTreeMap<FlowId, Flow>,
     bytes: u64,
-    /// The urgent flow and the usual one whose turns were last.
-    last: [Option<FlowId>; 2],
+    /// The stream whose turn was last, by `is_usual` and `is_repair`.
+    last: BTreeMap<(bool, bool), StreamId>,
+    was_repair: bool,
 }
 
 impl FairQueue {
@@ -160,12 +162,19 @@ impl FairQueue {
 
     /// The flow whose turn it is.
     pub(super) fn next(&self) -> Option<FlowId> {
-        let first = *self.flows.keys().next()?;
-        let last = if first.is_usual { self.last[1] } else { self.last[0] };
-        let later = last.and_then(|last| {
-            self.flows.range((Bound::Excluded(last), Bound::Unbounded)).next().map(|(id, _)| *id)
-        });
-        Some(later.filter(|id| id.is_usual == first.is_usual).unwrap_or(first))
+        let is_usual = self.flows.keys().next()?.is_usual;
+        self.next_of(is_usual, !self.was_repair).or_else(|| self.next_of(is_usual, self.was_repair))
+    }
+
+    fn next_of(&self, is_usual: bool, is_repair: bool) -> Option<FlowId> {
+        let id = |stream| FlowId { is_usual, is_repair, stream };
+        let first_from = |bound| {
+            let (first, _) = self.flows.range((bound, Bound::Unbounded)).next()?;
+            (*first == id(first.stream)).then_some(*first)
+        };
+        let last = self.last.get(&(is_usual, is_repair));
+        last.and_then(|last| first_from(Bound::Excluded(id(*last))))
+            .or_else(|| first_from(Bound::Included(id(StreamId::default()))))
     }
 
     /// Removes a flow's first packets, which ends its turn.
@@ -176,7 +185,8 @@ impl FairQueue {
         if flow.packets.is_empty() {
             self.flows.remove(&id);
         }
-        *(if id.is_usual { &mut self.last[1] } else { &mut self.last[0] }) = Some(id);
+        self.last.insert((id.is_usual, id.is_repair), id.stream);
+        self.was_repair = id.is_repair;
     }
 
     /// Drops forwarded packets and repairs that were added before these times. Returns how many.

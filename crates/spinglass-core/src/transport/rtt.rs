@@ -50,6 +50,11 @@ impl Rtt {
         Duration::from_micros(self.min.into())
     }
 
+    /// Whether the path has answered within [`RTT_LOCAL`].
+    pub(crate) fn is_local(&self) -> bool {
+        self.min() <= RTT_LOCAL
+    }
+
     /// The moving average of the samples.
     #[must_use]
     pub fn smoothed(&self) -> Duration {

@@ -237,3 +237,34 @@ fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
     }
     assert!(windows.window_bytes(to) >= Some(12 * DATAGRAM as u64));
 }
+
+/// Takes the answer to a request, after a round trip. Returns the path's credit.
+fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) -> [u64; 2] {
+    let (to, counts) = (address(1), Some((received, Subtree::default())));
+    let number = windows.on_request(to, *now).number;
+    *now = *now + rtt;
+    windows.on_ack(to, Answer { number, counts, is_busy: false }, *now);
+    [Class::Essential, Class::Redundant].map(|it| windows.get(to).unwrap().credit.available(it))
+}
+
+#[test]
+fn a_path_goes_on_after_one_lost_burst_and_pauses_after_a_second_loss() {
+    let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
+    windows.grant_window(address(1), now);
+    let credits = [0, 0, 18_000, 1_200].map(|bytes| {
+        windows.on_sent(address(1), Sent { bytes, stream: None, has_waited: true }, now);
+        acknowledge(&mut windows, 0, ROUND, &mut now)[0]
+    });
+    assert_eq!(credits[2..], [1, 0]);
+}
+
+#[test]
+fn redundant_gossip_yields_to_a_queue_that_loses_nothing() {
+    let credit_after = |rtt| {
+        let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
+        let [_, before] = acknowledge(&mut windows, 0, ROUND, &mut now);
+        windows.on_gossip((address(1), Class::Redundant), 1_000, now);
+        acknowledge(&mut windows, 1_000, rtt, &mut now)[1].cmp(&before)
+    };
+    assert!(credit_after(2 * ROUND).is_gt() && credit_after(3 * ROUND).is_lt());
+}

@@ -4,7 +4,7 @@
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use super::bbr::{Bbr, bytes_in, time_for};
+use super::bbr::{ACK_ALLOWANCE, Bbr, bytes_in, time_for};
 use super::credit::{Class, CommonLoss, Credit};
 use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
@@ -103,6 +103,8 @@ pub(super) struct Window {
     latest_rtt: Option<Duration>,
     /// The time up to which the pacing rate is spent.
     paced_until: Instant,
+    /// Whether data waits for the pacer alone. Time that passes unused is then the host's delay.
+    awaits_pacer: bool,
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
     retries: u32,
     first_retry: Instant,
@@ -129,6 +131,7 @@ impl Window {
             is_loss_common: false,
             latest_rtt: None,
             paced_until: Instant::START,
+            awaits_pacer: false,
             retries: 0,
             first_retry: now,
             has_acks: false,
@@ -230,10 +233,20 @@ impl Window {
         room.min(bytes_in(time, rate).max(u64::from(!time.is_zero())))
     }
 
-    /// The time whose bytes may leave at once. They are a datagram at least, so that the small
-    /// packets of a light stream do not wait for each other.
+    /// The time whose bytes may leave at once.
+    ///
+    /// For a light stream they are a datagram at least, so that its small packets do not wait for
+    /// each other. A backlog gets no such minimum, since the shortest queues lose the second of two
+    /// datagrams at any rate. But it makes up for a host that has not run: else each sample would
+    /// be below the pacing rate, and lower it.
     fn burst_time(&self, rate: u64) -> Duration {
-        BURST_TIME.max(time_for(self.datagram, rate))
+        if self.awaits_pacer {
+            ACK_ALLOWANCE
+        } else if self.queue.is_empty() {
+            BURST_TIME.max(time_for(self.datagram, rate))
+        } else {
+            BURST_TIME
+        }
     }
 
     pub(super) fn has_waiting_data(&self) -> bool {
@@ -265,6 +278,7 @@ impl Window {
         self.stream = stream.or(self.stream);
         self.credit.spend(Class::Essential, bytes);
         self.is_turn_of_gossip = true;
+        self.awaits_pacer &= self.has_waiting_data();
         // A path that keeps up needs fewer samples.
         let parts = if has_waited { REQUESTS_PER_WINDOW } else { REQUESTS_PER_WINDOW_MIN };
         self.is_request_due(Class::Essential, parts, now)
@@ -436,6 +450,7 @@ impl Window {
                 ready = Some(at);
             }
         }
+        self.awaits_pacer = ready.is_some();
         let is_open = self.flight.has_open_request();
         let wait = match (is_open, self.has_waiting_data(), ready) {
             // Only the next rounds bring credit.

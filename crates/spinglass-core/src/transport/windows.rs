@@ -354,6 +354,11 @@ impl Windows {
         self.busy.is_empty()
     }
 
+    /// Whether the paths that are not local lose so much that announcements may be held back.
+    pub(crate) fn lose_much(&self) -> bool {
+        self.common.is_notable()
+    }
+
     pub(crate) fn window_bytes(&self, to: SocketAddr) -> Option<u64> {
         Some(self.get(to)?.controller().window())
     }
