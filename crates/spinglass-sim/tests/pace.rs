@@ -29,8 +29,7 @@ fn small() -> Parameters {
 
 #[test]
 fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
-    // With the slower processors, one path's window falls behind a fixed rate in many seeds.
-    let seed = spinglass_testbed::seeds(2..3).start;
+    let seed = spinglass_testbed::seeds(1..2).start;
     let parameters = Parameters { offers: Vec::new(), seed, ..small() };
     let report = run(&parameters, &mut |_| ());
     let holds = |holds: bool| report.trials.iter().filter(move |trial| trial.holds == holds);
@@ -47,12 +46,22 @@ fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
 #[test]
 fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
     let parameters = Parameters { senders: 4, seconds: 18, beside: Beside::Nothing, ..small() };
-    // In about a quarter of the seeds, a pace falls although no member is overloaded.
-    let seed = spinglass_testbed::seeds(3..4).start;
+    let seed = spinglass_testbed::seeds(1..2).start;
     let found =
         run(&Parameters { multicast: true, seed, ..parameters }, &mut |_| ()).runs.remove(0);
     assert!(found.fairness > 0.95 && found.brakes > 0, "{found:?}");
     assert_eq!((found.violations.len(), found.untold), (0, 0), "{found:?}");
+}
+
+/// IP multicast passes no congestion window. Some seeds still have a few gaps.
+#[test]
+fn a_multicast_sender_slows_down_for_a_thin_link() {
+    let network = Conditions { link_rate: 500_000, ..Conditions::default() };
+    let (seed, beside) = (spinglass_testbed::seeds(1..2).start, Beside::Nothing);
+    let parameters =
+        Parameters { multicast: true, speed: 0.05, network, seconds: 20, beside, seed, ..small() };
+    let found = run(&parameters, &mut |_| ()).runs.remove(0);
+    assert!(found.gaps < 500 && found.rate > 80_000.0, "{found:?}");
 }
 
 /// Publishes 8,000 messages of 1 KB a second in large datagrams, at a found pace or at the far

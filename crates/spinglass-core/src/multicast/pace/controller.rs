@@ -6,9 +6,7 @@
 //! - So it does if nearly all members that forward the packets are overloaded, and the others lack
 //!   packets. They are few, and do most of the work: if it is too much for them, most others get
 //!   packets only as repairs.
-//! - If not, and the rate is what holds the sender back, the rate grows: in steps of its own size
-//!   while it searches. It returns to the last known limit at once, and goes on from there in small
-//!   equal steps.
+//! - If not, and the rate is what holds the sender back, the rate grows, by its [`Phase`].
 //! - A high rate does not grow while answers show that most members have a queue, and eases if that
 //!   is long.
 //! - Senders that compete keep near the mean of their rates, which members report to them.
@@ -54,7 +52,7 @@ const RATE_PERCENT_MIN: u64 = 10;
 const SUSPICION_ROUNDS: u32 = 10;
 /// Rounds in which they keep up, after which one of these is forgotten.
 const FORGIVE_ROUNDS: u32 = 5;
-/// The median share of packets, in 255ths, that most members lack if those that hand them on can't.
+/// The median share of packets, in 255ths, that most members lack if forwarders or links are full.
 const LOST_BELOW: u8 = 13;
 /// Per cent of the known limit that is left if members say less soon after a fall.
 const LIMIT_PERCENT_MIN: u64 = 85;
@@ -101,6 +99,9 @@ const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
+/// Rounds after a fall in which the loss says nothing: queues drain, and repairs overtake packets.
+const SETTLE_ROUNDS: u32 = 10;
+
 /// The most receivers that count as few.
 const FEW_RECEIVERS: usize = 8;
 
@@ -115,8 +116,21 @@ const EASE: u64 = 4;
 
 pub(super) const MILLION: u64 = 1_000_000;
 
+/// The stages in which a rate grows. Each fall leads back to [`Self::Recover`].
+#[derive(Debug, Clone, Copy)]
+enum Phase {
+    /// No limit is known, and the rate grows exponentially.
+    Search,
+    /// The rate returns to this one, just below the known limit.
+    Recover(u64),
+    /// It grows linearly, by a small part of this limit.
+    Probe(u64),
+    /// This limit has not been met for a while, so the steps grow.
+    Expand(u64),
+}
+
 /// A sender's rate.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(super) struct Controller {
     rate: u64,
     floor: u64,
@@ -167,11 +181,6 @@ impl Controller {
         self.fell.is_none_or(|fell| round.saturating_sub(fell) >= rounds)
     }
 
-    /// Whether the rate last fell in this round.
-    pub(super) fn fell_in(&self, round: u32) -> bool {
-        self.fell == Some(round)
-    }
-
     /// Whether receivers have set the rate.
     pub(super) const fn has_fallen(&self) -> bool {
         self.fell.is_some()
@@ -216,6 +225,25 @@ impl Controller {
         false
     }
 
+    /// Whether the votes show the loss of the network, and not that of an overload.
+    pub(super) fn is_settled(&self, votes: &Votes, round: u32) -> bool {
+        votes.received > votes.sample_size / 2
+            && votes.are_calm()
+            && self.is_calm_for(SETTLE_ROUNDS, round)
+    }
+
+    /// Lowers the rate of packets that no window limits, if most receivers lose some and cannot
+    /// repair them in time. Random loss leaves room for repairs. Returns whether the rate fell.
+    pub(super) fn follow_loss(&mut self, votes: &Votes, round: Round) -> bool {
+        let is_full = votes.lost >= LOST_BELOW
+            && u64::from(votes.behind) >= round.echo
+            && self.is_settled(votes, round.number);
+        if is_full {
+            self.fall_below(self.rate / 255 * u64::from(255 - votes.lost), round.number);
+        }
+        is_full
+    }
+
     /// Lets the rate grow or ease, if most members keep up.
     pub(super) fn adjust(&mut self, votes: &Votes, round: Round) {
         let is_late = self.is_calm_for(SOON_ROUNDS, round.number);
@@ -255,7 +283,7 @@ impl Controller {
     }
 
     /// Lowers the rate below what members may be able to take.
-    pub(super) fn fall_below(&mut self, level: u64, round: u32) {
+    fn fall_below(&mut self, level: u64, round: u32) {
         self.set(level / 100 * LEVEL_PERCENT_AFTER_FALL);
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
@@ -315,28 +343,39 @@ impl Controller {
         }
     }
 
+    fn phase(&self, votes: &Votes, round: u32) -> Phase {
+        let Some(limit) = self.known else { return Phase::Search };
+        let is_uneven = votes.mean > 0 && votes.fed.0 > 0;
+        let target =
+            limit / 100 * if is_uneven { SHARED_RECOVERY_PERCENT } else { RECOVERY_PERCENT };
+        if self.rate < target {
+            Phase::Recover(target)
+        } else if self.is_calm_for(CREEP_ROUNDS, round) {
+            Phase::Expand(limit)
+        } else {
+            Phase::Probe(limit)
+        }
+    }
+
     fn grow(&mut self, votes: &Votes, round: Round) {
         let part = |of: u64, millionths: u64| {
             let grown = u128::from(of) * u128::from(millionths) * u128::from(ECHO_ROUNDS);
             let grown = grown / u128::from(MILLION) / u128::from(round.echo.max(ECHO_ROUNDS));
             u64::try_from(grown).unwrap_or(u64::MAX).max(1)
         };
-        let Some(known) = self.known else {
-            let leap = if votes.are_idle() { self.rate.min(DOUBLING_BYTES_MAX) } else { 0 };
-            return self.set(self.rate.saturating_add(part(self.rate, SEARCH).max(leap)));
-        };
-        let is_uneven = votes.mean > 0 && votes.fed.0 > 0;
-        let near = known / 100 * if is_uneven { SHARED_RECOVERY_PERCENT } else { RECOVERY_PERCENT };
-        if self.rate < near {
-            return self.set(near);
-        }
-        let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
-            let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
-            let most = if is_safe { SEARCH } else { CREEP_MAX };
-            self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
-            part(self.rate, self.creep)
-        } else {
-            part(known, CREEP)
+        let step = match self.phase(votes, round.number) {
+            Phase::Search if votes.are_idle() => {
+                part(self.rate, SEARCH).max(self.rate.min(DOUBLING_BYTES_MAX))
+            }
+            Phase::Search => part(self.rate, SEARCH),
+            Phase::Recover(target) => target - self.rate,
+            Phase::Probe(limit) => part(limit, CREEP),
+            Phase::Expand(limit) => {
+                let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= limit;
+                let most = if is_safe { SEARCH } else { CREEP_MAX };
+                self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
+                part(self.rate, self.creep)
+            }
         };
         self.set(self.rate.saturating_add(step));
     }

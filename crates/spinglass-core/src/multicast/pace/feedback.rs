@@ -5,9 +5,6 @@
 //! few hostile members could else be the majority of what it hears. Each member has one vote, by
 //! its newest answer, and one that does not answer votes as overloaded. Members that forward
 //! packets in the sender's tree are few, but do most of the work: half of the questions go to them.
-//!
-//! Agents of the first release skip the question. Together with its first questions a member gets a
-//! probe, which every agent answers: one that answers only that has no vote.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -15,7 +12,7 @@ use core::cmp::Reverse;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::delays::Delays;
+use super::legacy::NonVoters;
 use super::messages::PaceReport;
 use crate::members::sampling::Feeder;
 use crate::rng::Prng;
@@ -44,14 +41,8 @@ const DRIFT_PART: u32 = 64;
 const DRIFT_PERIOD: Duration = Duration::from_millis(100);
 /// Open questions at most: those of 16 rounds. When full, the oldest is forgotten.
 const QUESTIONS_MAX: usize = 256;
-/// Members remembered by whether they answer questions. When full, all are forgotten.
-const MET_MAX: usize = 512;
-/// Probes that a member answers, and no question, before it counts as old.
-const MUTES: u8 = 2;
-/// Rounds for which an old member is not asked: ten minutes, in which it may be upgraded.
-const OLD_ROUNDS: u32 = 6000;
-/// Number of answers whose kinds are remembered with full weight.
-const KINDS: u32 = 64;
+/// Members whose shortest trips are remembered. When full, all are forgotten.
+const MEMBERS_MAX: usize = 512;
 /// Rounds for which the largest number of subscribers holds.
 const SUBSCRIBERS_ROUNDS: u32 = 10;
 
@@ -61,10 +52,9 @@ pub(super) struct Feedback {
     pub(super) rng: Prng,
     questions: VecDeque<Question>,
     votes: BTreeMap<SocketAddr, Vote>,
-    met: BTreeMap<SocketAddr, Met>,
-    trips: Delays,
-    /// Questions lately answered by members that know them, and by old ones.
-    kinds: (u32, u32),
+    /// The time in which each member answers if no queue stands.
+    shortest_trips: BTreeMap<SocketAddr, Duration>,
+    pub(super) non_voters: NonVoters,
     /// Number of members that take the packets, and the round in which it was found.
     subscribers: Option<(usize, u32)>,
     /// Members that forward the packets.
@@ -103,17 +93,6 @@ struct Vote {
     is_prompt: bool,
     /// How much longer it took than the member's fastest ones, of which a quarter may be jitter.
     queued: Duration,
-}
-
-/// How a member deals with questions.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Met {
-    /// It answers them, and takes at least this long.
-    Reports(Duration),
-    /// It has answered so many probes, and no question.
-    Mute(u8),
-    /// It does not know them; it is asked again in this round.
-    Old(u32),
 }
 
 /// A question to send.
@@ -161,25 +140,16 @@ impl Feedback {
             rng,
             questions: VecDeque::new(),
             votes: BTreeMap::new(),
-            met: BTreeMap::new(),
-            trips: Delays::default(),
-            kinds: (0, 0),
+            shortest_trips: BTreeMap::new(),
+            non_voters: NonVoters::default(),
             subscribers: None,
             feeders: Vec::new(),
         }
     }
 
-    /// The expected delay of an answer.
-    pub(super) const fn trip(&self) -> Duration {
-        self.trips.usual()
-    }
-
     /// A member's round trip without queues; zero if it has never answered.
     pub(super) fn shortest_trip(&self, member: SocketAddr) -> Duration {
-        match self.met.get(&member) {
-            Some(Met::Reports(least)) => *least,
-            _ => Duration::ZERO,
-        }
+        self.shortest_trips.get(&member).copied().unwrap_or_default()
     }
 
     /// Whether at least half of the voters can answer at once.
@@ -207,11 +177,6 @@ impl Feedback {
         let reach: usize = self.feeders.iter().map(|feeder| feeder.feeds + 1).sum();
         let are_most = reach * 2 > self.subscribers().unwrap_or(0);
         self.feeders.iter().filter(|_| are_most).map(|feeder| feeder.address).collect()
-    }
-
-    /// Whether two thirds of the members that were drawn do not know the question.
-    pub(super) const fn is_mostly_old(&self) -> bool {
-        self.kinds.1 > 2 * self.kinds.0
     }
 
     /// Number of members that take the sender's packets; `None` if it has published nothing.
@@ -256,12 +221,7 @@ impl Feedback {
         round: u32,
     ) -> Option<Asked> {
         let mut just_asked = self.questions.iter().rev().take_while(|it| it.at == now);
-        if just_asked.any(|it| it.to == to) {
-            return None;
-        }
-        let met = self.met.get(&to).copied();
-        if matches!(met, Some(Met::Old(until)) if round < until) {
-            self.note_kind(false);
+        if just_asked.any(|it| it.to == to) || self.non_voters.skips(to, round) {
             return None;
         }
         if self.questions.len() >= QUESTIONS_MAX {
@@ -276,7 +236,7 @@ impl Feedback {
             is_alive: false,
             is_late: false,
         });
-        Some(Asked { mark, probes: !matches!(met, Some(Met::Reports(_))) })
+        Some(Asked { mark, probes: !self.shortest_trips.contains_key(&to) })
     }
 
     /// Takes an answer. Returns whether it was asked for.
@@ -289,16 +249,18 @@ impl Feedback {
         let asked = |it: &Question| (it.mark, it.to) == (report.mark, from);
         let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
         let Some(Question { mark, at, rate, .. }) = asked else { return false };
-        self.trips.note(from, now.since(at));
         let period = |at: Instant| u128::from(at.as_nanos()) / DRIFT_PERIOD.as_nanos();
         let has_drifted = self.votes.get(&from).is_some_and(|it| period(it.at) == period(at));
-        let least = match self.met.get(&from) {
-            Some(Met::Reports(least)) if has_drifted => now.since(at).min(*least),
-            Some(Met::Reports(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
+        let least = match self.shortest_trips.remove(&from) {
+            Some(least) if has_drifted => now.since(at).min(least),
+            Some(least) => now.since(at).min(least + least / DRIFT_PART + DRIFT),
             _ => now.since(at),
         };
-        self.meet(from, Met::Reports(least));
-        self.note_kind(true);
+        if self.shortest_trips.len() >= MEMBERS_MAX {
+            self.shortest_trips.clear();
+        }
+        self.shortest_trips.insert(from, least);
+        self.non_voters.on_report(from);
         let PaceReport { strains, level, lost, behind, .. } = *report;
         let reported = u64::from(level) << 10;
         let (level, mean) = if strains == 0 { (u64::MAX, reported) } else { (reported, 0) };
@@ -316,10 +278,9 @@ impl Feedback {
     }
 
     /// Begins a round: closes questions that no answer will come to, and forgets old votes.
-    pub(super) fn on_round(&mut self, now: Instant, round: u32) {
-        self.trips.on_round();
-        let within = ANSWER_WITHIN.max(self.trip() * 3);
-        let ttl = VOTE_TTL + self.trip();
+    pub(super) fn on_round(&mut self, now: Instant, round: u32, rtt: Duration) {
+        let within = ANSWER_WITHIN.max(rtt * 3);
+        let ttl = VOTE_TTL + rtt;
         let mut questions = core::mem::take(&mut self.questions);
         questions.retain(|question| now.since(question.at) <= ttl);
         let late = questions.iter_mut().filter(|it| !it.is_late && now.since(it.at) > within);
@@ -333,17 +294,9 @@ impl Feedback {
 
     fn on_silence(&mut self, question: &Question, round: u32) {
         let Question { mark, to, at, rate, is_alive, .. } = *question;
-        let met = self.met.get(&to).copied();
         if is_alive {
-            let mutes = if let Some(Met::Mute(mutes)) = met { mutes + 1 } else { 1 };
-            let is_old = mutes >= MUTES;
-            self.meet(to, if is_old { Met::Old(round + OLD_ROUNDS) } else { Met::Mute(mutes) });
-            self.note_kind(false);
-            return;
-        }
-        // While there may be old members, only one that has answered before is known to be silent.
-        let (new, old) = self.kinds;
-        if matches!(met, Some(Met::Reports(_))) || new > 0 && old == 0 {
+            self.non_voters.on_skipped(to, round);
+        } else if self.shortest_trips.contains_key(&to) || self.non_voters.are_absent() {
             let (mean, lost, behind, is_prompt, queued) = (0, 0, 0, false, Duration::ZERO);
             self.vote(
                 to,
@@ -366,9 +319,7 @@ impl Feedback {
         // Of those asked at the same time, chance decides.
         votes.sort_unstable_by_key(|vote| (Reverse(vote.at), vote.mark));
         votes.truncate(SAMPLE_SIZE);
-        let (new, old) = (self.kinds.0 as usize, self.kinds.1 as usize);
-        let voters =
-            self.subscribers().unwrap_or(0).saturating_mul(new.max(1)) / (new + old).max(1);
+        let voters = self.non_voters.voters(self.subscribers().unwrap_or(0));
         let feeders = self.feeders.iter();
         let received = feeders.filter_map(|it| Some((it.feeds, self.votes.get(&it.address)?)));
         let received: Vec<(usize, &Vote)> = received.filter(|(_, vote)| is_known(vote)).collect();
@@ -402,21 +353,6 @@ impl Feedback {
         if known.at <= vote.at {
             *known = vote;
         }
-    }
-
-    fn meet(&mut self, member: SocketAddr, met: Met) {
-        if self.met.len() >= MET_MAX && !self.met.contains_key(&member) {
-            self.met.clear();
-        }
-        self.met.insert(member, met);
-    }
-
-    const fn note_kind(&mut self, is_new: bool) {
-        let (new, old) = &mut self.kinds;
-        if *new + *old >= KINDS {
-            (*new, *old) = (*new / 2, *old / 2);
-        }
-        *(if is_new { new } else { old }) += 1;
     }
 }
 
@@ -480,7 +416,7 @@ mod tests {
         let mark = ask(&mut feedback, at(0));
         feedback.on_report(address(1), &report(mark), at(1));
         let mark = ask(&mut feedback, at(100));
-        feedback.on_round(at(500), 5);
+        feedback.on_round(at(500), 5, Duration::ZERO);
         assert_eq!(feedback.count(1 << 20).level, SILENT);
         assert!(feedback.on_report(address(1), &report(mark), at(600)));
         assert_eq!(feedback.count(1 << 20).level, 700 << 10);

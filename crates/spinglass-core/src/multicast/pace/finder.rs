@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, Round, START};
 use super::feedback::{Asked, Feedback, Votes};
-use super::losses::{Losses, repairable};
+use super::loss::{Loss, repairable};
 use super::messages::PaceReport;
 use super::overload::UNREAD;
 use super::per_second;
@@ -44,7 +44,7 @@ const CALM_ROUNDS: u32 = 100;
 pub(super) struct Finder {
     controller: Controller,
     pub(super) feedback: Feedback,
-    losses: Losses,
+    loss: Loss,
     tracker: Tracker,
     polls: Polls,
     /// The votes of the last round, and the rate after it.
@@ -103,6 +103,10 @@ pub(super) struct Pulse {
     pub(super) now: Instant,
     pub(super) round: u32,
     pub(super) interval: Duration,
+    /// The round trip to all but the farthest members.
+    pub(super) rtt: Duration,
+    /// Whether the packets pass congestion windows, as those of IP multicast do not.
+    pub(super) has_windows: bool,
     /// Whether the sender itself keeps up with what it receives.
     pub(super) is_calm: bool,
     /// Bytes of repairs that members send per second.
@@ -137,7 +141,7 @@ impl Finder {
             tracker: Tracker::default(),
             polls: Polls::default(),
             feedback: Feedback::new(rng),
-            losses: Losses::default(),
+            loss: Loss::default(),
             unguided,
             is_free: is_alone,
             bound: START,
@@ -257,8 +261,7 @@ impl Finder {
         let (votes, _) = self.last;
         let yields =
             self.controller.is_ahead_of(votes.mean) && self.tracker.is_near_limit(self.rate());
-        let may_grow =
-            was_held && !yields && !self.losses.is_trying() && !self.controller.is_at_ceiling();
+        let may_grow = was_held && !yields && !self.controller.is_at_ceiling();
         let feeders = self.feedback.feeders_of_most();
         let rate = self.tracker.adjust(self.rate(), may_grow, &feeders, now);
         self.controller.set(if self.is_free { rate.max(self.unguided) } else { rate });
@@ -321,7 +324,7 @@ impl Finder {
         self.last = (outcome.votes, self.rate());
         self.polls.count = 0;
         self.polls.are_off =
-            outcome.is_new || self.feedback.is_mostly_old() || !self.feedback.is_local();
+            outcome.is_new || self.feedback.non_voters.are_most() || !self.feedback.is_local();
         outcome
     }
 
@@ -335,14 +338,14 @@ impl Finder {
         self.lately = self.lately / 10 * 9 + self.published;
         self.most = self.most.max(self.published);
         self.published = 0;
-        self.feedback.on_round(now, round);
+        self.feedback.on_round(now, round, pulse.rtt);
         let mut votes = self.feedback.count(self.controller.rate());
         // A question waits longer behind a larger burst, though no queue stands.
         votes.queued /= pulse.stretch;
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
         let is_alone = is_alone && !self.controller.has_fallen();
-        let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
+        let is_free = self.feedback.non_voters.are_most() || is_alone && votes.overloaded == 0;
         if is_free {
             if !core::mem::replace(&mut self.is_free, true) {
                 self.bound = self.controller.rate();
@@ -351,33 +354,35 @@ impl Finder {
             // A sender may write to a single member for a while, then to all again.
             self.controller.set(self.bound.min(self.controller.rate()));
         }
-        let trips = (self.feedback.trip() + interval / 2).as_nanos() / interval.as_nanos().max(1);
+        let trips = (pulse.rtt + interval / 2).as_nanos() / interval.as_nanos().max(1);
         let echo = ECHO_ROUNDS + u64::try_from(trips).unwrap_or(0);
         // A sender that does not keep up with others' packets still gets its part.
         let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
-        let is_held = self.is_held && has_capacity && !self.losses.is_trying();
+        let is_held = self.is_held && has_capacity;
         let before = self.controller.rate();
         let is_tracked = self.polls.count > 0 && (before > FAST || before > self.last.1 / 5 * 6);
         if is_tracked {
             votes.queued = Duration::ZERO;
         }
-        let is_held =
-            is_held && !is_tracked && before < self.losses.repairable_now(pulse.repair_bytes);
+        let is_held = is_held && !is_tracked && before < self.loss.growth_limit(pulse.repair_bytes);
         if is_free {
             self.controller.adjust(&votes, Round { number: round, is_held, echo });
-            let is_guided = votes.received > 0 && !self.feedback.is_mostly_old();
+            let is_guided = votes.received > 0 && !self.feedback.non_voters.are_most();
             self.controller.set(self.unguided.max(if is_guided { self.rate() } else { 0 }));
             return Outcome { votes, ..Outcome::default() };
         }
+        let state = Round { number: round, is_held, echo };
+        let is_new = self.controller.on_round(&votes, state)
+            || !pulse.has_windows && self.controller.follow_loss(&votes, state);
         // The tracker has already reacted to a fast stream's loss.
-        let tries_loss = !is_tracked || before <= FAST || self.losses.is_trying();
-        let is_new = self.controller.on_round(&votes, Round { number: round, is_held, echo })
-            || tries_loss && self.losses.on_round(&votes, echo, round, &mut self.controller);
+        if (!is_tracked || before <= FAST) && self.controller.is_settled(&votes, round) {
+            self.loss.on_round(votes.lost);
+        }
         if is_new {
             self.feedback.forget();
         }
         let fell = is_new && self.controller.rate() < before;
-        let repairable = self.losses.repairable(pulse.repair_bytes);
+        let repairable = self.loss.ceiling(pulse.repair_bytes);
         self.controller.set(self.controller.rate().min(repairable));
         Outcome { votes, fell, is_new }
     }

@@ -7,7 +7,7 @@
 //!
 //! A member reports whether it keeps up (`overload.rs`) and how much it could take (`intake.rs`).
 //! The sender draws whom to ask and counts their votes (`feedback.rs`), and sets its rate by them
-//! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
+//! (`controller.rs`). It loses no more than members can repair (`loss.rs`).
 //! Between rounds, a starting or fast sender follows the delay of the answers (`tracker.rs`).
 //! Slow links are left to the paths' windows, and to `backpressure.rs`.
 //! A member that senders have overrun limits its requests for repairs (`congestion.rs`).
@@ -18,11 +18,11 @@
 
 mod congestion;
 mod controller;
-mod delays;
 mod feedback;
 mod finder;
 mod intake;
-mod losses;
+mod legacy;
+mod loss;
 pub(crate) mod messages;
 pub(crate) mod overload;
 #[cfg(test)]
@@ -331,8 +331,18 @@ impl Multicast {
         let interval = self.config.round;
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, interval);
         let (now, stretch) = (cx.now, self.pacer.stretch);
-        let outcome =
-            finder.on_round(Pulse { now, round, interval, is_calm, repair_bytes, stretch });
+        let has_windows = self.config.dissemination == Dissemination::Trees;
+        let rtt = cx.paths.usual();
+        let outcome = finder.on_round(Pulse {
+            now,
+            round,
+            interval,
+            rtt,
+            has_windows,
+            is_calm,
+            repair_bytes,
+            stretch,
+        });
         let votes = outcome.votes;
         if outcome.fell {
             let own = self.own;

@@ -167,8 +167,16 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
             sender.feedback.note_subscribers(setup.receivers, round);
             let before = sender.rate();
             let repair_bytes = REPAIRS * u64::from(SECOND);
-            let pulse =
-                Pulse { now, round, interval: ROUND, is_calm: true, repair_bytes, stretch: 1 };
+            let pulse = Pulse {
+                now,
+                round,
+                interval: ROUND,
+                rtt: ROUND * setup.delay,
+                has_windows: true,
+                is_calm: true,
+                repair_bytes,
+                stretch: 1,
+            };
             let outcome = sender.on_round(pulse);
             let rate = sender.rate();
             assert!((FLOOR..=CEILING).contains(&rate) && asks <= 16, "{rate}, {asks}");
@@ -344,4 +352,42 @@ fn a_fast_stream_keeps_queues_short() {
         [24 * MB]
     );
     assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow one has time to hear of a strain");
+}
+
+/// The rates of a sender without windows over 60 s, if it would like to send at `ceiling`. `seen`
+/// returns the loss in 255ths and the age of missing packets, by the rate and the round.
+fn rates_under_loss(ceiling: u64, seen: impl Fn(u64, u32) -> (u8, u8)) -> Vec<u64> {
+    let mut controller = Controller::new(ceiling);
+    let calm = Votes { received: 31, sample_size: 31, level: u64::MAX, ..Votes::default() };
+    let mut counted_from = 0;
+    let rate = |number: u32| {
+        let (lost, behind) = seen(controller.rate(), number);
+        let (votes, round) =
+            (Votes { lost, behind, ..calm }, Round { number, is_held: true, echo: 2 });
+        if number >= counted_from
+            && (controller.on_round(&votes, round) || controller.follow_loss(&votes, round))
+        {
+            counted_from = number + 2;
+        }
+        controller.rate()
+    };
+    (0..600).map(rate).collect()
+}
+
+#[test]
+fn loss_that_is_repaired_in_time_slows_no_sender() {
+    for (lost, from) in [(0, 0), (13, 0), (51, 0), (51, 200)] {
+        let rates = rates_under_loss(10 * MB, |_, round| (if round < from { 0 } else { lost }, 1));
+        assert!(rates[60..].iter().all(|rate| *rate == 10 * MB), "{lost} from round {from}");
+    }
+}
+
+#[test]
+fn a_thin_link_sets_the_rate() {
+    let capacity = 5 * MB;
+    let rates = rates_under_loss(CEILING, |rate, _| {
+        ((rate.saturating_sub(capacity) * 255 / rate) as u8, if rate > capacity { 3 } else { 0 })
+    });
+    let share = rates[100..].iter().sum::<u64>() as f64 / 500.0 / capacity as f64;
+    assert!((0.8..1.1).contains(&share), "{share} of the link");
 }

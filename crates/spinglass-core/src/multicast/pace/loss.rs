@@ -1,0 +1,52 @@
+//! The rate at which receivers can repair the loss that most of them report.
+
+/// Per cent of the repairs that members send each round which lost packets may take up.
+const REPAIRS_PERCENT: u64 = 70;
+/// The rounds over which the loss is averaged.
+const LONG_ROUNDS: u32 = 16;
+const SHORT_ROUNDS: u32 = 4;
+
+/// Two moving averages of the loss, in 255ths of 256ths.
+#[derive(Debug, Default)]
+pub(super) struct Loss {
+    long: u32,
+    short: u32,
+}
+
+impl Loss {
+    /// Takes a round's median loss, in 255ths.
+    pub(super) fn on_round(&mut self, lost: u8) {
+        let average = |mean: u32, rounds| (mean * (rounds - 1) + (u32::from(lost) << 8)) / rounds;
+        self.short = average(self.short, SHORT_ROUNDS);
+        self.long = average(self.long, LONG_ROUNDS).min(self.short);
+    }
+
+    /// The highest rate, if members send so many bytes of repairs per second.
+    pub(super) fn ceiling(&self, repair_bytes: u64) -> u64 {
+        repairable(repair_bytes, self.long)
+    }
+
+    /// The rate up to which a sender may speed up.
+    pub(super) fn growth_limit(&self, repair_bytes: u64) -> u64 {
+        repairable(repair_bytes, self.short)
+    }
+}
+
+/// The highest rate at which a loss, in 255ths of 256ths, can be repaired.
+pub(super) fn repairable(repair_bytes: u64, lost: u32) -> u64 {
+    let bytes = u128::from(repair_bytes / 100 * REPAIRS_PERCENT) * (255 << 8);
+    u64::try_from(bytes / u128::from(lost.max(1))).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_more_is_lost_than_can_be_repaired() {
+        let mut loss = Loss::default();
+        assert!(loss.ceiling(2_621_440) > 1 << 30);
+        (0..200).for_each(|_| loss.on_round(51));
+        assert!((8959..8980).contains(&(loss.ceiling(2_621_440) >> 10)), "at 20 %");
+    }
+}
