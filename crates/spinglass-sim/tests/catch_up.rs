@@ -86,7 +86,7 @@ impl Group {
 
 #[test]
 fn a_member_that_naps_misses_nothing() {
-    for seed in 0..4 {
+    for seed in spinglass_testbed::seeds(0..4) {
         let mut group = Group::new(seed, 32 << 20);
         group.nap(8);
         let got = (group.got.messages[SLEEPER], group.got.lost[SLEEPER]);

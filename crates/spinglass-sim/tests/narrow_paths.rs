@@ -101,6 +101,8 @@ struct Outcome {
     load: f64,
     /// Bulk messages that the publishers have sent.
     published: u64,
+    /// Packets that the subscribers have requested, for each that came as a repair.
+    requests_per_repair: f64,
     /// Bulk messages and gaps of each subscriber, in the end.
     bulk: Vec<(u64, u64)>,
     /// Light messages that never came, and the mean time by which the others were delayed.
@@ -166,7 +168,11 @@ impl Case {
             &traffic.received[observed][1];
         let latency = latencies_ms.iter().sum::<u64>() / latencies_ms.len().max(1) as u64;
         let bulk = self.subscribers.clone().map(|member| &traffic.received[member][0]);
+        let stats = || self.subscribers.clone().map(|member| world.stats(member));
+        let requests: u64 = stats().map(|it| it.packets_solicited).sum();
+        let repairs: u64 = stats().map(|it| it.repairs_received).sum();
         let outcome = Outcome {
+            requests_per_repair: requests as f64 / repairs.max(1) as f64,
             goodput: (messages * MESSAGE_BYTES as u64) as f64 / capacity,
             load,
             published,
@@ -266,4 +272,13 @@ fn paths_that_share_the_publishers_link_lose_nothing_if_their_shares_differ() {
     let links = [(20_000, 100), (4_000, 20), (1_000, 500)];
     let cases = links.map(|(kbits, queue_ms)| Case { kbits, queue_ms, ..fleet.clone() });
     for_each_seed(cases, |it| it.is_complete() && it.goodput > 0.1);
+}
+
+/// Without backoff, a packet is requested ten times or more.
+#[test]
+fn a_link_that_queues_a_single_datagram_loses_nothing() {
+    let cases = [5, 80].map(|rtt_ms| Case { kbits: 256, queue_ms: 45, rtt_ms, ..ONE_PATH });
+    for_each_seed(cases, |it| {
+        it.is_complete() && it.goodput > 0.45 && it.requests_per_repair < 6.0
+    });
 }

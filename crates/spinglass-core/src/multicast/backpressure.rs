@@ -9,9 +9,11 @@
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
+use core::time::Duration;
 
 use super::keep::TAIL_ROUNDS;
 use super::patience::round_trip_to;
+use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::Dissemination;
@@ -28,6 +30,8 @@ const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
 /// Repairs lag if more than so many packets have been missing for so many rounds and round trips.
 const LAG_PACKETS: usize = 16;
 const LAG_ATTEMPTS: u32 = 4;
+/// They also lag if a single packet has been missing for as long, and at least for this time.
+const STUCK_TIME: Duration = Duration::from_millis(1_500);
 
 /// A parent's last report that a stream's packets wait on their way here.
 #[derive(Debug, Clone, Copy, Default)]
@@ -71,6 +75,8 @@ pub(super) struct RequestLimit {
     mean: u32,
     /// Bytes that may still be requested in this round. The last packet may exceed them.
     pub(super) left: u32,
+    /// The same for requests that back off, of any stream.
+    pub(super) repeats_left: u32,
 }
 
 impl RequestLimit {
@@ -78,6 +84,12 @@ impl RequestLimit {
         let before = core::mem::replace(&mut self.counted, received as u32);
         self.mean = self.mean / 4 * 3 + self.counted.wrapping_sub(before) / 4;
         self.left = self.mean.saturating_add(self.mean / 4).max(1);
+        self.repeats_left = self.left;
+    }
+
+    pub(super) fn spend_repeat(&mut self, bytes: usize) {
+        self.repeats_left =
+            self.repeats_left.saturating_sub(u32::try_from(bytes).unwrap_or(u32::MAX));
     }
 
     pub(super) fn spend(&mut self, bytes: usize) {
@@ -140,9 +152,19 @@ impl Multicast {
     /// that, since the repairs come from other members.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
-        let mut holes = stream.holes().values();
+        let is_older = |hole: &Hole, age| cx.now.since(hole.since) > age;
+        let lacks_many =
+            || stream.holes().values().nth(LAG_PACKETS).is_some_and(|it| is_older(it, overdue));
+        // A publisher may spread its load over many topics, each of which lacks only a few.
+        let is_stuck = |other: &Stream| {
+            let oldest = other.holes().values().next().filter(|hole| !hole.is_kept);
+            other.id.sender == stream.id.sender
+                && other.backs_off()
+                && oldest.is_some_and(|hole| is_older(hole, overdue.max(STUCK_TIME)))
+        };
+        let may_yield = !stream.id.topic.is_for_all() && !self.skips_stale(stream.id.topic);
         stream.upstream.delays(self.round)
-            && holes.nth(LAG_PACKETS).is_some_and(|hole| cx.now.since(hole.since) > overdue)
+            && (lacks_many() || may_yield && self.streams.active().any(is_stuck))
     }
 
     /// The report to a child on a stream. A queue between regions delays the whole region, so its
@@ -205,11 +227,15 @@ impl Multicast {
         self.is_link_full = self.streams.active().any(is_late);
         let reliable = self.starts.as_ref().map(|starts| &starts.skipping);
         let due = cx.now + 2 * self.config.round;
-        for stream in self.streams.active_mut().filter(|it| it.upstream.delays(self.round)) {
+        for stream in self.streams.active_mut() {
+            let is_delayed = stream.upstream.delays(self.round);
+            if !is_delayed && !stream.backs_off() {
+                continue;
+            }
             // Its repairs take longer, too.
             stream.slept(1);
             let is_reliable = reliable.is_some_and(|it| it.contains(&stream.id.topic.plain()));
-            if is_reliable && !stream.upstream.drops(self.round) {
+            if is_reliable && is_delayed && !stream.upstream.drops(self.round) {
                 // The parent's queue has all later packets, however long they take.
                 stream.expect_from(stream.upstream.forwarded, due, self.round);
             }

@@ -100,15 +100,20 @@ impl Multicast {
         }
     }
 
-    /// Has old packets held for longer if a request shows that a member catches up.
-    pub(super) fn note_request(&mut self, solicit: &Solicit) {
+    /// Has old packets held for longer if a request shows that a member catches up, or if its
+    /// requests `may_back_off`.
+    pub(super) fn note_request(&mut self, solicit: &Solicit, may_back_off: bool) {
         let Some(stream) = self.streams.peek_mut(&solicit.stream) else { return };
         let young = stream.low(false);
         let old =
             solicit.wanted.iter().map(|range| range.end.min(young).saturating_sub(range.start));
         let packets = old.fold(0, u64::saturating_add);
-        if packets >= BULK_PACKETS || packets * stream.packet_bytes() as u64 >= BULK_BYTES {
+        let is_bulk =
+            packets >= BULK_PACKETS || packets * stream.packet_bytes() as u64 >= BULK_BYTES;
+        if is_bulk || may_back_off && packets > 0 {
             stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
+        }
+        if is_bulk {
             self.catch_up.served_until = stream.awaited_until;
         }
     }

@@ -52,6 +52,7 @@ mod rating_change;
 mod receive;
 mod repair;
 mod replay;
+mod request_backoff;
 mod send_queue;
 mod sender;
 mod slabs;
@@ -404,6 +405,7 @@ impl Multicast {
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
+        let is_link_lossy = cx.paths.windows().is_some_and(|it| it.lose_much());
         let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
@@ -425,8 +427,13 @@ impl Multicast {
             let id = stream.id;
             // Packets that a pattern may still match are held for longer.
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
+            let is_awaited = is_link_lossy && id.sender == own;
+            if is_awaited {
+                // Its receivers may need seconds to learn what they lack.
+                stream.awaited_until = round.saturating_add(longest);
+            }
             // The sender holds its packets that are to be kept, and all for other regions.
-            let own_from = if holds_own { 0 } else { stream.kept_from(round) };
+            let own_from = if holds_own || is_awaited { 0 } else { stream.kept_from(round) };
             let own_from = match id.sender == own {
                 true => own_from,
                 // Another replay then needs no other member.

@@ -9,6 +9,7 @@ use super::claims::{Ask, Source, Waits};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
 use super::keep::TAIL_ROUNDS;
 use super::peers::{SILENT_AFTER, Verdict, rounds_later};
+use super::request_backoff::is_local;
 use super::slot::{Held, Hole};
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
@@ -62,7 +63,7 @@ impl Multicast {
             cx.stats.solicits_late += 1;
             return;
         }
-        self.note_request(solicit);
+        self.note_request(solicit, !is_local(from.address, cx));
         // An asker that does not know this member's round gets the smaller half.
         let reserve = if solicit.round == 0 { self.config.repair_bytes_per_round / 2 } else { 0 };
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
@@ -387,7 +388,8 @@ impl Multicast {
             let mut low = stream
                 .low(stream.id.sender == self.own)
                 .max(announced.map_or(0, |range| range.end));
-            if self.pace.is_recovering() || stream.upstream.delays(self.round) {
+            if self.pace.is_recovering() || stream.upstream.delays(self.round) || stream.backs_off()
+            {
                 // Each receiver of this digest would push the missing packets, beyond any budget of
                 // this member.
                 low = missing.drain(..).fold(low, |low, range| low.max(range.end));

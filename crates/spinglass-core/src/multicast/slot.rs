@@ -4,6 +4,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 pub(super) use super::held::Held;
+use super::request_backoff::Backoff;
 use crate::interest::load::Load;
 use crate::time::Instant;
 
@@ -38,8 +39,7 @@ pub(super) struct Hole {
     pub(super) first: Option<(SocketAddr, Option<Instant>)>,
     /// How long the answer to the last request may take.
     pub(super) answer_within: Duration,
-    /// When a sender in another region may be asked for it again.
-    pub(super) sender_due: Instant,
+    pub(super) backoff: Backoff,
     /// How often it was asked for.
     pub(super) tries: u16,
     /// Rounds that this member has slept through since it was noticed.
@@ -59,7 +59,7 @@ impl Hole {
             asked: None,
             first: None,
             answer_within: Duration::ZERO,
-            sender_due: Instant::START,
+            backoff: Backoff::NEW,
             tries: 0,
             slept: 0,
             load,

@@ -8,6 +8,7 @@ use core::time::Duration;
 
 use super::digest::{Solicit, ranges_of};
 use super::peers::rounds_later;
+use super::request_backoff::is_local;
 use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
@@ -113,7 +114,11 @@ impl Multicast {
         let is_delayed = stream.upstream.delays(self.round);
         let limit = (self.request_limit.left as usize).div_ceil(packet_bytes);
         let capacity = self.ledger.solicit_bytes() / packet_bytes;
-        let capacity = if is_delayed { capacity.min(limit) } else { capacity };
+        // Other streams must not take all of the limit while this one's delivery is held up.
+        let is_due =
+            |hole: &Hole| hole.asked.is_none_or(|at| at + self.retry_after(hole) <= cx.now);
+        let least = stream.holes().values().next().is_some_and(is_due).into();
+        let capacity = if is_delayed { capacity.min(limit.max(least)) } else { capacity };
         let (due, mut next) = self.due_holes(stream, capacity, cx.now);
         let is_recovering = self.is_congested(stream);
         let is_young = |hole: &Hole| {
@@ -185,10 +190,11 @@ impl Multicast {
         oldest.into_iter().map(|sequence| (sequence, sender)).collect()
     }
 
-    /// Asks a sender in another region for the oldest packets that have been missing for long,
-    /// `most` of them. A region has few bufferers for each, and all may be slow, or lack it too.
+    /// Asks a sender beyond a link for the oldest packets that have been missing for long, `most`
+    /// of them. A region has few bufferers for each, and all may be slow, or lack it too.
     fn solicit_overdue(&mut self, id: StreamId, old: &[(u64, Hole)], most: usize, cx: &mut Cx<'_>) {
-        if old.is_empty() || cx.members.is_near(id.sender) {
+        let backs_off = old.last().is_some_and(|(_, hole)| hole.backoff.is_active());
+        if old.is_empty() || cx.members.is_near(id.sender) && !backs_off {
             return;
         }
         let Some(sender) = cx.members.address_of(id.sender) else { return };
@@ -198,21 +204,15 @@ impl Multicast {
         // Its round trip decides for how long the packets are waited for.
         cx.refresh_path(sender);
         let is_overdue = |(_, hole): &&(u64, Hole)| {
-            let awake =
-                self.round.saturating_sub(hole.since_round).saturating_sub(hole.slept.into());
+            let slept = if cx.paths.is_local(sender) { hole.slept.into() } else { 0 };
+            let awake = self.round.saturating_sub(hole.since_round).saturating_sub(slept);
             // Loss makes this member more patient, but the sender holds packets no longer for it.
-            awake >= u32::from(self.config.give_up_rounds_min / 2) && hole.sender_due <= cx.now
+            awake >= u32::from(self.config.give_up_rounds_min / 2)
         };
         let overdue = old.iter().rev().filter(is_overdue).take(most);
         let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
         overdue.reverse();
         self.solicit_sender(id, &overdue, cx);
-        // The region is asked again much sooner than the sender can answer.
-        let due = cx.now + self.answer_within(&id, sender, cx);
-        let Some(stream) = self.streams.get_mut(&id) else { return };
-        for sequence in overdue {
-            stream.hole_mut(sequence).into_iter().for_each(|hole| hole.sender_due = due);
-        }
     }
 
     /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is
@@ -226,8 +226,9 @@ impl Multicast {
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
         let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
-        let is_in_order =
-            self.is_congested(stream) || is_bulk && self.catch_up.is_in_order(self.round);
+        let is_in_order = self.is_congested(stream)
+            || stream.backs_off()
+            || is_bulk && self.catch_up.is_in_order(self.round);
         let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
         let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
         let mut holes = stream.holes().iter();
@@ -282,6 +283,8 @@ impl Multicast {
             (Some((first, _)), Some(whom)) if first == whom => Some((first, None)),
             (first, _) => first,
         };
+        let backs_off = whom.is_some_and(|whom| !is_local(whom, cx));
+        let within = if backs_off { within.max(hole.backoff.time_left(now)) } else { within };
         (hole.asked, hole.answer_within) = (Some(now), within);
         hole.tries = hole.tries.saturating_add(1);
         let hole = *hole;
@@ -405,6 +408,11 @@ impl Multicast {
         falling: &[u64],
         cx: &mut Cx<'_>,
     ) {
+        // A flooded member names a port, and loses most requests at any rate.
+        let falling = match self.config.solicit_on_arrival && port.is_none() {
+            true => self.admit_requests(to, stream, falling, cx),
+            false => falling.into(),
+        };
         let wanted = ranges_of(falling.iter().copied());
         if wanted.is_empty() {
             return;

@@ -203,6 +203,11 @@ impl Stream {
         !self.holes.is_empty()
     }
 
+    /// Whether the requests for its oldest missing packet back off.
+    pub(super) fn backs_off(&self) -> bool {
+        self.holes.values().next().is_some_and(|hole| hole.backoff.is_active())
+    }
+
     /// The packet in which a message for the application starts whose rest has not come.
     pub(super) fn open_since(&self) -> Option<u64> {
         let first = self.assembler.as_ref()?.open_since()?;

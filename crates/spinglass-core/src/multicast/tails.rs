@@ -244,7 +244,10 @@ impl Multicast {
         let (newest, shape) =
             (stream.key(stream.high().saturating_sub(1)), self.config.tree_shape());
         let near = cx.members.rotation(&newest, turn.into(), shape);
-        Some(near.into_iter().chain(cx.members.far_rotation(&newest, turn.into(), shape)).collect())
+        let all = near.into_iter().chain(cx.members.far_rotation(&newest, turn.into(), shape));
+        // The turns begin again when the last waiting packet leaves.
+        let is_waiting = |to| cx.paths.windows().is_some_and(|it| it.delays(to, id).is_some());
+        Some(all.filter(|to| !is_waiting(*to)).collect())
     }
 
     fn end_turn(&mut self, id: StreamId, cx: &mut Cx<'_>) {

@@ -79,7 +79,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             IdleCost,
             Retained,
         ],
-        failing_seed: Some(55),
+        failing_seed: Some(23),
     },
     Exclusion {
         name: "narrow links",

@@ -1,0 +1,99 @@
+//! Backoff of the requests for a missing packet, over paths that are not local.
+//!
+//! On a local network a request costs little, and a member repeats it every few milliseconds. Over
+//! a link, a missing answer often means that the link is full, and more requests only fill it in
+//! both directions.
+
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::{Cx, Multicast};
+use crate::id::StreamId;
+use crate::time::Instant;
+
+/// Requests that do not back off. Random loss seldom needs more.
+const FREE_REQUESTS: u8 = 3;
+/// A later one waits for this part of the time for which the packet has been missing, which makes
+/// the backoff exponential. The upper bound leaves several attempts before the packet is a gap.
+const WAIT_PART: u32 = 3;
+const WAIT_MAX: Duration = Duration::from_secs(1);
+
+/// The requests for one packet over paths that are not local.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Backoff {
+    requests: u8,
+    last: Instant,
+    due: Instant,
+}
+
+impl Backoff {
+    pub(super) const NEW: Self = Self { requests: 0, last: Instant::START, due: Instant::START };
+
+    pub(super) fn time_left(self, now: Instant) -> Duration {
+        self.due.since(now)
+    }
+
+    /// Whether more requests have failed than random loss explains.
+    pub(super) const fn is_active(self) -> bool {
+        self.requests > FREE_REQUESTS
+    }
+}
+
+/// Whether a path is local. Until it is measured, one within the region counts as such.
+pub(super) fn is_local(to: SocketAddr, cx: &Cx<'_>) -> bool {
+    cx.paths.rtt(to).map_or_else(|| cx.members.is_near_at(to), |rtt| rtt.is_local())
+}
+
+impl Multicast {
+    /// Those of the packets that a member may be asked for now. Both lists have the newest first.
+    pub(super) fn admit_requests(
+        &mut self,
+        to: SocketAddr,
+        id: StreamId,
+        falling: &[u64],
+        cx: &mut Cx<'_>,
+    ) -> Vec<u64> {
+        let is_near = cx.members.is_near_at(to);
+        let rtt = cx.paths.rtt(to);
+        let is_local = is_local(to, cx) || self.pace.is_recovering();
+        let Some(stream) = self.streams.peek_mut(&id).filter(|_| !is_local) else {
+            return falling.into();
+        };
+        let timeout = rtt.map_or_else(|| cx.paths.longest(), |rtt| rtt.expected()) / 4 * 5;
+        // A packet that a link has lost is missing in the whole region, whose head fetches it.
+        let defers = !is_near && {
+            let newest = stream.key(stream.high().saturating_sub(1));
+            !cx.members.tree(&newest, self.config.tree_shape()).is_region_head
+        };
+        let (oldest, bytes) = (stream.holes().keys().next().copied(), stream.packet_bytes());
+        let is_admitted = |sequence: &u64| {
+            let Some(hole) = stream.hole_mut(*sequence) else { return true };
+            let (backoff, age) = (&mut hole.backoff, cx.now.since(hole.since));
+            // A request may also go to members of the region: the first one asked may be dead.
+            if is_near && backoff.last == cx.now {
+                return true;
+            }
+            if cx.now < backoff.due || defers && age < 2 * timeout {
+                return false;
+            }
+            let mut wait = timeout;
+            if backoff.requests >= FREE_REQUESTS {
+                if self.request_limit.repeats_left == 0 && Some(*sequence) != oldest {
+                    return false;
+                }
+                self.request_limit.spend_repeat(bytes);
+                wait = (age / WAIT_PART).min(WAIT_MAX).max(timeout);
+            }
+            *backoff = Backoff {
+                requests: backoff.requests.saturating_add(1),
+                last: cx.now,
+                due: cx.now + wait,
+            };
+            true
+        };
+        let mut admitted: Vec<u64> = falling.iter().rev().copied().filter(is_admitted).collect();
+        admitted.reverse();
+        admitted
+    }
+}
