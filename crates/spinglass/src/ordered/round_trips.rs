@@ -28,6 +28,8 @@ pub(super) struct Reading {
     pub(super) round_trips: RoundTrips,
     /// The members whose messages are coming in over a full path, while this one lacks some.
     pub(super) arriving: Vec<MemberId>,
+    /// Whether this member's own messages wait for full paths.
+    pub(super) is_stalled: bool,
 }
 
 /// The members that one member waits for.
@@ -66,7 +68,10 @@ impl RoundTripMeter {
             let (round_trips, is_complete) = peers.measure(driver, now, probes);
             let node = driver.node();
             members.retain(|member| node.is_arriving(messages, *member));
-            (Reading { round_trips, arriving: members }, is_complete)
+            (
+                Reading { round_trips, arriving: members, is_stalled: node.is_stalled(messages) },
+                is_complete,
+            )
         };
         let (reading, is_complete) = group.shared().act(read).await?;
         if probes {

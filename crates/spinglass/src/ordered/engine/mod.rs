@@ -22,7 +22,7 @@ use self::snapshot::Wanted;
 use super::application::OrderedView;
 use super::control::ControlMessage;
 use super::gate::{Gate, Progress};
-use super::legacy::{ChunkTransfer, Responses};
+use super::legacy::{ChunkTransfer, LARGE_ANSWER_BYTES, Responses};
 use super::outgoing::OwnBatch;
 use super::payloads::{FETCHED_BYTES_MAX, HELD_BYTES_MAX, Payloads, Run};
 use super::position::Position;
@@ -38,6 +38,7 @@ use crate::connection::CallError;
 
 /// The least time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
+const RESEND_DOUBLINGS_MAX: u8 = 2;
 /// The time that a byte takes on a slow link, of 1 Mbit/s.
 const SLOW_BYTE_TIME: Duration = Duration::from_micros(8);
 /// The oldest members that hold delivered messages, beside the keepers.
@@ -70,8 +71,9 @@ pub(super) struct Engine {
     /// Transfers with members that accept no connection.
     chunks: ChunkTransfer,
     responses: Responses,
-    /// A sender's first message that is not in the log, and when to resend it.
-    unordered: Option<((Life, u64), Duration)>,
+    /// A sender's first message that is not in the log, how often its wait has doubled, and when to
+    /// resend it.
+    unordered: Option<((Life, u64), u8, Duration)>,
     /// The group as a witness last saw it. Such a keeper has no deliveries.
     passed: Roster,
     /// Whether another group of this topic was seen since this one last worked.
@@ -490,27 +492,33 @@ impl Engine {
     /// ones permanently, no later message shows the gap. Their callers hang, and each member that
     /// has them takes the sequencer for stuck, and pauses.
     fn resend(&mut self, now: Duration) {
-        let first = self.first_unordered();
-        let known = self.unordered.filter(|(message, _)| Some(*message) == first);
-        let wait = RESEND_AFTER.max(self.response_timeout());
-        // A large message may still be on its way, and a copy would hold up heartbeats.
-        let due = |(sender, from): (Life, u64)| {
-            let message = self.payloads.some(sender, Packets { from, until: u64::MAX }).next();
-            let bytes = message.map_or(0, |(_, bytes)| bytes.len().min(ANSWER_BYTES));
-            ((sender, from), now + wait + SLOW_BYTE_TIME * bytes as u32)
+        let Some(message @ (sender, from)) = self.first_unordered() else {
+            self.unordered = None;
+            return;
         };
-        self.unordered = known.or_else(|| first.map(due));
-        if let Some(((sender, from), _)) = self.unordered.filter(|(_, due)| *due <= now) {
-            self.unordered = Some(due((sender, from)));
-            let sequencer = self.member.protocol().latest().opened.1;
-            self.send_payloads(sequencer, sender, Packets { from, until: u64::MAX });
-        }
+        let rest = Packets { from, until: u64::MAX };
+        let bytes = self.payloads.some(sender, rest).next().map_or(0, |(_, bytes)| bytes.len());
+        // A large message may still be on its way, and a copy would take the link from it. So its
+        // wait begins when it has left, and doubles with each copy.
+        let is_large = bytes > LARGE_ANSWER_BYTES;
+        let wait = RESEND_AFTER.max(self.response_timeout())
+            + SLOW_BYTE_TIME * bytes.min(ANSWER_BYTES) as u32;
+        let doublings = match self.unordered.filter(|(known, ..)| *known == message) {
+            None => 0,
+            Some((_, doublings, _)) if is_large && self.paths.is_stalled => doublings,
+            Some((.., due)) if now < due => return,
+            Some((_, doublings, _)) => {
+                self.send_payloads(self.member.protocol().latest().opened.1, sender, rest);
+                (doublings + u8::from(is_large)).min(RESEND_DOUBLINGS_MAX)
+            }
+        };
+        self.unordered = Some((message, doublings, now + wait * (1 << doublings)));
     }
 
     /// When something is due next.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let (missing, snapshot) = (self.missing.deadline(), self.snapshot_deadline());
-        let resend = self.unordered.map(|(_, due)| due);
+        let resend = self.unordered.map(|(.., due)| due);
         [self.member.poll_timeout(), missing, resend, snapshot, self.reads.deadline()]
             .into_iter()
             .flatten()
