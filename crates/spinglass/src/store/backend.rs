@@ -2,6 +2,8 @@
 //!
 //! `OrderedError::Unknown` from a read means that it may be repeated on the next backend.
 
+use std::time::Duration;
+
 use super::client::Remote;
 use super::codec;
 use super::command::{Change, Changed};
@@ -47,6 +49,14 @@ impl Backend {
             Answer::Changed(changed) => Ok(changed),
             _ => Err(remote.suspect()),
         }
+    }
+
+    /// The round trip to the replica; zero if it is unknown.
+    pub(super) async fn round_trip(&self) -> Duration {
+        let Self::Remote(remote) = self else { return Duration::ZERO };
+        let server = remote.server;
+        let rtt = remote.calls.shared().inspect(move |node| node.rtt(server)).await;
+        rtt.flatten().map_or(Duration::ZERO, |rtt| rtt.smoothed())
     }
 
     /// Renews sessions. Returns those that are alive, with the lease that they may rely on.

@@ -26,7 +26,7 @@ impl Lease {
     /// It bounds the time for which a dead holder keeps its lock.
     pub(super) const MAX: Self = Self(60);
 
-    /// The lease for this round trip to the farthest keeper.
+    /// The lease for this round trip to the farthest keeper, or to a client's server.
     pub(super) fn for_round_trip(rtt: Duration) -> Self {
         Self::covering(FAILOVER_MIN + rtt.saturating_mul(FAILOVER_ROUND_TRIPS))
     }

@@ -12,6 +12,7 @@
 
 use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -46,6 +47,8 @@ struct Table {
     /// The times that the last two grants or renewals took. The shorter one counts: a pause ends,
     /// and a slow path or disk stays.
     commit_times: [Duration; 2],
+    /// Whether a renewal by the usual route has been overdue since the last prompt one.
+    is_late: bool,
 }
 
 impl Leases {
@@ -64,7 +67,7 @@ impl Leases {
         let mut table = self.table();
         table.deadlines.remove(&session).map(|deadline| deadline.send_replace(None));
         if table.deadlines.is_empty() {
-            table.renewer = None;
+            (table.renewer, table.is_late) = (None, false);
         }
     }
 
@@ -73,10 +76,13 @@ impl Leases {
         *times = [time, times[0]];
     }
 
-    /// The lease that a renewal asks for.
-    fn wanted(&self) -> Lease {
+    fn commit_time(&self) -> Duration {
         let [last, before] = self.table().commit_times;
-        Lease::for_commit_time(last.min(before))
+        last.min(before)
+    }
+
+    pub(super) fn are_late(&self) -> bool {
+        self.table().is_late
     }
 
     /// Renews sessions. Returns those that are alive, and until when they may be relied on.
@@ -86,7 +92,9 @@ impl Leases {
         sessions: Vec<u64>,
     ) -> Result<(Vec<u64>, Instant), OrderedError> {
         let sent = Instant::now();
-        let granted = backend.renew(Renewal { sessions, lease: Some(self.wanted()) }).await?;
+        let for_path = Lease::for_round_trip(backend.round_trip().await);
+        let lease = Some(Lease::for_commit_time(self.commit_time()).max(for_path));
+        let granted = backend.renew(Renewal { sessions, lease }).await?;
         self.note_commit_time(sent.elapsed());
         Ok((granted.sessions, sent + granted.lease.unwrap_or(Lease::BASE).held_for()))
     }
@@ -131,11 +139,30 @@ async fn renew(store: Weak<Shared>) {
     }
 }
 
+/// A replica applies the log in order, so a large write on a narrow link holds up its renewals.
+/// They then also go to the leader, over a connection that has priority.
 async fn renew_once(store: Store, sessions: Vec<u64>) {
-    let Ok(backend) = store.backend_in(&mut None).await else { return };
-    let leases = &store.0.link.leases;
-    if let Ok((alive, until)) = leases.renew(&backend, sessions.clone()).await {
-        leases.confirm(&sessions, alive, until);
+    let (link, lease_server) = (&store.0.link, store.0.route.borrow().lease_server.clone());
+    let usual = async {
+        let mut renewal = pin!(async {
+            let backend = store.backend_in(&mut None).await.ok();
+            renew_at(backend, &link.leases, &sessions).await;
+        });
+        let overdue = RENEW_EVERY / 2 + 2 * link.leases.commit_time();
+        let is_late = env::timeout(overdue, &mut renewal).await.is_none();
+        link.leases.table().is_late = is_late;
+        if is_late {
+            link.wake.notify_one();
+            renewal.await;
+        }
+    };
+    tokio::join!(usual, renew_at(lease_server, &link.leases, &sessions));
+}
+
+async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64]) {
+    let Some(backend) = backend else { return };
+    if let Ok((alive, until)) = leases.renew(&backend, sessions.into()).await {
+        leases.confirm(sessions, alive, until);
     }
 }
 

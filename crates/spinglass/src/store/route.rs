@@ -23,6 +23,8 @@ pub(super) struct Route {
     pub(super) epoch: u64,
     pub(super) error: Option<OrderedError>,
     pub(super) replica: Option<Replica>,
+    /// The leader, while this agent's replica is late with renewals.
+    pub(super) lease_server: Option<Backend>,
     pub(super) is_ready: bool,
     pub(super) report: StoreReport,
 }

@@ -91,7 +91,7 @@ fn cut_off_holder(seed: u64, round_trip: Duration, role: VotingRole) -> (Duratio
 #[test]
 fn a_holder_with_a_longer_lease_still_gives_up_first() {
     let (replica, client) = (VotingRole::Auto, VotingRole::Client);
-    let cases = [(2, replica, 4), (600, replica, 12), (1080, replica, 20), (1500, client, 8)];
+    let cases = [(2, replica, 4), (600, replica, 12), (1080, replica, 20), (600, client, 12)];
     for (seed, (round_trip_ms, role, held_seconds)) in (0..).zip(cases) {
         let (lost, granted) = cut_off_holder(seed, Duration::from_millis(round_trip_ms), role);
         println!("at {round_trip_ms} ms: lost after {lost:?}, granted again after {granted:?}");

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use spinglass::env::simulated::time;
 use spinglass::env::{sleep, timeout};
-use spinglass::{Event, Keep, Node, Start, Store, Subscription, VotingRole};
+use spinglass::{Event, Keep, Locked, Node, Start, Store, Subscription, VotingRole};
 
 use super::{Link, REMOTE, SEED, builder, simulation_with, spawn, start_node};
 
@@ -174,4 +174,39 @@ async fn receive(mut subscription: Subscription, count: u8) {
         }
     }
     assert!(numbers.into_iter().eq(0..count));
+}
+
+#[test]
+fn all_keepers_keep_their_locks_while_a_large_write_crosses_a_lossy_link() {
+    for (seed, writer) in (0..).zip([SEED, REMOTE]) {
+        let link = Link {
+            round_trip: 80 * MS,
+            byte_time: BYTE_TIME,
+            is_duplex: true,
+            loss: 0.01,
+            ..Link::default()
+        };
+        simulation_with(seed, 3, &link).block_on(async move {
+            let keepers = [REMOTE, SEED, 2].map(|machine| {
+                start_node(machine, Some(VotingRole::Auto), async move |_, store| {
+                    sleep(if machine == SEED { 10 * S } else { 20 * S }).await;
+                    let lock = store.lock(&machine.to_string(), false, None).await.unwrap();
+                    let Locked::Held(guard) = lock else { panic!("the lock is free") };
+                    sleep(START - time()).await;
+                    if machine == writer {
+                        timeout(50 * S, store.set("key", vec![7; MEGABYTE], None))
+                            .await
+                            .unwrap()
+                            .unwrap();
+                        println!("the write at {writer} took {:?}", time() - START);
+                    }
+                    sleep(START + 60 * S - time()).await;
+                    guard.is_held()
+                })
+            });
+            for (machine, is_held) in keepers.into_iter().enumerate() {
+                assert!(is_held.await.unwrap(), "at {machine}, after a write at {writer}");
+            }
+        });
+    }
 }

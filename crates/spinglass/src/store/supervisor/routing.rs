@@ -97,6 +97,15 @@ impl Supervisor {
         self.router.remote = chosen.map(|(server, run)| client.connect(server, run));
     }
 
+    /// The leader, if leases need it. In a legacy store, only a session's own agent can renew it.
+    fn lease_server(&mut self) -> Option<Backend> {
+        let member = self.member.as_ref().filter(|_| self.link.leases.are_late())?;
+        let (store, leader) = (member.identity.as_ref()?.id, member.status.sequencer);
+        let run = self.peers.get(leader).filter(|beacon| beacon.store == Some(store))?.run;
+        (leader != self.own && run != 0)
+            .then(|| Backend::Remote(self.client().connect(leader, run)))
+    }
+
     fn availability(&self, is_serving: bool) -> Availability {
         let member = self.member.as_ref();
         let works = env::is_within(self.live_at, WORKS_FOR);
@@ -178,6 +187,7 @@ impl Supervisor {
     pub(super) fn publish_route(&mut self) {
         self.update_readiness();
         self.connect();
+        let lease_server = self.lease_server();
         let member = self.member.as_ref();
         let replica = member.map(|member| member.replica.clone());
         let remote = self.router.remote.clone();
@@ -195,6 +205,7 @@ impl Supervisor {
         let route = Route {
             backend: remote.map(Backend::Remote).or_else(|| replica.clone().map(Backend::Local)),
             replica,
+            lease_server,
             is_serving,
             epoch: self.route.borrow().epoch,
             error: self.handover.as_ref().map(|_| OrderedError::Closed).or(failure),
