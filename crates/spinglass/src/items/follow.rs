@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use spinglass_core::{Pattern, PatternError};
 
@@ -16,6 +17,8 @@ const LINGER_MS: u64 = 600_000;
 /// For this long after its last use, a topic is not given up for another: writes may need repairs.
 const BUSY_MS: u64 = 15_000;
 const HELLO_INTERVAL_MS: u64 = 500;
+/// The round trips in which a subscription becomes known and a hello is answered, with repairs.
+const DISCOVERY_ROUND_TRIPS: u32 = 16;
 
 /// The multicast topic that carries an item topic, or the pattern of such topics.
 pub(super) fn carrier(topics: &str) -> String {
@@ -66,8 +69,17 @@ struct Follow {
     lease: Lease,
     used_at: u64,
     since: u64,
+    /// The time that its discovery needs on the slowest path that was seen meanwhile.
+    path_ms: u64,
     hello_at: u64,
     _task: Scoped,
+}
+
+impl Follow {
+    fn is_discovered(&self, reach: Reach, now_ms: u64) -> bool {
+        reach == Reach::Alone
+            || now_ms.saturating_sub(self.since) >= reach.discovery_ms().max(self.path_ms)
+    }
 }
 
 pub(super) struct Follows {
@@ -105,15 +117,18 @@ impl Follows {
         now_ms: u64,
         start: impl FnOnce() -> Scoped,
     ) -> Result<Lease, ItemError> {
-        let mut since = now_ms;
+        let (mut since, mut path_ms) = (now_ms, 0);
         if !self.follows.contains_key(pattern) {
             self.make_room(pattern, replica, now_ms)?;
-            since = self.covering(pattern).map_or(now_ms, |wider| self.follows[&wider].since);
+            if let Some(wider) = self.covering(pattern).map(|wider| &self.follows[&wider]) {
+                (since, path_ms) = (wider.since, wider.path_ms);
+            }
         }
         let follow = self.follows.entry(pattern.clone()).or_insert_with(|| Follow {
             lease: Arc::new(pattern.clone()),
             used_at: now_ms,
             since,
+            path_ms,
             hello_at: now_ms,
             _task: start(),
         });
@@ -162,13 +177,22 @@ impl Follows {
     /// Whether the holders of a follow's topics have had the time to announce them.
     pub(super) fn is_discovered(&self, lease: &Lease, now_ms: u64) -> Result<bool, ItemError> {
         let follow = self.follows.get(lease).ok_or(ItemError::TooManyTopics)?;
-        Ok(now_ms.saturating_sub(follow.since) >= self.reach.discovery_ms())
+        Ok(follow.is_discovered(self.reach, now_ms))
+    }
+
+    /// Extends the discoveries that are under way for this round trip, up to the time between
+    /// regions: callers wait little longer.
+    pub(super) fn on_round_trip(&mut self, rtt: Duration, now_ms: u64) {
+        let needed_ms = (rtt * DISCOVERY_ROUND_TRIPS).as_millis() as u64;
+        for follow in self.follows.values_mut().filter(|it| !it.is_discovered(self.reach, now_ms)) {
+            follow.path_ms = follow.path_ms.max(needed_ms).min(Reach::Regions.discovery_ms());
+        }
     }
 
     /// Starts the discoveries that are under way again, since their answers may be late or lost.
     pub(super) fn restart_discovery(&mut self, now_ms: u64) {
         for follow in self.follows.values_mut() {
-            if now_ms.saturating_sub(follow.since) < self.reach.discovery_ms() {
+            if !follow.is_discovered(self.reach, now_ms) {
                 // Further hellos would add to the congestion.
                 (follow.since, follow.hello_at) = (now_ms, now_ms + HELLO_INTERVAL_MS / 2);
             }
@@ -201,5 +225,32 @@ impl Follows {
         let follow = self.follows.values_mut().find(|it| is_due(it))?;
         follow.hello_at = now_ms + HELLO_INTERVAL_MS;
         Some(Pattern::clone(&follow.lease))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_slow_path_extends_only_a_discovery_that_is_under_way() {
+        for (rtt_ms, seen_at, expected_ms) in
+            [(1, 500, 2_000), (250, 500, 4_000), (900, 500, 5_000), (250, 2_000, 2_000)]
+        {
+            let (mut follows, pattern) = (Follows::new(Reach::Region), parse("a").unwrap());
+            let lease = Arc::new(pattern.clone());
+            let follow = Follow {
+                lease: Arc::clone(&lease),
+                used_at: 0,
+                since: 0,
+                path_ms: 0,
+                hello_at: 0,
+                _task: Scoped::spawn(async {}),
+            };
+            follows.follows.insert(pattern, follow);
+            follows.on_round_trip(Duration::from_millis(rtt_ms), seen_at);
+            let ends_at = (0..9_000).find(|ms| follows.is_discovered(&lease, *ms).unwrap());
+            assert_eq!(ends_at, Some(expected_ms));
+        }
     }
 }

@@ -294,8 +294,10 @@ impl Service {
             env::sleep(Duration::from_millis(TICK_MS)).await;
             let reach = reach(&self.shared).await?;
             let has_paused = std::mem::replace(&mut last, Instant::now()).elapsed() > PAUSE;
-            let is_congested = self.shared.inspect(CoreNode::is_link_congested).await?;
+            let paths = |node: &CoreNode| (node.is_link_congested(), node.longest_rtt());
+            let (is_congested, rtt) = self.shared.inspect(paths).await?;
             let is_full = self.with(|state, now| {
+                state.follows.on_round_trip(rtt, now.ms);
                 if is_congested {
                     state.follows.restart_discovery(now.ms);
                 }
