@@ -367,8 +367,8 @@ fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
 const ESTABLISHED: [usize; 2] = [SENDER - 1, 9];
 
 /// Starts a stream of 20 messages a second. Nobody hears its sender during the first `unheard`.
-fn start_unheard(unheard: u32, seed: u64) -> Fleet {
-    let mut fleet = Fleet::new(Config::lan(), 0, seed);
+fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
+    let mut fleet = Fleet::new(config, 0, seed);
     for member in ESTABLISHED {
         fleet.subscribe(member, Start::Live);
     }
@@ -389,7 +389,7 @@ fn start_unheard(unheard: u32, seed: u64) -> Fleet {
 #[test]
 fn the_unheard_start_of_a_stream_is_fetched() {
     for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {
-        let fleet = start_unheard(unheard, seed);
+        let fleet = start_unheard(Config::lan(), unheard, seed);
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "seed {seed}");
         for member in ESTABLISHED {
             assert_eq!(fleet.got.numbers[member], Vec::from_iter(0..fleet.sent), "seed {seed}");
@@ -399,11 +399,14 @@ fn the_unheard_start_of_a_stream_is_fetched() {
 
 #[test]
 fn the_unheard_start_of_a_stream_is_a_gap_once_it_is_released() {
-    for seed in 0..3 {
-        let fleet = start_unheard(50, seed);
+    // A sender that notices the loss holds its packets for up to this many rounds.
+    for (seed, rounds) in (0..3).flat_map(|seed| [(seed, 20), (seed, 100)]) {
+        let mut config = Config::lan();
+        config.multicast.give_up_rounds_max = rounds;
+        let fleet = start_unheard(config, 50, seed);
         for member in ESTABLISHED {
             let missing = fleet.missing_at(member) as u64;
-            assert!(missing > 0, "seed {seed}");
+            assert!(missing > 0 || rounds > 20, "seed {seed}");
             assert!(fleet.got.numbers[member].is_sorted(), "seed {seed}");
             assert_eq!(fleet.got.gaps[member], missing, "seed {seed}");
         }

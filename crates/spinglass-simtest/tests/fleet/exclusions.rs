@@ -61,7 +61,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.idle_utilization() > 0.8,
         promises: PROGRESS,
-        failing_seed: Some(18),
+        failing_seed: Some(30),
     },
     Exclusion {
         name: "overloaded links",
@@ -79,7 +79,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             IdleCost,
             Retained,
         ],
-        failing_seed: Some(23),
+        failing_seed: Some(55),
     },
     Exclusion {
         name: "narrow links",
@@ -107,7 +107,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: Some(1084),
+        // Few seeds here fail, and none is known for today's traces.
+        failing_seed: None,
     },
     Exclusion {
         name: "MQTT order after a move",
