@@ -11,10 +11,9 @@ use crate::store::beacon::{Beacon, FRESH, Query, Stage};
 use crate::store::identity::StoreId;
 use crate::store::{VotingRole, bootstrap, legacy};
 
-/// The least time between two beacons of an agent. It doubles with each answer that repeats the
-/// last one, up to [`SLOW_QUERY_EVERY`]: all agents get all answers, as in Trickle (RFC 6206).
+/// The least time between two beacons of an agent.
 const GAP: Duration = Duration::from_millis(190);
-/// The interval of a query: at first, and once it has backed off.
+/// The interval of a query: at first, and once it has gone on for a while.
 const QUERY_EVERY: Duration = Duration::from_millis(290);
 const SLOW_QUERY_EVERY: Duration = Duration::from_millis(990);
 /// The interval of the leader's beacon.
@@ -29,9 +28,6 @@ pub(super) struct Announcer {
     last: Option<(Instant, Beacon)>,
     /// Whether a beacon is due as soon as the gap allows.
     is_due: bool,
-    /// Whether a query waits for an answer, and the time before one that has no news.
-    is_asked: bool,
-    repeat_gap: Duration,
     /// When this agent's present query began, or begins.
     query_since: Option<Instant>,
     /// When another agent last asked the keepers, whose answers all agents receive.
@@ -42,12 +38,12 @@ pub(super) struct Announcer {
 
 impl Announcer {
     pub(super) const fn is_pending(&self) -> bool {
-        self.is_due || self.is_asked
+        self.is_due
     }
 }
 
 impl Supervisor {
-    pub(super) fn on_beacon(&mut self, from: MemberId, beacon: &Beacon) {
+    pub(super) fn on_beacon(&mut self, beacon: &Beacon) {
         if self.known.is_none_or(|known| beacon.store == Some(known)) && beacon.store.is_some() {
             self.revision = self.revision.max(Position(beacon.revision));
             if beacon.stage >= Stage::Live {
@@ -60,18 +56,13 @@ impl Supervisor {
             self.options.role == VotingRole::Server
                 || env::random() % self.fleet.size.max(1) as u64 <= SAMPLE
         };
-        self.announcer.is_asked |= match beacon.query {
+        self.announcer.is_due |= match beacon.query {
             Query::None => return,
             Query::All if self.is_needless_poll(beacon) => return,
             Query::Keepers => is_keeper,
             Query::All => is_keeper || self.copy.is_some() || is_sampled(),
         };
         self.announcer.asked_at = Some(Instant::now());
-        // These askers lack the last answer, or need a later one.
-        let is_new = self.peers.get(from).is_none_or(|before| before.query == Query::None);
-        if is_new || beacon.is_leaving || beacon.is_candidate && self.known.is_some() {
-            self.announcer.repeat_gap = Duration::ZERO;
-        }
     }
 
     /// Whether a beacon polls for volunteers, and this agent can't be one. A serving leader polls
@@ -149,14 +140,11 @@ impl Supervisor {
     pub(super) fn announce(&mut self) {
         let query = self.query();
         let mut beacon = self.beacon(query);
-        let Announcer { last, is_due, is_asked, repeat_gap, query_since, .. } = &mut self.announcer;
+        let Announcer { last, is_due, query_since, .. } = &mut self.announcer;
         let age = last.as_ref().map_or(Duration::MAX, |(at, _)| at.elapsed());
-        let asked_for = query_since.map_or(Duration::ZERO, |since| since.elapsed());
-        let is_repeat = last.as_ref().is_some_and(|(_, it)| *it == beacon);
+        let is_slow = !env::is_within(*query_since, FRESH);
         *is_due |=
-            query != Query::None && age >= (asked_for / 2).clamp(QUERY_EVERY, SLOW_QUERY_EVERY);
-        *is_due |= *is_asked && (!is_repeat || age >= *repeat_gap);
-        *is_asked &= !*is_due;
+            query != Query::None && age >= if is_slow { SLOW_QUERY_EVERY } else { QUERY_EVERY };
         if let Some(leader) = &beacon.leader {
             let before =
                 last.as_ref().map(|(_, it)| (&it.leader, it.stage, it.store, &it.absorbed));
@@ -181,7 +169,6 @@ impl Supervisor {
             let revision = self.route.borrow().report.revision.0;
             drop(self.beacons.try_publish(Beacon { revision, ..beacon.clone() }.encode()));
             (announcer.last, announcer.is_due) = (Some((Instant::now(), beacon)), false);
-            announcer.repeat_gap = (2 * announcer.repeat_gap).clamp(2 * GAP, SLOW_QUERY_EVERY);
             self.call_released();
         }
         if answers {

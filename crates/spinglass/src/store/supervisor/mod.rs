@@ -379,7 +379,7 @@ impl Supervisor {
             }
             Event::Message(message) => {
                 let Some(beacon) = Beacon::read(&message) else { return };
-                self.on_beacon(message.stream.sender, &beacon);
+                self.on_beacon(&beacon);
                 if let Some(member) = &mut self.member {
                     member.profiles.on_beacon(message.stream.sender, &beacon);
                 }
