@@ -79,7 +79,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             IdleCost,
             Retained,
         ],
-        failing_seed: Some(55),
+        failing_seed: Some(23),
     },
     Exclusion {
         name: "narrow links",
@@ -107,8 +107,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        // Few seeds here fail, and none is known for today's traces.
-        failing_seed: None,
+        failing_seed: Some(1084),
     },
     Exclusion {
         name: "MQTT order after a move",
