@@ -29,6 +29,8 @@ struct Known {
     text: Arc<str>,
     /// Whether the application has named it, and not released it.
     is_own: bool,
+    /// Its entries in the cache's queue. Only the last one evicts it.
+    entries: usize,
 }
 
 #[derive(Debug, Default)]
@@ -59,7 +61,7 @@ impl Texts {
         let count = self.known.len();
         self.known
             .entry(topic)
-            .or_insert_with(|| Known { text: text.into(), is_own: true })
+            .or_insert_with(|| Known { text: text.into(), is_own: true, entries: 0 })
             .is_own = true;
         self.known.len() > count
     }
@@ -70,7 +72,7 @@ impl Texts {
         if self.known.contains_key(&topic) {
             return false;
         }
-        self.known.insert(topic, Known { text: text.into(), is_own: false });
+        self.known.insert(topic, Known { text: text.into(), is_own: false, entries: 1 });
         self.cached.push_back(topic);
         true
     }
@@ -78,20 +80,29 @@ impl Texts {
     /// Notes that the application no longer names a topic.
     pub(super) fn release(&mut self, topic: TopicId) {
         self.known.get_mut(&topic).into_iter().for_each(|known| known.is_own = false);
-        self.cached.push_back(topic);
+        self.cache(topic);
     }
 
     /// Notes that a topic's last stream or its subscription has ended.
     pub(super) fn on_unused(&mut self, topic: TopicId) {
         self.asked.remove(&topic);
-        self.cached.extend(self.known.get(&topic).filter(|it| !it.is_own).map(|_| topic));
+        self.cache(topic);
+    }
+
+    fn cache(&mut self, topic: TopicId) {
+        if let Some(known) = self.known.get_mut(&topic).filter(|known| !known.is_own) {
+            known.entries += 1;
+            self.cached.push_back(topic);
+        }
     }
 
     /// Forgets the oldest cached texts beyond the limit, unless they are in use.
     pub(super) fn trim(&mut self, is_used: impl Fn(TopicId) -> bool) {
         let excess = self.cached.len().saturating_sub(self.limit.unwrap_or(CACHED_MAX));
         for topic in self.cached.drain(..excess) {
-            if self.known.get(&topic).is_some_and(|known| !known.is_own) && !is_used(topic) {
+            let Some(known) = self.known.get_mut(&topic) else { continue };
+            known.entries -= 1;
+            if known.entries == 0 && !known.is_own && !is_used(topic) {
                 self.known.remove(&topic);
             }
         }
@@ -170,6 +181,16 @@ mod tests {
         assert_eq!((sent, texts.may_send(8, 1)), (256, true));
         texts.check_invariants();
         assert!(texts.of(TopicId(9_999_u64.to_be_bytes())).is_some());
+    }
+
+    #[test]
+    fn texts_that_fit_the_cache_stay_however_often_their_streams_end() {
+        let (mut texts, topics) =
+            (Texts::default(), (0..400_u64).map(|it| TopicId(it.to_be_bytes())));
+        topics.clone().for_each(|topic| _ = texts.learn(topic, "a"));
+        topics.cycle().take(4_000).for_each(|topic| texts.on_unused(topic));
+        texts.trim(|_| false);
+        assert_eq!(texts.len(), 400);
     }
 
     #[test]
