@@ -176,6 +176,8 @@ pub(super) struct Replica {
     control: VecDeque<Message>,
     /// This replica's place among those that could announce a source, in thousandths.
     turn: u64,
+    /// When a new follower last asked for announcements.
+    hello_at: u64,
     rng: Prng,
     changes: Vec<Change>,
 }
@@ -200,6 +202,7 @@ impl Replica {
             freed_at: None,
             control: VecDeque::new(),
             turn: rng.below(1000),
+            hello_at: 0,
             rng,
             changes: Vec::new(),
         }

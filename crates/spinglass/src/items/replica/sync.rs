@@ -1,16 +1,18 @@
 //! Anti-entropy: replicas announce digests, and request the buckets in which they differ.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use spinglass_core::{MemberId, Pattern};
 
 use super::fetch::{ATTEMPTS_FAST, Fetch, Paging, RETRY_MS, RETRY_SLOW_MS};
-use super::{Author, Now, Replica, SourceId};
+use super::{Author, Now, Replica, Source, SourceId};
 use crate::items::message::{Batch, Digest, LIST_MAX, Message, Request};
 
 /// A replica announces a source that nobody has confirmed for this time, plus up to as much again.
 const ANNOUNCE_MS: u64 = 3_000;
+/// A source is announced this much earlier to share a message. Else each would keep its own phase.
+const EARLY_MS: u64 = 2_000;
 /// Replicas answer a new follower within this time, so that the first answer suppresses the rest.
 const ANSWER_MS: u64 = 400;
 /// A first request waits up to this long, for the same reason.
@@ -25,6 +27,14 @@ const SENT_HASHES_MAX: usize = 1024;
 const REPAIR_BYTES: usize = 256 << 10;
 /// A record is repaired once in this time, since the response reaches all requesters.
 const REPAIR_ONCE_MS: u64 = 300;
+
+impl Source {
+    fn is_announced_by(&self, ms: u64, now: Now) -> bool {
+        let is_catching_up = self.fetch.as_ref().is_some_and(|fetch| fetch.attempts < 2);
+        let is_due = self.announce_at <= ms && now.wall_ms < self.records.digest.retain_ms;
+        is_due && !is_catching_up && self.updates.is_empty()
+    }
+}
 
 impl Replica {
     /// Handles a message. A batch needs its `author`, unless the source's author is known.
@@ -50,6 +60,7 @@ impl Replica {
 
     fn on_hello(&mut self, pattern: &Pattern, now: Now) {
         let own = self.id();
+        self.hello_at = now.ms;
         for (id, source) in self.sources.iter_mut().filter(|(id, _)| pattern.matches(&id.0)) {
             // The publisher comes first: its batches need no signature checks.
             let delay = if id.1 == own { 0 } else { ANSWER_MS * (1000 + self.turn) / 2000 };
@@ -175,15 +186,19 @@ impl Replica {
         let next_announcement = self.next_announcement(now);
         self.request_pages(now.ms);
         let mut announcements: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for (id @ (topic, publisher), source) in &mut self.sources {
+        let mut due_topics = BTreeSet::new();
+        for (id @ (topic, _), source) in &mut self.sources {
             let is_called = || self.open_calls.contains_key(id);
             source.fetch.take_if(|it| now.ms > it.heard_at + FETCH_TIMEOUT_MS && !is_called());
-            let records = &source.records;
-            let is_catching_up = source.fetch.as_ref().is_some_and(|fetch| fetch.attempts < 2);
-            let is_due = source.announce_at <= now.ms && now.wall_ms < records.digest.retain_ms;
-            if is_due && !is_catching_up && source.updates.is_empty() {
+            let is_due = source.is_announced_by(now.ms, now);
+            due_topics.extend(is_due.then(|| Arc::clone(topic)));
+        }
+        for ((topic, publisher), source) in &mut self.sources {
+            // An answer to a new follower waits for its publisher's.
+            let early = if now.ms > self.hello_at + ANSWER_MS { EARLY_MS } else { 0 };
+            if due_topics.contains(topic) && source.is_announced_by(now.ms + early, now) {
                 source.announce_at = next_announcement;
-                announcements.entry(topic).or_default().push((*publisher, records.digest));
+                announcements.entry(topic).or_default().push((*publisher, source.records.digest));
             }
         }
         for (topic, digests) in announcements {
