@@ -61,7 +61,7 @@ pub struct Packets {
 pub struct Generation {
     /// 1 for a new group, one more for each recovery; 0 where there is no group yet.
     pub number: u16,
-    /// The sequencer that founded it.
+    /// The sequencer that founded it. The name differs slightly if that may have founded others.
     pub founder: Life,
 }
 

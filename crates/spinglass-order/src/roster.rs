@@ -100,7 +100,10 @@ impl Roster {
         self.since = self.at.index;
         if change.founds {
             let number = self.generation.number.saturating_add(1);
-            self.generation = Generation { number, founder: self.opened.1 };
+            // A sole founder may have named its group already.
+            let is_named = number == 1 && self.generation.founder != Life::default();
+            let founder = if is_named { self.generation.founder } else { self.opened.1 };
+            self.generation = Generation { number, founder };
             self.outgoing.clear();
         }
         let gone = self.members.extract_if(.., |member| change.left.contains(&member.seat));

@@ -67,6 +67,20 @@ impl Protocol {
         }
     }
 
+    /// Keeps the generation of a new group distinct from those that this member has founded before,
+    /// which may live on without it. Else the groups would accept each other's messages, and
+    /// neither would yield. The attempt is added to the founder's name, so the later one does.
+    ///
+    /// The log does not show that, so it suits only a sole founder of a group that is never stored:
+    /// all other members take the generation from their welcome.
+    pub(super) fn name_generation(&mut self) {
+        if self.yields_when_paused && self.founders.len() == 1 {
+            let name = u128::from_be_bytes(self.own.member.0).wrapping_add(self.attempt.into());
+            let founder = Life { member: MemberId(name.to_be_bytes()), ..self.own };
+            (self.ready.generation.founder, self.delivered.generation.founder) = (founder, founder);
+        }
+    }
+
     pub(crate) fn allow_founding(&mut self) {
         if !self.is_inside() {
             self.journal.unbind();

@@ -758,6 +758,22 @@ mod tests {
         std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
+    /// Its first group may live on without it.
+    #[test]
+    fn a_member_that_founds_again_starts_a_generation_that_yields_to_its_first() {
+        let (mut engine, now) = (founder(1, None), Duration::ZERO);
+        engine.yield_when_paused();
+        let [first, second] = [(); 2].map(|()| {
+            engine.allow_founding();
+            engine.join(now, Join { founders: 1, ..Join::default() });
+            engine.found_now(now);
+            let generation = engine.member.protocol().latest().generation;
+            engine.input(now, Input::Dissolve);
+            generation
+        });
+        assert!([first.number, second.number] == [1, 1] && second.yields_to(first));
+    }
+
     /// Two members that found a group, and are then cut apart.
     fn cut_pair() -> ([Engine; 2], Duration) {
         let (mut pair, mut now) = ([founder(1, None), founder(2, None)], Duration::ZERO);
