@@ -209,7 +209,15 @@ impl OrderedBuilder {
         let topic = group.topic();
         // The store's clients wait for each write, so a longer delay only lowers their rate.
         let stretch = if gate.is_some() { 1 } else { STRETCH };
-        shared.act(move |driver, now| driver.stretch(now, topic, stretch)).await;
+        // Control messages are repeated. Waiting for those that an outage has cost would delay the
+        // later ones for so long that the group seems to be abandoned.
+        let controls = [log.topic(), log.for_member(id).topic()];
+        shared
+            .act(move |driver, now| {
+                driver.stretch(now, topic, stretch);
+                controls.into_iter().for_each(|control| driver.skip_stale(now, control));
+            })
+            .await;
         let (registry, is_witness) = (shared.registry.clone(), role == JoinAs::Witness);
         if !is_witness {
             registry.stop_witnessing(group.topic()).await;

@@ -6,6 +6,7 @@ mod idle_traffic;
 mod leader_crash;
 mod many_topics;
 mod narrow_link;
+mod ordered_topics;
 mod requests;
 
 use std::cell::Cell;
@@ -25,7 +26,7 @@ const REMOTE: usize = 0;
 /// The machine that all agents have as their seed.
 const SEED: usize = 1;
 
-/// The remote site's link. Its queue has no limit.
+/// The remote site's link.
 #[derive(Clone, Default)]
 struct Link {
     round_trip: Duration,
@@ -35,6 +36,8 @@ struct Link {
     /// Whether each direction has the rate. If not, both share it.
     is_duplex: bool,
     busy_until: [Duration; 2],
+    /// The wait beyond which its queue drops datagrams, if it has a limit.
+    queue: Option<Duration>,
     /// The longest wait in the queue.
     longest_wait: Rc<Cell<Duration>>,
     /// The share of datagrams that are lost at random.
@@ -60,6 +63,9 @@ impl net::Network for Link {
         self.bytes.set(self.bytes.get() + bytes + HEADER_BYTES);
         let busy_until =
             &mut self.busy_until[usize::from(self.is_duplex && to.ip() == ip_of(REMOTE))];
+        if self.queue.is_some_and(|limit| busy_until.saturating_sub(now) > limit) {
+            return;
+        }
         self.longest_wait.set(self.longest_wait.get().max(busy_until.saturating_sub(now)));
         *busy_until = now.max(*busy_until) + self.byte_time * (bytes + HEADER_BYTES) as u32;
         arrivals.extend((!dice::chance(self.loss)).then_some(*busy_until + self.round_trip / 2));
