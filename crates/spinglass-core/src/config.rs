@@ -15,6 +15,8 @@ use crate::security::rules::Policy;
 /// The smallest value of `datagram_bytes`: below it, a packet's proof and seal leave too little
 /// room for content.
 pub const DATAGRAM_BYTES_MIN: usize = 576;
+/// The default of `multicast.give_up_rounds_max`.
+pub(crate) const GIVE_UP_ROUNDS_MAX: u16 = 100;
 /// The largest datagram: UDP's payload limit over IPv4.
 pub const DATAGRAM_BYTES_MAX: usize = 65_507;
 /// The largest message: 16 MiB.
@@ -381,7 +383,7 @@ impl MulticastConfig {
             digest_fanout: 1,
             reliability: Reliability { nines: 9 },
             give_up_rounds_min: 20,
-            give_up_rounds_max: 100,
+            give_up_rounds_max: GIVE_UP_ROUNDS_MAX,
             idle_rounds: 5,
             long_term_bufferers: 6,
             buffer_bytes_max: BUFFER_BYTES,

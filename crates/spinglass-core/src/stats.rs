@@ -221,6 +221,8 @@ pub struct LimitStats {
     pub claims_dropped: u64,
     /// Packets and other datagrams that did not fit a path, counted once per destination.
     pub packets_dropped: u64,
+    /// Forwarded packets that were sent again, since a congested path had lost them.
+    pub packets_resent: u64,
 }
 
 impl Stats {

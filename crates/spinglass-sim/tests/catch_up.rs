@@ -100,6 +100,8 @@ fn a_member_that_naps_misses_nothing() {
 fn buffers_that_were_lowered_do_not_grow_for_a_sleeper() {
     let mut group = Group::new(1, 2 << 20);
     group.nap(4);
+    group.world.block(SLEEPER, Duration::from_secs(3));
+    group.nap(8);
     assert!(group.buffered <= 2 << 20, "{}", group.buffered);
     assert!(group.got.lost[SLEEPER] > 0, "the rest is a gap");
 }

@@ -101,7 +101,7 @@ struct Outcome {
     load: f64,
     /// Bulk messages that the publishers have sent.
     published: u64,
-    /// Packets that the subscribers have requested, for each that came as a repair.
+    /// Packets that the subscribers have requested, for each that came as a repair or was resent.
     requests_per_repair: f64,
     /// Bulk messages and gaps of each subscriber, in the end.
     bulk: Vec<(u64, u64)>,
@@ -170,7 +170,9 @@ impl Case {
         let bulk = self.subscribers.clone().map(|member| &traffic.received[member][0]);
         let stats = || self.subscribers.clone().map(|member| world.stats(member));
         let requests: u64 = stats().map(|it| it.packets_solicited).sum();
-        let repairs: u64 = stats().map(|it| it.repairs_received).sum();
+        let resent =
+            (0..self.members).map(|it| world.node(it).unwrap().limit_stats().packets_resent);
+        let repairs: u64 = stats().map(|it| it.repairs_received).chain(resent).sum();
         let outcome = Outcome {
             requests_per_repair: requests as f64 / repairs.max(1) as f64,
             goodput: (messages * MESSAGE_BYTES as u64) as f64 / capacity,

@@ -7,41 +7,46 @@
 //! In the other direction, a member tells its children that a stream's packets wait for them. They
 //! then do not request what is on its way.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
-use core::time::Duration;
 
 use super::keep::TAIL_ROUNDS;
 use super::patience::round_trip_to;
-use super::slot::Hole;
+use super::request_backoff::is_local;
 use super::stream::Stream;
 use super::{Cx, Multicast};
-use crate::config::Dissemination;
+use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::rating::{PacketKey, Rating};
 use crate::time::Instant;
-use crate::transport::{Delay, Subtree, WINDOW_INITIAL, cost};
+use crate::transport::{Delay, Run, Subtree, WINDOW_INITIAL, cost};
 use crate::wire::frame::PacketKind;
 
 /// Rounds for which a report of a queue holds. A path that carries little has one in a second.
 const DELAY_ROUNDS: u8 = 20;
+/// Rounds after which a packet is given up although it may still be on its way.
+pub(super) const QUEUED_ROUNDS_MAX: u32 = 600;
 /// A full path that brings less needs over half a second for what waits in a publisher's queue.
 const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
 /// Repairs lag if more than so many packets have been missing for so many rounds and round trips.
 const LAG_PACKETS: usize = 16;
 const LAG_ATTEMPTS: u32 = 4;
-/// They also lag if a single packet has been missing for as long, and at least for this time.
-const STUCK_TIME: Duration = Duration::from_millis(1_500);
 
 /// A parent's last report that a stream's packets wait on their way here.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Upstream {
     delayed_until: u32,
     dropping_until: u32,
+    /// The same for a long wait, and for a parent that resends lost packets.
+    long_until: u32,
+    resending_until: u32,
     /// The last two members that have forwarded new packets. No other one is believed.
     parents: [u32; 2],
     /// The number after the last packet that they have forwarded.
     forwarded: u64,
+    /// The last round in which missing packets were probably still on their way.
+    pub(super) awaited_round: u32,
 }
 
 const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
@@ -50,7 +55,9 @@ const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
 
 impl Upstream {
     pub(super) const fn on_forwarded(&mut self, parent: MemberId, Sequence(sequence): Sequence) {
-        self.forwarded = sequence.saturating_add(1);
+        if sequence >= self.forwarded {
+            self.forwarded = sequence.saturating_add(1);
+        }
         if self.parents[0] != fingerprint(parent) {
             self.parents = [fingerprint(parent), self.parents[0]];
         }
@@ -60,14 +67,25 @@ impl Upstream {
         round < self.delayed_until
     }
 
+    /// Whether a parent in front of a full link is about to resend the missing packets.
+    pub(super) const fn resends(self, round: u32) -> bool {
+        round < self.resending_until && !self.drops(round)
+    }
+
+    /// Whether packets that are still missing may have been dropped on their way here.
+    const fn has_dropped(self, round: u32) -> bool {
+        self.dropping_until > 0 && self.drops(round.saturating_sub(QUEUED_ROUNDS_MAX))
+    }
+
     /// Whether packets are dropped on their way here.
     pub(super) const fn drops(self, round: u32) -> bool {
         round < self.dropping_until
     }
 }
 
-/// Limits the requests for packets of delayed streams. Many members may repair towards one link,
-/// and only the receiver sees the sum: it asks for a little more than has been arriving.
+/// Limits the requests for packets of delayed streams, and all requests that back off. Many
+/// members may repair towards one link, and only the receiver sees the sum: it asks for a little
+/// more than has been arriving.
 #[derive(Debug, Default)]
 pub(super) struct RequestLimit {
     /// The low bits of the bytes received until the last round, and their mean per round.
@@ -75,8 +93,6 @@ pub(super) struct RequestLimit {
     mean: u32,
     /// Bytes that may still be requested in this round. The last packet may exceed them.
     pub(super) left: u32,
-    /// The same for requests that back off, of any stream.
-    pub(super) repeats_left: u32,
 }
 
 impl RequestLimit {
@@ -84,12 +100,6 @@ impl RequestLimit {
         let before = core::mem::replace(&mut self.counted, received as u32);
         self.mean = self.mean / 4 * 3 + self.counted.wrapping_sub(before) / 4;
         self.left = self.mean.saturating_add(self.mean / 4).max(1);
-        self.repeats_left = self.left;
-    }
-
-    pub(super) fn spend_repeat(&mut self, bytes: usize) {
-        self.repeats_left =
-            self.repeats_left.saturating_sub(u32::try_from(bytes).unwrap_or(u32::MAX));
     }
 
     pub(super) fn spend(&mut self, bytes: usize) {
@@ -118,7 +128,7 @@ impl Multicast {
         below.blocked > below.subscribers / 2
     }
 
-    /// The size limit of this member's next burst on a topic: the window of its median child.
+    /// The size limit of this member's next burst on a topic: that of its median subscriber's path.
     /// A larger burst would wait in the queues, where no other packet of the topic can pass it.
     pub(super) fn burst_limit(&self, topic: TopicId, cx: &mut Cx<'_>) -> usize {
         if self.pace.is_fixed() || self.config.dissemination != Dissemination::Trees {
@@ -127,12 +137,22 @@ impl Multicast {
         let packet = self.key(&self.own_id(topic), self.next_own(topic));
         let tree = cx.members.tree(&packet, self.config.tree_shape());
         let initial = WINDOW_INITIAL * cost(self.packet_bytes);
-        let window = |to| cx.paths.windows().and_then(|windows| windows.window_bytes(to));
-        let mut sizes: Vec<u64> =
-            tree.subtrees().map(|(to, _)| window(to).unwrap_or(initial)).collect();
+        let window =
+            |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to, packet.stream));
+        let subscribers = |to, most| {
+            cx.paths
+                .windows()
+                .map_or(most, |it| it.subtree(to, packet.stream, most, cx.now).subscribers)
+        };
+        let size = |(to, most)| (window(to).unwrap_or(initial), u64::from(subscribers(to, most)));
+        let mut sizes: Vec<(u64, u64)> = tree.subtrees().map(size).collect();
         sizes.sort_unstable();
-        let median = sizes.get(sizes.len() / 2).and_then(|bytes| usize::try_from(*bytes).ok());
-        median.unwrap_or(usize::MAX)
+        let (all, mut slower) = (sizes.iter().map(|(_, count)| count).sum::<u64>(), 0);
+        let median = sizes.iter().find(|(_, count)| {
+            slower += count;
+            slower > all / 2
+        });
+        median.and_then(|(bytes, _)| usize::try_from(*bytes).ok()).unwrap_or(usize::MAX)
     }
 
     /// The subscribers that get a stream through this member.
@@ -141,43 +161,49 @@ impl Multicast {
             return Subtree { subscribers: u32::MAX, blocked: 0 };
         };
         let below = self.count_below(&stream.key(stream.high().saturating_sub(1)), cx);
-        let own = u32::from(self.rating(id.topic) > Rating::NONE);
+        // A pattern counts while the topic's text is on its way. Else nothing would hold the
+        // publisher back for that round trip.
+        let own =
+            u32::from(self.rating(id.topic) > Rating::NONE || self.perhaps(id.topic, cx).is_some());
         Subtree {
             subscribers: below.subscribers.saturating_add(own),
             blocked: below.blocked.saturating_add(own * u32::from(self.do_repairs_lag(stream, cx))),
         }
     }
 
-    /// Whether new packets leave a stream's repairs no room on a full path. Windows do not see
-    /// that, since the repairs come from other members.
+    /// Whether new packets leave a stream's repairs no room on a full path that does not resend.
+    /// Windows do not see that, since the repairs come from other members.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
-        let is_older = |hole: &Hole, age| cx.now.since(hole.since) > age;
-        let lacks_many =
-            || stream.holes().values().nth(LAG_PACKETS).is_some_and(|it| is_older(it, overdue));
-        // A publisher may spread its load over many topics, each of which lacks only a few.
-        let is_stuck = |other: &Stream| {
-            let oldest = other.holes().values().next().filter(|hole| !hole.is_kept);
-            other.id.sender == stream.id.sender
-                && other.backs_off()
-                && oldest.is_some_and(|hole| is_older(hole, overdue.max(STUCK_TIME)))
-        };
-        let may_yield = !stream.id.topic.is_for_all() && !self.skips_stale(stream.id.topic);
         stream.upstream.delays(self.round)
-            && (lacks_many() || may_yield && self.streams.active().any(is_stuck))
+            && stream
+                .holes()
+                .values()
+                .nth(LAG_PACKETS)
+                .is_some_and(|it| cx.now.since(it.since) > overdue)
     }
 
     /// The report to a child on a stream. A queue between regions delays the whole region, so its
     /// report is passed on. Within a region, others may have what a slow parent lacks.
     pub(crate) fn delay(&self, id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> Delay {
-        if let Some(drops) = cx.paths.windows().and_then(|windows| windows.delays(to, id)) {
-            return Delay { rounds: DELAY_ROUNDS, drops };
+        if let Some(windows) = cx.paths.windows()
+            && let Some(drops) = windows.delays(to, id)
+        {
+            return Delay {
+                rounds: DELAY_ROUNDS,
+                drops,
+                is_long: windows.has_long_wait(to, cx.now),
+            };
         }
         let stream = self.streams.get(&id).filter(|_| !cx.members.is_near(id.sender));
         let upstream = stream.map(|stream| stream.upstream).unwrap_or_default();
         // One round less, so that members that forward to each other in turns forget it.
         let rounds = upstream.delayed_until.saturating_sub(self.round + 1);
-        Delay { rounds: u8::try_from(rounds).unwrap_or(0), drops: upstream.drops(self.round) }
+        Delay {
+            rounds: u8::try_from(rounds).unwrap_or(0),
+            drops: upstream.drops(self.round),
+            is_long: self.round < upstream.long_until,
+        }
     }
 
     /// Takes a parent's report on a stream.
@@ -188,9 +214,54 @@ impl Multicast {
         }
         let until = self.round.saturating_add(delay.rounds.min(DELAY_ROUNDS).into());
         upstream.delayed_until = upstream.delayed_until.max(until);
+        if delay.is_long {
+            upstream.long_until = upstream.long_until.max(until);
+        }
         if delay.drops {
             upstream.dropping_until = upstream.dropping_until.max(until);
         }
+    }
+
+    /// Takes a parent's word that it has forwarded some packets, and resends the lost ones. Returns
+    /// a mask of those. `delay` is its report on any stream of that path.
+    pub(crate) fn on_forwarded_run(
+        &mut self,
+        run: Run,
+        from: MemberId,
+        delay: Delay,
+        cx: &mut Cx<'_>,
+    ) -> u64 {
+        let id = run.stream;
+        if id.sender == self.own || self.share_in_all(id.topic, cx).rating == Rating::NONE {
+            return 0;
+        }
+        self.on_delay(id, from, Delay { drops: false, ..delay });
+        let (is_starting, (high, _)) = (self.is_starting(&id), self.reach_of(&id));
+        let may_wait = self.may_wait_for_queues();
+        let mut stream = self.streams.peek_mut(&id);
+        let is_parent =
+            stream.as_ref().is_some_and(|it| it.upstream.parents.contains(&fingerprint(from)));
+        if let Some(Stream { upstream, .. }) = stream.as_deref_mut().filter(|_| is_parent) {
+            upstream.resending_until = upstream.delayed_until;
+        }
+        let is_missing = |sequence: &u64| {
+            *sequence >= high
+                || stream.as_mut().is_some_and(|stream| {
+                    if may_wait && is_parent {
+                        stream.await_resend(*sequence, cx.now, self.round);
+                    }
+                    // A stream that is starting may yet go back to earlier packets.
+                    stream.holes().contains_key(sequence)
+                        || is_starting && *sequence < stream.next()
+                })
+        };
+        run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
+    }
+
+    /// Whether a packet that is on its way is awaited beyond `give_up_rounds_max`. A user who has
+    /// lowered that wants gaps instead.
+    const fn may_wait_for_queues(&self) -> bool {
+        self.config.give_up_rounds_max >= GIVE_UP_ROUNDS_MAX
     }
 
     /// Until when a stream's next packets are expected from a queue, if they are.
@@ -222,22 +293,40 @@ impl Multicast {
         self.request_limit.on_round(cx.stats.packet_bytes_received);
         let is_narrow = self.request_limit.mean < NARROW_BYTES_PER_ROUND;
         let is_late = |it: &Stream| {
-            it.upstream.drops(self.round) || is_narrow && self.expected_until(&it.id, cx).is_some()
+            let is_long = is_narrow && self.round < it.upstream.long_until;
+            it.upstream.drops(self.round) || is_long && self.expected_until(&it.id, cx).is_some()
         };
         self.is_link_full = self.streams.active().any(is_late);
-        let reliable = self.starts.as_ref().map(|starts| &starts.skipping);
-        let due = cx.now + 2 * self.config.round;
-        for stream in self.streams.active_mut() {
-            let is_delayed = stream.upstream.delays(self.round);
-            if !is_delayed && !stream.backs_off() {
-                continue;
+        let (round, due) = (self.round, cx.now + 2 * self.config.round);
+        // A report names one stream, but those of one sender mostly take the same way. A path that
+        // has run out of credit sends none for seconds.
+        let delayed = self
+            .streams
+            .active()
+            .filter(|it| round.saturating_sub(TAIL_ROUNDS) < it.upstream.long_until);
+        let is_remote = |sender: &MemberId| {
+            self.may_wait_for_queues()
+                && cx.members.address_of(*sender).is_some_and(|address| !is_local(address, cx))
+        };
+        let delayed: BTreeSet<MemberId> =
+            delayed.map(|it| it.id.sender).filter(is_remote).collect();
+        for stream in self.streams.active_mut().filter(|it| it.has_holes()) {
+            let upstream = stream.upstream;
+            let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
+            if is_queued || upstream.delays(round) || stream.backs_off() {
+                // Its repairs take longer, too.
+                stream.slept(1);
             }
-            // Its repairs take longer, too.
-            stream.slept(1);
-            let is_reliable = reliable.is_some_and(|it| it.contains(&stream.id.topic.plain()));
-            if is_reliable && is_delayed && !stream.upstream.drops(self.round) {
+            if is_queued && upstream.delays(round) {
                 // The parent's queue has all later packets, however long they take.
-                stream.expect_from(stream.upstream.forwarded, due, self.round);
+                stream.expect_from(upstream.forwarded, due, round);
+            }
+            // A packet that was old when a parent skipped it was lost in an outage.
+            let oldest = stream.holes().first_key_value();
+            if is_queued
+                && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
+            {
+                stream.upstream.awaited_round = round;
             }
         }
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());

@@ -65,6 +65,12 @@ impl Held {
         Self::new(bytes, 0..leaf, leaf..all, packet.header.load, round)
     }
 
+    /// A packet of zeros.
+    #[cfg(test)]
+    pub(crate) fn zeroed(bytes: usize) -> Self {
+        Self::new(alloc::vec![0; bytes].into(), 0..bytes, bytes..bytes, Load::NONE, 0)
+    }
+
     /// Copies a run of packets into one allocation.
     pub(super) fn run<'a, I: Iterator<Item = &'a PacketRef<'a>> + Clone>(
         packets: I,

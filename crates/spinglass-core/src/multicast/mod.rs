@@ -82,7 +82,7 @@ pub use packet::{
 pub use proof::{VerifiedBursts, sign_burst};
 pub use tally::TopicTally;
 
-use self::backpressure::RequestLimit;
+use self::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
@@ -95,6 +95,7 @@ use self::patience::round_trip_to;
 pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
+pub(crate) use self::publish::INTRODUCED_PACKETS;
 pub(crate) use self::receive::{Candidate, Via};
 use self::send_queue::SendQueue;
 pub(crate) use self::sender::ENVELOPE_BYTES;
@@ -148,9 +149,11 @@ pub(crate) struct Cx<'a> {
 }
 
 impl Cx<'_> {
-    /// Probes the path to an address, unless that was done just now.
+    /// Probes the path to an address, unless that was done just now, or its window is doing so.
     fn refresh_path(&mut self, to: SocketAddr) {
-        self.paths.refresh(to, self.now, &mut self.outbox);
+        if self.paths.windows().is_none_or(|windows| !windows.is_measuring(to, self.now)) {
+            self.paths.refresh(to, self.now, &mut self.outbox);
+        }
     }
 }
 
@@ -413,7 +416,9 @@ impl Multicast {
             let mut lost = 0;
             if stream.has_holes() {
                 let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
-                lost = stream.give_up(round, give_up, longest);
+                let queued =
+                    if stream.upstream.awaited_round == round { QUEUED_ROUNDS_MAX } else { 0 };
+                lost = stream.give_up(round, give_up, longest.max(queued));
             }
             if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
             {

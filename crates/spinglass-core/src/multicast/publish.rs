@@ -22,7 +22,7 @@ use crate::timer::Timer;
 use crate::wire::outbox::Way;
 
 /// First packets of a stream, which leave room for an introduction.
-const INTRODUCED_PACKETS: u64 = 4;
+pub(crate) const INTRODUCED_PACKETS: u64 = 4;
 /// The most that waits are stretched: a burst then has nearly all that the pace's bucket holds.
 const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for

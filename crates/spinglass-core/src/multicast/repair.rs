@@ -229,7 +229,10 @@ impl Multicast {
         }
         // Other members' digests offer the same packets. A congested member needs its budget for
         // the oldest ones.
-        let is_delayed = self.streams.get(&id).is_some_and(|it| it.upstream.delays(self.round));
+        let is_delayed = self.streams.get(&id).is_some_and(|it| {
+            it.upstream.delays(self.round)
+                || it.backs_off() && port.is_none() && !is_local(address, cx)
+        });
         if self.peers.is_silent(address) || is_delayed || self.pace.is_recovering() {
             return;
         }

@@ -34,6 +34,11 @@ impl Backoff {
         self.due.since(now)
     }
 
+    /// Whether the next request backs off.
+    pub(super) const fn is_next(self) -> bool {
+        self.requests >= FREE_REQUESTS
+    }
+
     /// Whether more requests have failed than random loss explains.
     pub(super) const fn is_active(self) -> bool {
         self.requests > FREE_REQUESTS
@@ -66,7 +71,9 @@ impl Multicast {
             let newest = stream.key(stream.high().saturating_sub(1));
             !cx.members.tree(&newest, self.config.tree_shape()).is_region_head
         };
-        let (oldest, bytes) = (stream.holes().keys().next().copied(), stream.packet_bytes());
+        let is_resent = stream.upstream.resends(self.round);
+        let deferral =
+            if is_resent { 2 * timeout + self.config.round } else { 2 * timeout * defers.into() };
         let is_admitted = |sequence: &u64| {
             let Some(hole) = stream.hole_mut(*sequence) else { return true };
             let (backoff, age) = (&mut hole.backoff, cx.now.since(hole.since));
@@ -74,15 +81,11 @@ impl Multicast {
             if is_near && backoff.last == cx.now {
                 return true;
             }
-            if cx.now < backoff.due || defers && age < 2 * timeout {
+            if cx.now < backoff.due || age < deferral {
                 return false;
             }
             let mut wait = timeout;
-            if backoff.requests >= FREE_REQUESTS {
-                if self.request_limit.repeats_left == 0 && Some(*sequence) != oldest {
-                    return false;
-                }
-                self.request_limit.spend_repeat(bytes);
+            if backoff.is_next() {
                 wait = (age / WAIT_PART).min(WAIT_MAX).max(timeout);
             }
             *backoff = Backoff {

@@ -118,8 +118,7 @@ impl Multicast {
         let is_due =
             |hole: &Hole| hole.asked.is_none_or(|at| at + self.retry_after(hole) <= cx.now);
         let least = stream.holes().values().next().is_some_and(is_due).into();
-        let capacity = if is_delayed { capacity.min(limit.max(least)) } else { capacity };
-        let (due, mut next) = self.due_holes(stream, capacity, cx.now);
+        let (due, mut next) = self.due_holes(stream, (capacity, limit.max(least)), cx.now);
         let is_recovering = self.is_congested(stream);
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
@@ -135,7 +134,8 @@ impl Multicast {
         let is_late = |hole: &Hole| hole.tries > alone && !is_recovering && !is_delayed;
         let again: Vec<_> = young.iter().filter(|(_, hole)| is_late(hole)).copied().collect();
         self.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
-        self.request_limit.spend(if is_delayed { due.len() * packet_bytes } else { 0 });
+        let limited = due.iter().filter(|(_, hole)| is_delayed || hole.backoff.is_next());
+        self.request_limit.spend(limited.count() * packet_bytes);
         // A member sends no more than its budget, which others want some of, too.
         let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
         let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
@@ -216,26 +216,31 @@ impl Multicast {
     }
 
     /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is
-    /// due. If there is no room for all, a member that catches up in order gets the oldest.
+    /// due. If there is no room for all, a member that catches up in order gets the oldest. Only
+    /// `limit` of them may be of a delayed stream, or back off.
     fn due_holes(
         &self,
         stream: &Stream,
-        capacity: usize,
+        (capacity, mut limit): (usize, usize),
         now: Instant,
     ) -> (Vec<(u64, Hole)>, Option<Instant>) {
+        let is_delayed = stream.upstream.delays(self.round);
+        let capacity = if is_delayed { capacity.min(limit) } else { capacity };
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
         let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
+        // The oldest packets are about to be released then, and this member may soon sleep again.
+        let has_slept = self.has_just_slept();
         let is_in_order = self.is_congested(stream)
             || stream.backs_off()
+            || has_slept
             || is_bulk && self.catch_up.is_in_order(self.round);
         let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
         let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
         let mut holes = stream.holes().iter();
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
-        let gap_wait =
-            self.gap_wait * if stream.upstream.delays(self.round) { QUEUED_WAITS } else { 1 };
+        let gap_wait = self.gap_wait * if is_delayed && !has_slept { QUEUED_WAITS } else { 1 };
         for (sequence, hole) in holes.take(HOLES_SCANNED) {
             let at = match hole.asked {
                 None => hole.since + gap_wait,
@@ -243,6 +248,8 @@ impl Multicast {
                 Some(asked) if is_bulk => asked + self.retry_after(hole).max(self.config.round / 2),
                 Some(asked) => asked + self.retry_after(hole),
             };
+            let is_over_limit = at <= now && limit == 0 && hole.backoff.is_next();
+            let at = if is_over_limit { now + self.config.round } else { at };
             if at > now {
                 next = Some(next.map_or(at, |next| next.min(at)));
             } else if due.len() == at_once {
@@ -250,6 +257,7 @@ impl Multicast {
                 next = Some(next.map_or(soon, |next| next.min(soon)));
                 break;
             } else if due.len() < capacity {
+                limit -= usize::from(hole.backoff.is_next());
                 due.push((*sequence, *hole));
             } else {
                 // The rest waits for the next round's budget.

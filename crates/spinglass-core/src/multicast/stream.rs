@@ -44,6 +44,8 @@ const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
 const STALE_ROUNDS: u32 = 5;
 /// Holes whose repair no budget delays.
 const FEW_HOLES: usize = 32;
+/// The time for which a parent's word can keep a missing packet from being given up.
+const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
 /// Unused slots that a stream may keep after a burst.
 const SPARE_SLOTS_MAX: usize = 256;
 /// A longer pause of a stream counts as this one, so that it is soon forgotten.
@@ -605,7 +607,16 @@ impl Stream {
     /// Notes that the packets from a number on are on their way, and not missing before a time.
     pub(super) fn expect_from(&mut self, from: u64, due: Instant, round: u32) {
         for (_, hole) in self.holes.range_mut(from..) {
-            *hole = Hole::new(due, round, hole.load);
+            (*hole, self.upstream.awaited_round) = (Hole::new(due, round, hole.load), round);
+        }
+    }
+
+    /// Waits anew for a missing packet, which a parent is about to resend.
+    pub(super) fn await_resend(&mut self, sequence: u64, now: Instant, round: u32) {
+        if let Some(hole) =
+            self.holes.get_mut(&sequence).filter(|it| now.since(it.since) < RESEND_TIME_MAX)
+        {
+            (hole.since_round, hole.is_kept, self.upstream.awaited_round) = (round, false, round);
         }
     }
 
@@ -810,7 +821,8 @@ impl Stream {
 
     /// Checks the invariants; only kept packets are held for more than `keep_rounds`.
     pub(super) fn check_invariants(&self, round: u32, keep_rounds: u32) {
-        let since = |held: &Held| held.round.max(self.fetched_round);
+        let since =
+            |held: &Held| held.round.max(self.fetched_round).max(self.upstream.awaited_round);
         let is_old = |held: &Held| round.saturating_sub(since(held)) > keep_rounds;
         let mut unkept = (self.base..self.kept_from).zip(&self.slots).map(|(_, slot)| slot);
         let is_late = unkept.any(|slot| matches!(slot, Slot::Held(held) if is_old(held)));

@@ -41,7 +41,7 @@ use crate::table::{RowKey, Table, ZonePath};
 use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
-use crate::transport::{Ack, Answer, PathTable, cost};
+use crate::transport::{PathTable, cost};
 use crate::wire::Reader;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
@@ -622,10 +622,7 @@ impl Node {
             Frame::Position(position) => {
                 self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
             }
-            Frame::Ack(Ack { number, received, subtree, is_busy }) => {
-                let answer = Answer { number, counts: Some((received, subtree)), is_busy };
-                self.on_ack(from, answer, at);
-            }
+            Frame::Ack(ack) => self.on_ack_frame(from, &ack, at),
             Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),
             Frame::WhatTopic(topics) => self.on_what_topic(from, &topics),

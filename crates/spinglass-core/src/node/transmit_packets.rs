@@ -4,6 +4,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
+use core::ops::Range;
 
 use smallvec::SmallVec;
 
@@ -11,13 +12,15 @@ use super::Node;
 use super::transmit::{INTRODUCTION_BYTES, RUN_BYTES_MAX};
 use crate::config::Dissemination;
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
-use crate::id::MemberId;
+use crate::id::{MemberId, StreamId};
+use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::interest::rating::PacketKey;
 use crate::members::Introductions;
-use crate::multicast::{Cx, Held};
+use crate::multicast::{Cx, Held, INTRODUCED_PACKETS, Multicast};
 use crate::security::crypto::Crypto;
 use crate::time::Instant;
 use crate::transport::{FlowId, Publisher, Queued, Sent, cost};
+use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort};
 use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
 use crate::wire::link::{Link, OVERHEAD_BYTES};
@@ -102,8 +105,14 @@ impl Node {
             let batch = Batch { flow, port, is_forwarded, source, segments_max };
             let taken;
             (transmit, taken) = self.write_batch(batch, to, now, buffer);
-            open.into_iter().for_each(|to| self.count_data(to, batch, taken, now));
             packets = taken.packets;
+            for to in open {
+                if is_forwarded {
+                    let sent = queued(&self.multicast, run.stream, from..from + packets, now);
+                    windows!(self).keep(to, run.stream, sent, now);
+                }
+                self.count_data(to, batch, taken, now);
+            }
         }
         self.enqueue(&full, flow, port, from..from + packets, now);
         self.outbox.sent(from + packets);
@@ -127,7 +136,7 @@ impl Node {
         paths: &[SocketAddr],
         flow: FlowId,
         port: Option<ReplyPort>,
-        sequences: core::ops::Range<u64>,
+        sequences: Range<u64>,
         now: Instant,
     ) {
         let is_own = flow.stream.sender == self.own.id();
@@ -135,15 +144,8 @@ impl Node {
         let publisher =
             Publisher { rtt, is_reliable: self.multicast.skips_stale(flow.stream.topic) };
         for to in paths {
-            let held = self.multicast.packets(&flow.stream);
-            let queued = |sequence| Some(Queued::new(sequence, held(sequence)?.clone(), now));
-            windows!(self).enqueue(
-                (*to, port),
-                flow,
-                sequences.clone().filter_map(queued),
-                publisher,
-                now,
-            );
+            let packets = queued(&self.multicast, flow.stream, sequences.clone(), now);
+            windows!(self).enqueue((*to, port), flow, packets, publisher, now);
         }
     }
 
@@ -163,8 +165,11 @@ impl Node {
         let paths = windows!(self).in_step_with((to, flow, bytes), now);
         let destinations = Destinations::Members(paths.clone());
         let (transmit, taken) = self.write_batch(batch, destinations, now, buffer);
+        if flow == flow.resent() {
+            self.multicast.limit_stats_mut().packets_resent += taken.packets * paths.len() as u64;
+        }
         for to in paths {
-            windows!(self).pop(to, flow, taken.packets as usize);
+            windows!(self).pop(to, flow, taken.packets as usize, now);
             self.count_data(to, batch, taken, now);
             if is_forwarded && windows!(self).flow(to, &flow).is_none() {
                 // The stream's announcements have left this member out.
@@ -205,7 +210,8 @@ impl Node {
         if batch.is_forwarded {
             is_stranger |= self.aim_packets(&mut to, now);
         }
-        if unintroduced.is_some() || just_now || is_stranger {
+        let text = self.text_to_attach(batch);
+        if (unintroduced.is_some() || just_now) && text.is_none() || is_stranger {
             let capacity =
                 self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
             let packet = self.first_packet(batch);
@@ -218,7 +224,30 @@ impl Node {
         if let Some(unintroduced) = unintroduced {
             return (Some(self.write_introduction(unintroduced, sender, None, buffer)), nothing);
         }
-        self.write_packets(batch, to, buffer)
+        let Some((text, packet)) =
+            text.and_then(|it| Some((it, self.first_packet(batch)?.clone())))
+        else {
+            return self.write_packets(batch, to, buffer);
+        };
+        let begun = self.link.begin(false, buffer);
+        Frame::Topic(&text).encode(buffer);
+        frame::put_packet_parts(flow.kind(), packet.parts(), buffer);
+        self.link.seal(&begun, buffer, &mut *self.crypto);
+        self.count_packets(flow.kind(), sender == self.own.id(), 1, buffer.len() as u64, &to);
+        let taken = Taken { packets: 1, bytes: cost(packet.len()) };
+        (Some(Transmit { to, segment_bytes: buffer.len() }), taken)
+    }
+
+    /// The topic's text, if one of a stream's first packets has waited, and patterns may need that.
+    /// A full link may lose all answers to a question for it, whereas the packet is resent.
+    fn text_to_attach(&self, Batch { flow, source, .. }: Batch) -> Option<Arc<str>> {
+        let Source::Queue(to, _) = source else { return None };
+        let first = self.path_table.windows()?.flow(to, &flow)?.packets.front();
+        let first =
+            first.filter(|it| it.sequence < INTRODUCED_PACKETS && self.members.know_patterns())?;
+        let used = OVERHEAD_BYTES + 2 * FRAME_HEADER_BYTES + first.packet.len();
+        let room = self.config.get().link.datagram_bytes.saturating_sub(used).min(TEXT_BYTES_MAX);
+        self.members.text(flow.stream.topic).filter(|it| (1..=room).contains(&it.len())).cloned()
     }
 
     fn first_packet(&self, Batch { flow, source, .. }: Batch) -> Option<&Held> {
@@ -276,6 +305,11 @@ impl Node {
         let of_sender = self.members.find(sender).filter(|record| record.id() != own.id());
         for record in core::iter::once(&own).chain(of_sender) {
             frame::put_record(|buffer| record.encode(buffer), buffer);
+        }
+        if let (Destinations::Members(members), Some(windows)) =
+            (&to, self.path_table.windows_mut())
+        {
+            members.iter().for_each(|to| windows.on_introduction(*to, buffer.len() as u64));
         }
         if let Some((kind, packet)) = packet {
             frame::put_packet(kind, packet, buffer);
@@ -397,6 +431,17 @@ impl Sealer<'_> {
         }
         (segment_bytes, taken)
     }
+}
+
+/// Those of some packets that are held, for a path to keep.
+fn queued(
+    multicast: &Multicast,
+    stream: StreamId,
+    sequences: Range<u64>,
+    now: Instant,
+) -> impl Iterator<Item = Queued> {
+    let held = multicast.packets(&stream);
+    sequences.filter_map(move |sequence| Some(Queued::new(sequence, held(sequence)?.clone(), now)))
 }
 
 /// Directs packets to the port at which their destinations want them.

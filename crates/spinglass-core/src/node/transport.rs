@@ -77,18 +77,23 @@ impl Node {
         self.path_table.on_round(self.multicast.has_any_part(), is_overloaded, now);
     }
 
-    /// Whether packets that this member has published still wait for the window of a path.
+    /// The copies of this member's packets that wait for a congested path, or for its
+    /// acknowledgment.
     #[must_use]
-    pub fn has_queued_packets(&self) -> bool {
-        let windows = self.path_table.windows();
-        windows.is_some_and(|it| it.flows().any(|(_, flow, _)| flow.stream.sender == self.id()))
+    pub fn queued_packets(&self) -> usize {
+        let Some(windows) = self.path_table.windows() else { return 0 };
+        let waiting = windows.flows().filter(|(_, id, _)| id.stream.sender == self.id());
+        waiting.map(|(.., flow)| flow.packets.len()).sum::<usize>()
+            + windows.unconfirmed_streams().filter(|it| it.sender == self.id()).count()
     }
 
     pub(super) fn write_ack_request(&mut self, to: SocketAddr, now: Instant, buffer: &mut Vec<u8>) {
         let request = windows!(self).on_request(to, now);
+        self.path_table.find_local(to);
         let cx = &cx!(self, now);
         let stream = request.stream.map(|id| (id, self.multicast.delay(id, to, cx)));
-        Frame::AckRequest(AckRequest { number: request.number, stream }).encode(buffer);
+        Frame::AckRequest(AckRequest { number: request.number, stream, runs: request.runs })
+            .encode(buffer);
         if request.needs_probe {
             Frame::Probe(request.number).encode(buffer);
         }
@@ -103,7 +108,7 @@ impl Node {
         now: Instant,
     ) {
         let pending = pending.iter().filter(|candidate| candidate.from == from.id);
-        let received = windows!(self).received(from.id, now) + total_cost(pending);
+        let received = windows!(self).received(from.id, now) + total_cost(pending.clone());
         let cx = &mut cx!(self, now, Some(from));
         let subtree = request.stream.map(|(id, delay)| {
             self.multicast.on_delay(id, from.id, delay);
@@ -111,8 +116,26 @@ impl Node {
         });
         let (subtree, is_busy) =
             (subtree.unwrap_or_default(), self.multicast.pace.overload.is_busy());
-        let ack = Ack { number: request.number, received, subtree, is_busy };
+        let delay = request.stream.map(|(_, delay)| delay).unwrap_or_default();
+        let missing = request.runs.iter().map(|run| {
+            let headers = pending.clone().map(|candidate| &candidate.packet.header);
+            let arrived = headers
+                .filter(|it| run.sequences().contains(&it.sequence.0) && it.stream == run.stream);
+            let missing = self.multicast.on_forwarded_run(*run, from.id, delay, cx);
+            arrived.fold(missing, |missing, it| missing & !(1 << (it.sequence.0 - run.first)))
+        });
+        let ack =
+            Ack { number: request.number, received, subtree, is_busy, missing: missing.collect() };
         cx.outbox.send(from.address, &[Frame::Ack(ack)]);
+    }
+
+    pub(super) fn on_ack_frame(&mut self, from: &Peer, ack: &Ack, now: Instant) {
+        let Ack { number, received, subtree, is_busy, .. } = *ack;
+        self.members.note_answer(from.address);
+        if let Some(windows) = self.path_table.windows_mut() {
+            windows.resend(from.address, number, &ack.missing, now);
+        }
+        self.on_ack(from, Answer { number, counts: Some((received, subtree)), is_busy }, now);
     }
 
     pub(super) fn on_ack(&mut self, from: &Peer, mut answer: Answer, now: Instant) {

@@ -10,7 +10,8 @@
 //! - A queue that is longer than the window explains is drained at once, not after ten seconds. If
 //!   it stays, it is other traffic, and the path starts up again at the longer round trip.
 //! - The startup lasts while round trips are short and little is lost, as on a local network.
-//! - A path that has not been the limit for a while starts up again.
+//! - A path that has not been the limit for a while starts up again. So does one whose probes keep
+//!   finding more capacity.
 
 use core::time::Duration;
 
@@ -54,7 +55,7 @@ const LITTLE_LOSS_PPM: u64 = 50_000;
 const LOSS_SAMPLE: u64 = 16;
 /// The lowest rate is a datagram in this many round trips.
 const FLOOR_ROUND_TRIPS: u32 = 16;
-const MILLION: u64 = 1_000_000;
+pub(super) const MILLION: u64 = 1_000_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
@@ -75,6 +76,7 @@ struct Round {
     min_rtt: Duration,
     is_path_limited: bool,
     is_window_full: bool,
+    has_loss: bool,
     /// Whether it began when the receiver answered after a stall.
     follows_stall: bool,
     /// Whether it did, or a host was busy. Delay and loss may then be those of a socket.
@@ -90,6 +92,7 @@ impl Round {
             min_rtt,
             is_path_limited: false,
             is_window_full: false,
+            has_loss: false,
             follows_stall: false,
             is_void: false,
         }
@@ -106,6 +109,8 @@ pub(super) struct Bbr {
     rates: [u64; 2],
     /// The estimate when it last grew during the startup, or when the last probe began.
     rate_before: u64,
+    /// Probes in a row that have found more capacity, and neither a queue nor loss.
+    clear_probes: u8,
     min_rtt: Option<Duration>,
     min_rtt_seen: Instant,
     smoothed_rtt: Duration,
@@ -131,6 +136,7 @@ impl Bbr {
             round: Round::new(now),
             rates: [0; 2],
             rate_before: 0,
+            clear_probes: 0,
             min_rtt: None,
             min_rtt_seen: now,
             smoothed_rtt: Duration::ZERO,
@@ -228,6 +234,7 @@ impl Bbr {
         let is_path_limited = sample.is_path_limited && !is_busy;
         self.round.is_path_limited |= is_path_limited;
         self.round.is_void |= is_busy;
+        self.round.has_loss |= sample.lost > 0;
         if is_busy {
             (self.min_rtt_seen, self.round.min_rtt) = (now, Duration::ZERO);
         }
@@ -309,6 +316,12 @@ impl Bbr {
             Phase::Cruise => {
                 let has_grown = self.bandwidth() > self.rate_before + self.rate_before / 8;
                 if has_grown || self.rounds_in_phase >= CRUISE_ROUNDS {
+                    let is_clear = has_grown && !self.seems_full(round);
+                    self.clear_probes = if is_clear { self.clear_probes + 1 } else { 0 };
+                    if self.clear_probes >= PLATEAU_ROUNDS {
+                        self.clear_probes = 0;
+                        return self.enter(Phase::Startup, now);
+                    }
                     self.enter(Phase::Up, now);
                 }
             }
@@ -316,13 +329,19 @@ impl Bbr {
     }
 
     fn on_startup_round(&mut self, round: &Round, now: Instant) {
-        let is_limited = round.is_path_limited && !self.is_prompt(round.min_rtt);
+        // A full path queues or drops. Without either, the data has only waited for credit.
+        let is_full = self.seems_full(round);
+        let is_limited = round.is_path_limited && is_full && !self.is_prompt(round.min_rtt);
         if self.bandwidth() >= self.rate_before + self.rate_before / 4 || !is_limited {
             (self.rate_before, self.rounds_in_phase) = (self.bandwidth(), 0);
         } else if self.rounds_in_phase >= PLATEAU_ROUNDS {
             self.rate_before = self.bandwidth();
             self.enter(Phase::Down, now);
         }
+    }
+
+    fn seems_full(&self, round: &Round) -> bool {
+        round.has_loss || self.has_much_loss() || self.was_late() == Some(true)
     }
 
     /// The window that a path may have during its startup, whatever its estimate.

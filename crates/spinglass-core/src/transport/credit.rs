@@ -26,7 +26,7 @@ const OVERDUE_BYTES_MAX: u64 = 1 << 10;
 const FREE_PERCENT_MIN: u64 = 12;
 /// All paths of a member together get the initial credit and the trickle of this many, but each at
 /// least this share, in per cent.
-const SHARED_PATHS: u64 = 4;
+const SHARED_PATHS: u64 = 2;
 const SHARED_PERCENT_MIN: u64 = 6;
 /// Redundant gossip yields to a longer queue, before that overflows: the target of LEDBAT
 /// (RFC 6817). A quarter of the round trip is added for jitter.
@@ -132,9 +132,9 @@ impl Credit {
         self.is_granted
     }
 
-    /// Adds one in so many `parts` of BBR's first window.
+    /// Adds one in so many `parts` of BBR's first window, or less if the member has many paths.
     pub(super) fn grant_window(&mut self, parts: u64, common: &CommonLoss) {
-        let class = Class::Essential;
+        let (class, parts) = (Class::Essential, parts.max(common.paths / SHARED_PATHS));
         self.add(class, common.free(WINDOW_INITIAL * self.datagram / parts, class).cast_signed());
         self.is_granted = true;
     }

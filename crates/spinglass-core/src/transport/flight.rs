@@ -10,11 +10,12 @@ use core::time::Duration;
 
 use super::bbr::rate_of;
 use super::credit::Class;
+use super::unconfirmed::LISTS_MAX;
 use crate::id::StreamId;
 use crate::time::Instant;
 
 /// Maximum number of unanswered requests. When full, the second oldest is forgotten.
-const REQUESTS_MAX: usize = 64;
+const REQUESTS_MAX: usize = LISTS_MAX + 64;
 
 /// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
 const SAMPLE_TIME: Duration = Duration::from_millis(10);
@@ -40,6 +41,8 @@ pub(super) struct Sample {
     pub(super) is_uncertain: bool,
     /// Bytes that are now known to be lost.
     pub(super) lost: u64,
+    /// Earlier requests that have got no answer.
+    pub(super) unanswered: usize,
     pub(super) in_flight: u64,
     /// Whether data has waited for the path during the whole sample.
     pub(super) is_path_limited: bool,
@@ -139,6 +142,11 @@ impl Flight {
         self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
     }
 
+    /// The same apart from bytes of [`Class::Redundant`], whose acknowledgment helps no data.
+    pub(super) const fn is_only_redundant(&self) -> bool {
+        self.essential_bytes() == 0 && self.acknowledged <= self.delivered + self.lost
+    }
+
     /// Bytes that no request has followed yet.
     pub(super) const fn unrequested(&self) -> u64 {
         self.sent - self.requested
@@ -163,6 +171,15 @@ impl Flight {
 
     pub(super) fn has_open_request(&self) -> bool {
         !self.requests.is_empty()
+    }
+
+    /// The position of the last open request that names a stream.
+    pub(super) fn last_naming(&self, stream: StreamId) -> Option<usize> {
+        self.requests.iter().rposition(|request| request.stream == Some(stream))
+    }
+
+    pub(super) fn is_open(&self, number: u64) -> bool {
+        self.requests.iter().any(|request| request.number == number)
     }
 
     /// Counts data. `is_app_limited`: it has not waited for the path.
@@ -261,6 +278,7 @@ impl Flight {
             delivered,
             is_uncertain: self.acks <= 2,
             lost,
+            unanswered: position,
             in_flight: self.essential_bytes(),
             is_path_limited,
             stall: now.since(at.max(previous_ack)),

@@ -1,4 +1,4 @@
-//! The messages of congestion control. They acknowledge no packet: reliability stays with gossip.
+//! The messages of congestion control.
 //!
 //! ```text
 //!  a ── data, data, request: "number 7; packets of stream s are queued here" ──▶ b
@@ -6,17 +6,51 @@
 //! ```
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use crate::id::StreamId;
 use crate::wire::{Malformed, Put as _, Reader};
 
+/// Maximum number of runs in a request, and of packets in a run.
+pub(super) const RUNS_MAX: usize = 16;
+pub(super) const RUN_PACKETS_MAX: u8 = 64;
+
 /// Asks for an [`Ack`]. It is longer than its answer if it names a stream.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AckRequest {
     /// A number that the receiver cannot guess.
     pub(crate) number: u64,
     /// A stream that the sender forwards on this path.
     pub(crate) stream: Option<(StreamId, Delay)>,
+    /// Packets that the sender resends if they are missing. Only with a stream.
+    pub(crate) runs: Vec<Run>,
+}
+
+/// Consecutive packets of a stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Run {
+    pub(crate) stream: StreamId,
+    pub(crate) first: u64,
+    pub(crate) packets: u8,
+}
+
+impl Run {
+    pub(super) const BYTES_MAX: usize = 32 + 10 + 1;
+
+    pub(crate) const fn sequences(self) -> Range<u64> {
+        self.first..self.first.saturating_add(self.packets as u64)
+    }
+
+    fn parse(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (stream, first, packets) = (StreamId::parse(reader)?, reader.varint()?, reader.u8()?);
+        if packets > RUN_PACKETS_MAX { Err(Malformed) } else { Ok(Self { stream, first, packets }) }
+    }
+
+    fn encode(&self, buffer: &mut Vec<u8>) {
+        self.stream.encode(buffer);
+        buffer.put_varint(self.first);
+        buffer.put_u8(self.packets);
+    }
 }
 
 /// Whether a stream's packets wait for a full path on their way to the receiver.
@@ -26,9 +60,11 @@ pub(crate) struct Delay {
     pub(crate) rounds: u8,
     /// Whether packets are dropped there.
     pub(crate) drops: bool,
+    /// Whether some wait for so long that repairs overtake them.
+    pub(crate) is_long: bool,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Ack {
     pub(crate) number: u64,
     /// Bytes of data that have come from the member that asks, since its first request.
@@ -36,6 +72,8 @@ pub(crate) struct Ack {
     pub(crate) subtree: Subtree,
     /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
     pub(crate) is_busy: bool,
+    /// A mask of the missing packets for each run of the request. Its lowest bit is the first.
+    pub(crate) missing: Vec<u64>,
 }
 
 /// An [`Ack`], or the answer of a released agent to the probe beside the request.
@@ -63,18 +101,24 @@ impl AckRequest {
         let mut reader = Reader::new(body);
         let number = reader.u64()?;
         if reader.is_empty() {
-            return Ok(Self { number, stream: None });
+            return Ok(Self { number, stream: None, runs: Vec::new() });
         }
         let stream = StreamId::parse(&mut reader)?;
-        let delay = Delay { rounds: reader.u8()?, drops: reader.u8()? != 0 };
-        Ok(Self { number, stream: Some((stream, delay)) })
+        let (rounds, flags) = (reader.u8()?, reader.u8()?);
+        let delay = Delay { rounds, drops: flags & 1 != 0, is_long: flags & 2 != 0 };
+        Ok(Self {
+            number,
+            stream: Some((stream, delay)),
+            runs: parse_list(&mut reader, Run::parse)?,
+        })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u64(self.number);
         if let Some((stream, delay)) = self.stream {
             stream.encode(buffer);
-            buffer.put(&[delay.rounds, u8::from(delay.drops)]);
+            buffer.put(&[delay.rounds, u8::from(delay.drops) | u8::from(delay.is_long) << 1]);
+            put_list(&self.runs, Run::encode, buffer);
         }
     }
 }
@@ -84,7 +128,8 @@ impl Ack {
         let mut reader = Reader::new(body);
         let (number, received) = (reader.u64()?, reader.u64()?);
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
-        Ok(Self { number, received, subtree, is_busy: reader.u8()? != 0 })
+        let (is_busy, missing) = (reader.u8()? != 0, parse_list(&mut reader, Reader::varint)?);
+        Ok(Self { number, received, subtree, is_busy, missing })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -93,6 +138,25 @@ impl Ack {
         buffer.put_u32(self.subtree.subscribers);
         buffer.put_u32(self.subtree.blocked);
         buffer.put_u8(u8::from(self.is_busy));
+        put_list(&self.missing, |mask, buffer| buffer.put_varint(*mask), buffer);
+    }
+}
+
+/// Reads a list with an item for each run. An empty one may be left out.
+fn parse_list<'a, T>(
+    reader: &mut Reader<'a>,
+    parse: impl Fn(&mut Reader<'a>) -> Result<T, Malformed>,
+) -> Result<Vec<T>, Malformed> {
+    match if reader.is_empty() { 0 } else { usize::from(reader.u8()?) } {
+        count @ ..=RUNS_MAX => (0..count).map(|_| parse(reader)).collect(),
+        _ => Err(Malformed),
+    }
+}
+
+fn put_list<T>(items: &[T], put: impl Fn(&T, &mut Vec<u8>), buffer: &mut Vec<u8>) {
+    if !items.is_empty() {
+        buffer.put_u8(items.len() as u8);
+        items.iter().for_each(|item| put(item, buffer));
     }
 }
 
@@ -104,13 +168,19 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_encoded_as_it_was_read(body in prop::collection::vec(0_u8..2, 0..50)) {
+        fn what_parses_is_encoded_as_it_was_read(body in prop::collection::vec(0_u8..2, 0..100)) {
             let (mut request, mut ack) = (Vec::new(), Vec::new());
             AckRequest::parse(&body).iter().for_each(|it| it.encode(&mut request));
             Ack::parse(&body).iter().for_each(|it| it.encode(&mut ack));
             prop_assert!(body.starts_with(&request) && body.starts_with(&ack));
-            let length = match body.len() { 8 => 8, 42.. => 42, _ => 0 };
-            prop_assert_eq!((request.len(), ack.is_empty()), (length, body.len() < 25));
+            let length = match (body.len(), body.get(42)) {
+                (8, _) => 8,
+                (42.., None | Some(0)) => 42,
+                (77.., _) => 77,
+                _ => 0,
+            };
+            let is_cut = body.len() < 25 || body[25..] == [1];
+            prop_assert_eq!((request.len(), ack.is_empty()), (length, is_cut));
         }
     }
 }

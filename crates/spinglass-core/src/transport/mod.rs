@@ -12,13 +12,14 @@ mod queue;
 mod rtt;
 #[cfg(test)]
 mod tests;
+mod unconfirmed;
 mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
 pub(crate) use credit::Class;
 pub(crate) use direct_queue::{Traffic, Unicast, frame_cost};
-pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Subtree};
+pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Run, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;
 pub(crate) use queue::{FlowId, Queued, cost};

@@ -205,7 +205,7 @@ impl PathTable {
     }
 
     /// The same. If it is, its window learns that too.
-    fn find_local(&mut self, to: SocketAddr) -> bool {
+    pub(crate) fn find_local(&mut self, to: SocketAddr) -> bool {
         let is_local = self.is_local(to);
         self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
         is_local

@@ -1,5 +1,6 @@
 //! The data that waits for one path's window. Urgent flows go first, and the others take turns.
-//! Repairs have every other turn: their receivers can deliver nothing later without them.
+//! Resent packets go before those, and repairs have every other turn: their receivers can deliver
+//! nothing later without them.
 //!
 //! A flow that has been too long for a while loses what arrives, until half of it has left. So a
 //! burst waits whole, a publisher has time to stop, and a stream that is too fast loses long runs
@@ -17,23 +18,39 @@ use crate::wire::frame::{PacketKind, ReplyPort};
 /// Maximum bytes and flows of one path. Further data is dropped.
 const BYTES_MAX: u64 = 8 << 20;
 const FLOWS_MAX: usize = 1024;
+/// Maximum bytes of a burst that waits whole.
+pub(super) const BURST_BYTES_MAX: u64 = BYTES_MAX / 2;
+/// How often a packet is resent. Then it is left to gossip, since its receiver may be rejecting it.
+const RESENDS_MAX: u8 = 10;
 
-/// The packets of a stream that are forwarded, or those that are repaired.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Lane {
+    Resent,
+    Forwarded,
+    Repair,
+}
+
+/// The packets of a stream that wait for the same reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FlowId {
     /// Messages for all subscribers are urgent, and sort first.
     is_usual: bool,
-    is_repair: bool,
+    lane: Lane,
     pub(crate) stream: StreamId,
 }
 
 impl FlowId {
     pub(crate) fn new(stream: StreamId, kind: PacketKind) -> Self {
-        Self { is_usual: !stream.topic.is_for_all(), stream, is_repair: kind == PacketKind::Repair }
+        let lane = if kind == PacketKind::Repair { Lane::Repair } else { Lane::Forwarded };
+        Self { is_usual: !stream.topic.is_for_all(), lane, stream }
+    }
+
+    pub(crate) const fn resent(self) -> Self {
+        Self { lane: Lane::Resent, ..self }
     }
 
     pub(crate) const fn kind(self) -> PacketKind {
-        if self.is_repair { PacketKind::Repair } else { PacketKind::Spread }
+        if matches!(self.lane, Lane::Repair) { PacketKind::Repair } else { PacketKind::Spread }
     }
 }
 
@@ -41,12 +58,14 @@ impl FlowId {
 pub(crate) struct Queued {
     pub(crate) sequence: u64,
     pub(crate) packet: Held,
-    since: Instant,
+    /// When it began to wait: for the path, or for an acknowledgment.
+    pub(super) since: Instant,
+    resends: u8,
 }
 
 impl Queued {
     pub(crate) const fn new(sequence: u64, packet: Held, now: Instant) -> Self {
-        Self { sequence, packet, since: now }
+        Self { sequence, packet, since: now, resends: 0 }
     }
 }
 
@@ -64,7 +83,10 @@ pub(crate) struct Flow {
     bytes: u64,
     /// Since when it has been too long.
     long_since: Option<Instant>,
+    /// The most bytes that it has had.
+    peak: u64,
     is_dropping: bool,
+    has_dropped: bool,
 }
 
 impl Flow {
@@ -93,14 +115,16 @@ pub(super) struct Limit {
     pub(super) bytes: u64,
     /// For how long it may be.
     pub(super) grace: Duration,
+    /// For how much longer it may grow, unless it has lost packets before.
+    pub(super) burst_time: Duration,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct FairQueue {
     flows: BTreeMap<FlowId, Flow>,
     bytes: u64,
-    /// The stream whose turn was last, by `is_usual` and `is_repair`.
-    last: BTreeMap<(bool, bool), StreamId>,
+    /// The stream whose turn was last, by `is_usual` and lane.
+    last: BTreeMap<(bool, Lane), StreamId>,
     was_repair: bool,
 }
 
@@ -131,69 +155,107 @@ impl FairQueue {
         self.flow(id).is_some_and(|flow| flow.is_dropping)
     }
 
-    /// Adds a packet, unless it waits already. Returns `false` if it is dropped.
+    /// Adds a packet, unless it waits already. Returns how many are dropped.
     pub(super) fn push(
         &mut self,
         id: FlowId,
         port: Option<ReplyPort>,
         queued: Queued,
         limit: Limit,
-    ) -> bool {
-        let forwarded = self.flow(&FlowId { is_repair: false, ..id });
-        if id.is_repair && forwarded.is_some_and(|flow| flow.position(queued.sequence).is_ok()) {
-            return true;
+    ) -> u64 {
+        let waits_in = |lane| {
+            self.flow(&FlowId { lane, ..id }).is_some_and(|it| it.position(queued.sequence).is_ok())
+        };
+        if id.lane == Lane::Repair && (waits_in(Lane::Forwarded) || waits_in(Lane::Resent)) {
+            return 0;
         }
         let is_crowded = self.flows.len() >= FLOWS_MAX && !self.flows.contains_key(&id);
         if id.is_usual && (is_crowded || self.bytes >= BYTES_MAX) || self.bytes >= 2 * BYTES_MAX {
-            return false;
+            return 1;
         }
         let (backlog, now) = (self.backlog(&id), queued.since);
         let flow = self.flows.entry(id).or_default();
         flow.long_since = (backlog > limit.bytes).then(|| flow.long_since.unwrap_or(now));
-        flow.is_dropping = flow.long_since.is_some_and(|since| now.since(since) > limit.grace)
-            || flow.is_dropping && backlog > limit.bytes / 2;
-        if let (false, Err(position)) = (flow.is_dropping, flow.position(queued.sequence)) {
+        let long_for = flow.long_since.map_or(Duration::ZERO, |since| now.since(since));
+        // A slight excess grows slowly, and is better dropped while others can still repair it.
+        let is_steep = backlog / (long_for.as_secs() + 2) >= limit.bytes / 2;
+        let is_burst = !flow.has_dropped
+            && backlog < BURST_BYTES_MAX
+            && (is_steep && long_for <= limit.grace + limit.burst_time || flow.bytes < flow.peak);
+        flow.is_dropping =
+            long_for > limit.grace && !is_burst || flow.is_dropping && backlog > limit.bytes / 2;
+        if flow.is_dropping {
+            flow.has_dropped = true;
+        } else if let Err(position) = flow.position(queued.sequence) {
             let bytes = cost(queued.packet.len());
             (flow.bytes, flow.port, self.bytes) = (flow.bytes + bytes, port, self.bytes + bytes);
+            flow.peak = flow.peak.max(flow.bytes);
             flow.packets.insert(position, queued);
         }
-        !flow.is_dropping
+        let mut dropped = u64::from(flow.is_dropping);
+        // The stream is too fast after all, and the backlog of a burst would only delay it.
+        while flow.is_dropping
+            && !limit.burst_time.is_zero()
+            && flow.bytes / 2 > limit.bytes
+            && let Some(last) = flow.packets.pop_back()
+        {
+            let bytes = cost(last.packet.len());
+            (flow.bytes, self.bytes, dropped) =
+                (flow.bytes - bytes, self.bytes - bytes, dropped + 1);
+        }
+        dropped
+    }
+
+    /// Adds a forwarded packet that its receiver misses. Returns `false` if it is dropped.
+    pub(super) fn resend(&mut self, stream: StreamId, packet: Queued, now: Instant) -> bool {
+        let id = FlowId::new(stream, PacketKind::Spread).resent();
+        let packet = Queued { since: now, resends: packet.resends + 1, ..packet };
+        let unlimited =
+            Limit { bytes: u64::MAX, grace: Duration::ZERO, burst_time: Duration::ZERO };
+        packet.resends <= RESENDS_MAX && self.push(id, None, packet, unlimited) == 0
     }
 
     /// The flow whose turn it is.
     pub(super) fn next(&self) -> Option<FlowId> {
         let is_usual = self.flows.keys().next()?.is_usual;
-        self.next_of(is_usual, !self.was_repair).or_else(|| self.next_of(is_usual, self.was_repair))
+        let lanes = match self.was_repair {
+            true => [Lane::Resent, Lane::Forwarded, Lane::Repair],
+            false => [Lane::Resent, Lane::Repair, Lane::Forwarded],
+        };
+        lanes.into_iter().find_map(|lane| self.next_of(is_usual, lane))
     }
 
-    fn next_of(&self, is_usual: bool, is_repair: bool) -> Option<FlowId> {
-        let id = |stream| FlowId { is_usual, is_repair, stream };
+    fn next_of(&self, is_usual: bool, lane: Lane) -> Option<FlowId> {
+        let id = |stream| FlowId { is_usual, lane, stream };
         let first_from = |bound| {
             let (first, _) = self.flows.range((bound, Bound::Unbounded)).next()?;
             (*first == id(first.stream)).then_some(*first)
         };
-        let last = self.last.get(&(is_usual, is_repair));
+        let last = self.last.get(&(is_usual, lane));
         last.and_then(|last| first_from(Bound::Excluded(id(*last))))
             .or_else(|| first_from(Bound::Included(id(StreamId::default()))))
     }
 
     /// Removes a flow's first packets, which ends its turn.
-    pub(super) fn pop(&mut self, id: FlowId, count: usize) {
+    pub(super) fn pop(&mut self, id: FlowId, count: usize, mut sent: impl FnMut(Queued)) {
         let Some(flow) = self.flows.get_mut(&id) else { return };
-        let bytes: u64 = flow.packets.drain(..count).map(|it| cost(it.packet.len())).sum();
-        (flow.bytes, self.bytes) = (flow.bytes - bytes, self.bytes - bytes);
+        for queued in flow.packets.drain(..count) {
+            let bytes = cost(queued.packet.len());
+            (flow.bytes, self.bytes) = (flow.bytes - bytes, self.bytes - bytes);
+            sent(queued);
+        }
         if flow.packets.is_empty() {
             self.flows.remove(&id);
         }
-        self.last.insert((id.is_usual, id.is_repair), id.stream);
-        self.was_repair = id.is_repair;
+        self.last.insert((id.is_usual, id.lane), id.stream);
+        self.was_repair = id.lane == Lane::Repair;
     }
 
     /// Drops forwarded packets and repairs that were added before these times. Returns how many.
     pub(super) fn expire(&mut self, forwarded: Instant, repairs: Instant) -> u64 {
         let mut dropped = 0;
         self.flows.retain(|id, flow| {
-            let oldest = if id.is_repair { repairs } else { forwarded };
+            let oldest = if id.lane == Lane::Repair { repairs } else { forwarded };
             flow.packets.retain(|queued| {
                 if queued.since < oldest {
                     let bytes = cost(queued.packet.len());
@@ -205,5 +267,66 @@ impl FairQueue {
             !flow.packets.is_empty()
         });
         dropped
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::vec::Vec;
+
+    use super::*;
+
+    const S: Duration = Duration::from_secs(1);
+    const LIMIT: Limit =
+        Limit { bytes: 10 * cost(1_000), grace: S, burst_time: Duration::from_secs(5) };
+
+    fn packet(sequence: u64, at: Duration) -> Queued {
+        Queued::new(sequence, Held::zeroed(1_000), Instant::START + at)
+    }
+
+    fn push(queue: &mut FairQueue, kind: PacketKind, sequence: u64, at: Duration) -> u64 {
+        queue.push(FlowId::new(StreamId::default(), kind), None, packet(sequence, at), LIMIT)
+    }
+
+    fn pop(queue: &mut FairQueue) -> Option<Queued> {
+        let mut sent = None;
+        queue.pop(queue.next()?, 1, |packet| sent = Some(packet));
+        sent
+    }
+
+    #[test]
+    fn resent_packets_go_first_and_repairs_get_every_other_turn() {
+        let mut queue = FairQueue::default();
+        (10..13).for_each(|it| _ = push(&mut queue, PacketKind::Spread, it, S));
+        (5..7).for_each(|it| _ = queue.resend(StreamId::default(), packet(it, S), Instant::START));
+        // The last two wait already.
+        [0, 1, 5, 10].into_iter().for_each(|it| _ = push(&mut queue, PacketKind::Repair, it, S));
+        let order: Vec<u64> = core::iter::from_fn(|| Some(pop(&mut queue)?.sequence)).collect();
+        assert_eq!(order, [5, 6, 0, 10, 1, 11, 12]);
+    }
+
+    #[test]
+    fn a_packet_that_its_receiver_always_misses_is_resent_ten_times() {
+        let mut queue = FairQueue::default();
+        push(&mut queue, PacketKind::Spread, 0, S);
+        let resend =
+            || pop(&mut queue).map(|it| queue.resend(StreamId::default(), it, Instant::START));
+        assert_eq!(core::iter::from_fn(resend).take(100).filter(|is_added| *is_added).count(), 10);
+    }
+
+    #[test]
+    fn a_burst_waits_whole_and_a_steady_excess_is_cut_back() {
+        // 100 packets a second arrive, and a single one much later.
+        let after = |seconds: u32| {
+            let mut queue = FairQueue::default();
+            let arrive = |it: u32| push(&mut queue, PacketKind::Spread, it.into(), S * it / 100);
+            let dropped: u64 = (0..100 * seconds).map(arrive).sum();
+            pop(&mut queue);
+            (
+                dropped + push(&mut queue, PacketKind::Spread, 9_999, 20 * S),
+                queue.bytes() / cost(1_000),
+            )
+        };
+        assert_eq!([after(4), after(8)], [(0, 400), (781, 19)]);
     }
 }

@@ -235,7 +235,7 @@ fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
         now = now + if round == 1 { ROUND * 3 / 4 } else { ROUND };
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
     }
-    assert!(windows.window_bytes(to) >= Some(12 * DATAGRAM as u64));
+    assert!(windows.burst_bytes(to, StreamId::default()) >= Some(12 * DATAGRAM as u64));
 }
 
 /// Takes the answer to a request, after a round trip. Returns the path's credit.

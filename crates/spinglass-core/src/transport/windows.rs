@@ -10,7 +10,7 @@ use core::time::Duration;
 
 use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
-use super::frames::{Answer, Subtree};
+use super::frames::{Answer, Run, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::window::{PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
@@ -29,6 +29,8 @@ const QUEUED_BYTES_MAX: u64 = 64 << 20;
 /// show a queue that all paths share.
 const LATE_PATHS_MIN: usize = 3;
 const RECENT_ANSWER: Duration = Duration::from_millis(200);
+/// Gossip announces packets within this time, also if they still wait for a path.
+const LONG_WAIT: Duration = Duration::from_millis(250);
 
 #[derive(Debug)]
 pub(crate) struct Windows {
@@ -61,10 +63,11 @@ pub(crate) enum Due {
 }
 
 /// A request for an acknowledgment that is about to leave.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(crate) struct Request {
     pub(crate) number: u64,
     pub(crate) stream: Option<StreamId>,
+    pub(crate) runs: Vec<Run>,
     /// Whether the receiver may be a released agent, which answers only a probe.
     pub(crate) needs_probe: bool,
 }
@@ -138,7 +141,9 @@ impl Windows {
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
             self.queued += window.queue.bytes();
-            window.on_round(time, &self.common, now) || self.busy.contains(to)
+            let is_needed = window.on_round(time, &self.common, now);
+            self.busy.extend(window.unconfirmed(now).map(|_| *to));
+            is_needed || self.busy.contains(to)
         });
         self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
         !self.windows.is_empty() || !self.received.is_empty()
@@ -225,6 +230,11 @@ impl Windows {
         self.window(to, now).on_sent(sent, now)
     }
 
+    /// Counts the records that precede data. No acknowledgment returns their credit.
+    pub(crate) fn on_introduction(&mut self, to: SocketAddr, bytes: u64) {
+        self.windows.entry(to).and_modify(|window| window.credit.spend(Class::Essential, bytes));
+    }
+
     /// Lets packets wait for a path.
     pub(crate) fn enqueue(
         &mut self,
@@ -237,9 +247,9 @@ impl Windows {
         let has_room = self.queued < QUEUED_BYTES_MAX || flow.stream.topic.is_for_all();
         let window = self.window(to, now);
         let before = window.queue.bytes();
-        let added = packets.map(|queued| has_room && window.push(flow, port, queued, publisher));
-        let dropped = added.filter(|is_added| !is_added).count() as u64;
-        self.queued += window.queue.bytes() - before;
+        let push = |queued| if has_room { window.push(flow, port, queued, publisher) } else { 1 };
+        let (dropped, after) = (packets.map(push).sum::<u64>(), window.queue.bytes());
+        self.queued = (self.queued + after).saturating_sub(before);
         self.dropped += dropped;
         self.busy.insert(to);
     }
@@ -254,6 +264,11 @@ impl Windows {
     /// Whether pieces of objects wait for their turn on a path.
     pub(crate) fn has_pieces(&self, to: SocketAddr) -> bool {
         self.get(to).is_some_and(|window| window.directs.has_pieces())
+    }
+
+    /// Whether a request is open whose answer would still yield a round trip.
+    pub(crate) fn is_measuring(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.is_measuring(now))
     }
 
     pub(crate) fn awaits_ack(&self, to: SocketAddr) -> bool {
@@ -301,13 +316,29 @@ impl Windows {
     }
 
     /// Removes the first packets of a flow.
-    pub(crate) fn pop(&mut self, to: SocketAddr, flow: FlowId, count: usize) {
-        let Some(window) = self.windows.get_mut(&to) else { return };
-        let before = window.queue.bytes();
-        window.queue.pop(flow, count);
-        let bytes = before - window.queue.bytes();
-        window.directs.begin_turn(bytes);
+    pub(crate) fn pop(&mut self, to: SocketAddr, flow: FlowId, count: usize, now: Instant) {
+        let bytes = self.windows.get_mut(&to).map_or(0, |window| window.pop(flow, count, now));
         self.queued = self.queued.saturating_sub(bytes);
+    }
+
+    /// Keeps forwarded packets that have left without waiting, to resend them if necessary.
+    pub(crate) fn keep(
+        &mut self,
+        to: SocketAddr,
+        stream: StreamId,
+        packets: impl Iterator<Item = Queued>,
+        now: Instant,
+    ) {
+        let Some(window) = self.windows.get_mut(&to) else { return };
+        window.keep(stream, packets, now);
+        self.busy.extend(window.unconfirmed(now).map(|_| to));
+    }
+
+    /// Resends the packets that the answer to a request misses.
+    pub(crate) fn resend(&mut self, to: SocketAddr, number: u64, missing: &[u64], now: Instant) {
+        let Some(window) = self.windows.get_mut(&to) else { return };
+        self.dropped += window.resend(number, missing, now);
+        self.busy.extend(window.has_waiting_data().then_some(to));
     }
 
     pub(crate) fn poll(&mut self, now: Instant) -> Due {
@@ -330,7 +361,10 @@ impl Windows {
         self.requests += 1;
         let number = mix(u128::from(self.requests) << 64, now.as_nanos());
         let (window, _) = self.path(to, now);
-        Request { number, stream: window.on_request(number, now), needs_probe: !window.has_acks }
+        let stream = window.on_request(number, now);
+        let runs = if stream.is_some() { window.list(number, now) } else { Vec::new() };
+        // A released agent may have taken the place of a silent receiver.
+        Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
     }
 
     /// Takes an acknowledgment. Returns when its request was sent.
@@ -359,8 +393,8 @@ impl Windows {
         self.common.is_notable()
     }
 
-    pub(crate) fn window_bytes(&self, to: SocketAddr) -> Option<u64> {
-        Some(self.get(to)?.controller().window())
+    pub(crate) fn burst_bytes(&self, to: SocketAddr, stream: StreamId) -> Option<u64> {
+        Some(self.get(to)?.burst_bytes(stream))
     }
 
     /// The subscribers that get a stream through a child, which can have no more than `most`.
@@ -371,26 +405,31 @@ impl Windows {
         most: u32,
         now: Instant,
     ) -> Subtree {
-        let window = self.get(child);
-        let reported = window.and_then(|window| window.subtree(stream, now));
-        let subscribers = reported.map_or(most, |it| it.subscribers.min(most));
-        let blocked = match window.is_some_and(|window| window.is_full(stream, now)) {
-            true => subscribers,
-            false => reported.map_or(0, |it| it.blocked.min(subscribers)),
-        };
-        Subtree { subscribers, blocked }
+        let unknown = Subtree { subscribers: most, blocked: 0 };
+        self.get(child).map_or(unknown, |window| window.subtree(stream, most, now))
     }
 
     /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
     pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
         let (queue, flow) = (&self.get(to)?.queue, FlowId::new(stream, PacketKind::Spread));
-        queue.flow(&flow).map(|_| queue.is_dropping(&flow))
+        queue.flow(&flow).or_else(|| queue.flow(&flow.resent())).map(|_| queue.is_dropping(&flow))
+    }
+
+    pub(crate) fn has_long_wait(&self, to: SocketAddr, now: Instant) -> bool {
+        let flows = self.get(to).into_iter().flat_map(|window| window.queue.flows());
+        flows.filter_map(|(_, flow)| flow.packets.front()).any(|it| now.since(it.since) > LONG_WAIT)
     }
 
     /// The flows that wait for any path.
     pub(crate) fn flows(&self) -> impl Iterator<Item = (SocketAddr, FlowId, &Flow)> {
         let windows = self.busy.iter().filter_map(|to| Some((*to, self.get(*to)?)));
         windows.flat_map(|(to, window)| window.queue.flows().map(move |(id, flow)| (to, *id, flow)))
+    }
+
+    /// The stream of each packet that is resent if it is lost.
+    pub(crate) fn unconfirmed_streams(&self) -> impl Iterator<Item = StreamId> {
+        let unconfirmed = |to: &SocketAddr| self.get(*to)?.unconfirmed(self.last_round?);
+        self.busy.iter().filter_map(unconfirmed).flat_map(|it| it.streams())
     }
 
     // --- receiving

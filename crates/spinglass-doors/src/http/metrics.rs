@@ -319,6 +319,7 @@ fn register_limits(registry: &mut Registry, limits: &LimitStats) {
         ("records_evicted", "Records of members that were forgotten", limits.records_evicted),
         ("claims_dropped", "Announcements of missing packets forgotten", limits.claims_dropped),
         ("packets_dropped", "Packets that did not fit a network path", limits.packets_dropped),
+        ("packets_resent", "Packets sent again over a congested path", limits.packets_resent),
     ] {
         let counter: Counter = Counter::default();
         counter.inc_by(value);

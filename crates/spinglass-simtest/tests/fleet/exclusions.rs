@@ -67,19 +67,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "overloaded links",
         issue: 68,
         contains: |plan| plan.utilization() > 0.8 || plan.longest_burst() > Duration::from_secs(2),
-        promises: &[
-            FirstLossReported,
-            NoGap,
-            Backpressure,
-            ShortLivedSender,
-            LockKept,
-            JobsKept,
-            MqttKept,
-            CallsSucceed,
-            IdleCost,
-            Retained,
-        ],
-        failing_seed: Some(23),
+        promises: &[NoGap, MqttKept],
+        failing_seed: Some(523),
     },
     Exclusion {
         name: "narrow links",
@@ -107,7 +96,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: Some(1084),
+        // Few seeds here fail, and none is known for today's traces.
+        failing_seed: None,
     },
     Exclusion {
         name: "MQTT order after a move",

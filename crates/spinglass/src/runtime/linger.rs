@@ -6,7 +6,8 @@ use spinglass_core::{Instant, Node};
 
 /// Rounds for which it stays after the last sign that a subscriber may lack something.
 const QUIET_ROUNDS: u32 = 3;
-/// Rounds and round trips after which it leaves anyway.
+/// Rounds and round trips after which it leaves anyway, unless a slow path takes more of its
+/// packets.
 const ROUNDS_MAX: u32 = 20;
 const ROUND_TRIPS_MAX: u32 = 4;
 
@@ -16,17 +17,17 @@ pub(crate) struct Linger {
     until: Instant,
     limit: Instant,
     repairs: u64,
+    /// The fewest packets that have waited for their paths so far.
+    queued: usize,
 }
 
 impl Linger {
     /// Starts when everything has been sent, or when the time for that is over.
     pub(crate) fn start(node: &Node, is_flushed: bool, now: Instant) -> Self {
-        let (stats, round) = (node.stats(), node.config().multicast.round);
+        let stats = node.stats();
         let times = u32::from(is_flushed && stats.messages_published > 0);
-        let quiet = quiet_time(node) * times;
-        let longest = (round * ROUNDS_MAX + round_trip(node) * ROUND_TRIPS_MAX) * times;
-        let (until, limit) = (now + quiet, now + longest);
-        Self { until, limit, repairs: stats.repairs_sent }
+        let [until, limit] = [quiet_time(node), longest_time(node)].map(|time| now + time * times);
+        Self { until, limit, repairs: stats.repairs_sent, queued: node.queued_packets() }
     }
 
     pub(crate) const fn until(&self) -> Instant {
@@ -34,11 +35,15 @@ impl Linger {
     }
 
     /// Whether the member may leave. It stays while it sends or repairs packets, or is still
-    /// meeting its region.
-    pub(crate) fn is_over(&mut self, node: &Node, now: Instant) -> bool {
+    /// meeting its region. Progress on a slow path counts until the caller's `deadline`.
+    pub(crate) fn is_over(&mut self, node: &Node, deadline: Instant, now: Instant) -> bool {
         let repairs = node.stats().repairs_sent;
         let has_repaired = std::mem::replace(&mut self.repairs, repairs) != repairs;
-        if has_repaired || node.has_queued_packets() || is_synchronizing(node) {
+        let queued = node.queued_packets();
+        if queued < self.queued && now < deadline {
+            (self.queued, self.limit) = (queued, now + longest_time(node));
+        }
+        if has_repaired || queued > 0 || is_synchronizing(node) {
             self.until = self.limit.min(now + quiet_time(node));
         }
         now >= self.until
@@ -48,6 +53,10 @@ impl Linger {
 /// The time in which a subscriber learns of a loss, and its first two requests arrive.
 fn quiet_time(node: &Node) -> Duration {
     node.config().multicast.round * QUIET_ROUNDS + round_trip(node) * 2
+}
+
+fn longest_time(node: &Node) -> Duration {
+    node.config().multicast.round * ROUNDS_MAX + round_trip(node) * ROUND_TRIPS_MAX
 }
 
 /// The longest round trip that is known. A member that has just joined has measured few paths.

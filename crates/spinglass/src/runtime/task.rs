@@ -605,7 +605,11 @@ impl Task {
         if closing.linger.is_none() && (flushed || now_at >= closing.deadline) {
             closing.linger = Some(Linger::start(node, flushed, now_at));
         }
-        if closing.linger.as_mut().is_none_or(|linger| !linger.is_over(node, now_at)) {
+        if closing
+            .linger
+            .as_mut()
+            .is_none_or(|linger| !linger.is_over(node, closing.deadline, now_at))
+        {
             return Turn::Again;
         }
         closing.unsent = unsent;

@@ -107,6 +107,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The time in which a member must have learned its region.
 const LEARN_TIMEOUT: Duration = Duration::from_secs(15);
+/// The time for which the last messages may wait for a slow link that makes progress.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Sends standard input to the group.
 ///
@@ -373,7 +375,7 @@ impl Sending<'_> {
             );
         }
         has_met |= node.member_count() > 1 || *members <= 1 || self.sent_without_agent.is_empty();
-        node.close().await?;
+        node.close_within(CLOSE_TIMEOUT).await?;
         let remedy = match seeks_agent {
             true => "no agent runs on this machine, and no other member was found: start the agent",
             false => "no other member has answered: check the seeds, the key and the network",

@@ -1,8 +1,9 @@
-//! Many topics get one message each, so only announcements show the remote site what it has lost.
+//! A subscriber at the remote site takes many topics by a pattern.
 
 use std::time::Duration;
 
 use spinglass::Event;
+use spinglass::env::simulated::time;
 use spinglass::env::{sleep, timeout};
 
 use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
@@ -10,6 +11,7 @@ use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
 const S: Duration = Duration::from_secs(1);
 const TOPICS: usize = 1_000;
 
+/// Each topic gets one message, so only announcements show the remote site what it has lost.
 /// The announcements and the requests take many times the credit that their path has at first.
 #[test]
 fn the_last_messages_of_many_topics_are_repaired_over_a_long_path() {
@@ -34,4 +36,76 @@ fn the_last_messages_of_many_topics_are_repaired_over_a_long_path() {
         received.await.unwrap()
     });
     assert_eq!(received, TOPICS);
+}
+
+/// A publisher with more to send than the link carries.
+#[derive(Debug, Clone, Copy)]
+struct Overload {
+    kbits: u32,
+    rtt_ms: u64,
+    queue_ms: u64,
+    loss: f64,
+    topics: usize,
+}
+
+impl Overload {
+    const MESSAGES: usize = 1_200;
+    const MESSAGE_BYTES: usize = 1_000;
+
+    /// Returns the missing messages, and the payload as a share of the link's rate.
+    fn run(self, seed: u64) -> (usize, f64) {
+        let link = Link {
+            round_trip: Duration::from_millis(self.rtt_ms),
+            byte_time: Duration::from_millis(8) / self.kbits,
+            is_duplex: true,
+            queue: Some(Duration::from_millis(self.queue_ms)),
+            loss: self.loss,
+            ..Link::default()
+        };
+        let (received, last) = simulation_with(seed, 2, &link).block_on(async move {
+            drop(spawn(SEED, async move {
+                let node = builder(SEED).start().await.unwrap();
+                sleep(20 * S).await;
+                for number in 0..Self::MESSAGES {
+                    let topic = node.topic(&format!("sensor/{}", number % self.topics));
+                    topic.publish(vec![0; Self::MESSAGE_BYTES]).await.unwrap();
+                }
+                std::future::pending::<()>().await;
+            }));
+            let received = spawn(REMOTE, async {
+                let node = builder(REMOTE).start().await.unwrap();
+                let mut sensors = node.groups("sensor/+").unwrap().subscribe();
+                let (mut received, mut last) = (0, time());
+                while let Some(Some(event)) = timeout(60 * S, sensors.next()).await {
+                    if matches!(event, Event::Message(_)) {
+                        (received, last) = (received + 1, time());
+                    }
+                }
+                (received, last)
+            });
+            received.await.unwrap()
+        });
+        let needed = link.byte_time * (received * Self::MESSAGE_BYTES) as u32;
+        (Self::MESSAGES - received, needed.div_duration_f64(last - 20 * S))
+    }
+}
+
+#[test]
+fn many_topics_that_overload_a_link_lose_nothing() {
+    let links = [(256, 600), (256, 20), (1_000, 300), (4_000, 80)];
+    let queues = [(10, 0.0), (100, 0.02), (1_000, 0.0)];
+    let mut failed = Vec::new();
+    for ((kbits, rtt_ms), (queue_ms, loss)) in
+        links.into_iter().flat_map(|it| queues.map(|queue| (it, queue)))
+    {
+        for topics in [1, 10, 40, 400] {
+            let case = Overload { kbits, rtt_ms, queue_ms, loss, topics };
+            for seed in spinglass_testbed::seeds(0..1) {
+                let (missing, goodput) = case.run(seed);
+                println!("{case:?}, seed {seed}: {missing} missing, goodput {goodput:.2}");
+                failed.extend((missing > 0 || goodput < 0.3).then_some((case, seed)));
+            }
+        }
+    }
+    assert!(failed.is_empty(), "{failed:?}");
 }

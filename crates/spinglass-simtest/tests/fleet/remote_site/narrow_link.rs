@@ -29,14 +29,20 @@ impl Outcome {
     }
 }
 
+/// Both directions share its rate.
+fn narrow_link() -> Link {
+    Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() }
+}
+
 /// The seed sends so many bytes, and the remote agent waits for them.
 fn run(
+    link: Link,
     (role, bytes): (VotingRole, usize),
     send: impl AsyncFnOnce(&Node, &Store) + 'static,
     receive: impl AsyncFnOnce(&Node, &Store) + 'static,
 ) -> Outcome {
-    let link = Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() };
-    let outcome = simulation_with(1, 3, &link).block_on(async move {
+    let seed = spinglass_testbed::seeds(1..2).start;
+    let outcome = simulation_with(seed, 3, &link).block_on(async move {
         let counted = link.bytes.clone();
         let remote = start_node(REMOTE, Some(role), async move |node, store| {
             sleep(20 * S).await;
@@ -78,7 +84,7 @@ fn run(
     outcome
 }
 
-fn write_and_read(role: VotingRole, count: usize, bytes: usize) -> Outcome {
+fn write_and_read(link: Link, role: VotingRole, count: usize, bytes: usize) -> Outcome {
     let write = async move |_: &Node, store: &Store| {
         for number in (0..count).rev() {
             store.set(&format!("large{number}"), vec![7; bytes], None).await.unwrap();
@@ -91,19 +97,30 @@ fn write_and_read(role: VotingRole, count: usize, bytes: usize) -> Outcome {
             sleep(200 * MS).await;
         }
     };
-    run((role, count * bytes), write, read)
+    run(link, (role, count * bytes), write, read)
 }
 
 #[test]
 fn a_remote_keeper_catches_up_after_large_writes_and_delays_no_local_one() {
     let cases = [(1, MEGABYTE), (20, 100_000), (200, 10_000)];
-    let is_well = |(count, bytes)| write_and_read(VotingRole::Auto, count, bytes).is_well();
+    let is_well =
+        |(count, bytes)| write_and_read(narrow_link(), VotingRole::Auto, count, bytes).is_well();
     assert_eq!(cases.map(is_well), [true; 3]);
+}
+
+/// The last packets wait for the link for longer than any member holds them for repairs.
+#[test]
+fn a_remote_keeper_catches_up_over_a_lossy_link() {
+    let link = || Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
+    let cases = [(1, MEGABYTE), (20, 100_000), (200, 10_000)];
+    let times =
+        cases.map(|(count, bytes)| write_and_read(link(), VotingRole::Auto, count, bytes).time);
+    assert!(times.iter().all(|time| *time < 2.0), "{times:?}");
 }
 
 #[test]
 fn a_remote_client_reads_a_large_value_and_delays_no_local_write() {
-    assert!(write_and_read(VotingRole::Client, 1, MEGABYTE).is_well());
+    assert!(write_and_read(narrow_link(), VotingRole::Client, 1, MEGABYTE).is_well());
 }
 
 #[test]
@@ -115,13 +132,13 @@ fn a_topic_that_waits_for_the_link_delays_no_write() {
         }
     };
     let receive = async |node: &Node, _: &Store| receive(node.topic("bulk").subscribe(), 3).await;
-    assert!(run((VotingRole::Auto, 3 * MEGABYTE), publish, receive).is_well());
+    assert!(run(narrow_link(), (VotingRole::Auto, 3 * MEGABYTE), publish, receive).is_well());
 }
 
 /// The pace keeps the shared send queue from ever running empty.
 #[test]
 fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
-    let link = Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() };
+    let link = narrow_link();
     let has_arrived = simulation_with(1, 3, &link).block_on(async {
         drop(spawn(2, async {
             let node = builder(2).start().await.unwrap();
@@ -146,6 +163,31 @@ fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
     assert!(has_arrived);
 }
 
+/// The remote subscriber is no majority, so the message waits in the path's queue.
+#[test]
+fn a_closing_publisher_stays_while_the_link_takes_its_last_message() {
+    let link = Link { loss: 0.02, ..narrow_link() };
+    simulation_with(1, 3, &link).block_on(async {
+        drop(spawn(2, async {
+            let node = builder(2).start().await.unwrap();
+            sleep(20 * S).await;
+            node.topic("bulk").publish(vec![0; MEGABYTE]).await.unwrap();
+            node.close_within(30 * S).await.unwrap();
+        }));
+        let subscribers = [SEED, REMOTE].map(|machine| {
+            spawn(machine, async move {
+                let node = builder(machine).start().await.unwrap();
+                let received = timeout(60 * S, receive(node.topic("bulk").subscribe(), 1)).await;
+                sleep(30 * S).await;
+                received.is_some()
+            })
+        });
+        for has_received in subscribers {
+            assert!(has_received.await.unwrap());
+        }
+    });
+}
+
 /// They are only seconds old, so they are recent as well as retained.
 #[test]
 fn a_late_subscriber_gets_large_retained_messages() {
@@ -161,7 +203,7 @@ fn a_late_subscriber_gets_large_retained_messages() {
         sleep(START + 7 * S - time()).await;
         receive(node.topic("map").subscribe_from(Start::Buffered), 5).await;
     };
-    assert!(run((VotingRole::Auto, 5 * MEGABYTE / 2), publish, receive).time < 3.0);
+    assert!(run(narrow_link(), (VotingRole::Auto, 5 * MEGABYTE / 2), publish, receive).time < 3.0);
 }
 
 /// Waits for so many numbered messages, without a gap.

@@ -96,7 +96,7 @@ impl Prober {
         host.routes = self.neighbours.routes(&host.traffic, now);
         self.neighbours.make_offers((&host.traffic, &host.routes), || node.seeds(), now, out);
         let stats = node.stats();
-        let losses = stats.repairs_sent + stats.packets_lost;
+        let losses = stats.repairs_sent + stats.packets_lost + node.limit_stats().packets_resent;
         self.black_holes.on_tick(&host.traffic, losses, now, out);
     }
 

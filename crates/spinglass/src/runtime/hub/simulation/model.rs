@@ -255,7 +255,7 @@ impl Model {
         self.expire(keep, first);
         if agent.is_none() {
             let mut linger = Linger::start(self.network.node(member), true, self.network.time);
-            self.run_while(|it| !linger.is_over(it.node(member), it.time));
+            self.run_while(|it| !linger.is_over(it.node(member), it.time, it.time));
             self.network.leave(member);
         }
     }

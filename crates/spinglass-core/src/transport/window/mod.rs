@@ -1,17 +1,21 @@
 //! The sending side of one path: what may leave now, what waits, and when to ask for an
 //! acknowledgment.
 
+mod backpressure;
+mod resend;
+
 use alloc::vec::Vec;
 use core::time::Duration;
 
-use super::bbr::{ACK_ALLOWANCE, Bbr, bytes_in, time_for};
+use super::bbr::{ACK_ALLOWANCE, Bbr, MILLION, bytes_in, time_for};
 use super::credit::{Class, CommonLoss, Credit};
 use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
-use super::queue::{FairQueue, FlowId, Limit, Queued};
+use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX};
+use super::unconfirmed::Unconfirmed;
 use crate::id::StreamId;
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort};
@@ -26,8 +30,20 @@ const REQUESTS_PER_WINDOW_MIN: u64 = 3;
 const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 /// The least wait before a request is repeated. It doubles up to [`REQUEST_INTERVAL`].
 const RETRY_MIN: Duration = Duration::from_millis(5);
+/// Beyond a local network, it is also the time that a datagram takes, up to this one.
+const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
+/// A path counts as congested for this time after packets have waited for it.
+const CONGESTION_TTL: Duration = Duration::from_secs(10);
+/// Its packets are listed in a request within this time, or within a quarter of a round trip.
+const LIST_INTERVAL: Duration = Duration::from_millis(100);
+/// Credit returns this many times as slowly while an acknowledgment is overdue.
+const OVERDUE_SLOWDOWN: u32 = 8;
 /// A path is silent if nothing was acknowledged for this time and four round trips.
 const SILENCE: Duration = Duration::from_secs(1);
+/// Its usual loss must also explain that with less than this chance, or so many requests have
+/// failed.
+const SILENCE_CHANCE_PPM: u64 = 100;
+const RETRIES_CERTAIN: u32 = 12;
 /// For how long packets wait for a silent path: its receiver may only be paused.
 const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
 /// A flow that needs this long to leave holds its publisher back.
@@ -43,10 +59,10 @@ const FLOWS_FULL: usize = 64;
 /// A flow that needs this long to leave, and has so many datagrams, is too long.
 const QUEUE_TIME: Duration = Duration::from_secs(2);
 const QUEUE_DATAGRAMS: u64 = 32;
-/// A reliable flow may have this many bytes at any rate: half of a path's limit.
-const RELIABLE_BYTES: u64 = 4 << 20;
 /// The time that a publisher has to stop, beside two round trips.
 const STOP_TIME: Duration = Duration::from_millis(250);
+/// The further time for which a burst may grow: its publisher's pace starts slowly.
+const BURST_TIME_MAX: Duration = Duration::from_secs(5);
 /// For how long a repair may wait, beside a round trip. Then another member is asked for it.
 const REPAIR_TIME: Duration = Duration::from_millis(200);
 /// For how long after the last data a receiver is asked whether its subscribers are still blocked.
@@ -55,7 +71,7 @@ const POLL_TIME: Duration = Duration::from_secs(10);
 /// The time after which a path that has carried data is forgotten.
 pub(super) const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
-const REPORTS_MAX: usize = 16;
+const REPORTS_MAX: usize = FLOWS_FULL;
 
 /// Data that has left.
 #[derive(Debug, Clone, Copy)]
@@ -93,6 +109,8 @@ pub(super) struct Window {
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
+    unconfirmed: Unconfirmed,
+    congested_until: Instant,
     /// Whether it has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
@@ -105,9 +123,13 @@ pub(super) struct Window {
     paced_until: Instant,
     /// Whether data waits for the pacer alone. Time that passes unused is then the host's delay.
     awaits_pacer: bool,
+    /// Whether a request waits for the pacer.
+    owes_request: bool,
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
     retries: u32,
     first_retry: Instant,
+    /// The share of recent requests that got no answer, apart from silences.
+    unanswered_ppm: u64,
     /// Whether the receiver knows the request. Released agents answer only the probe beside it.
     pub(super) has_acks: bool,
     /// The oldest first.
@@ -126,14 +148,18 @@ impl Window {
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
+            unconfirmed: Unconfirmed::new(datagram),
+            congested_until: Instant::START,
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
             latest_rtt: None,
             paced_until: Instant::START,
             awaits_pacer: false,
+            owes_request: false,
             retries: 0,
             first_retry: now,
+            unanswered_ppm: 0,
             has_acks: false,
             reports: Vec::new(),
             stream: None,
@@ -171,6 +197,10 @@ impl Window {
 
     pub(super) fn awaits_ack(&self) -> bool {
         self.flight.has_open_request()
+    }
+
+    pub(super) fn is_measuring(&self, now: Instant) -> bool {
+        self.awaits_ack() && now.since(self.flight.last_request()) < RTT_MAX
     }
 
     pub(super) fn is_new(&self) -> bool {
@@ -281,7 +311,19 @@ impl Window {
         self.awaits_pacer &= self.has_waiting_data();
         // A path that keeps up needs fewer samples.
         let parts = if has_waited { REQUESTS_PER_WINDOW } else { REQUESTS_PER_WINDOW_MIN };
-        self.is_request_due(Class::Essential, parts, now)
+        let is_due = self.is_request_due(Class::Essential, parts, now)
+            || self.unconfirmed(now).is_some_and(Unconfirmed::fill_request);
+        self.owes_request = is_due && self.link_free_at() > now + STEP_TIME && has_waited;
+        is_due && !self.owes_request
+    }
+
+    /// When the last data has passed the link. An earlier request would wait for it there, or be
+    /// dropped by a short queue.
+    fn link_free_at(&self) -> Instant {
+        match self.credit.is_local {
+            true => Instant::START,
+            false => self.paced_until.min(self.flight.last_sent() + ACK_ALLOWANCE),
+        }
     }
 
     /// Whether one in so many `parts` of the window has left since the last request, or so much of
@@ -300,12 +342,13 @@ impl Window {
     pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
         let is_poll = self.flight.unrequested() == 0;
         let blocked = self.blocked_reports(now).next().filter(|_| is_poll);
-        let is_hidden =
-            |id: &&FlowId| id.kind() == PacketKind::Spread && Some(id.stream) != self.stream;
-        let hidden = || self.queue.flows().map(|(id, _)| id).filter(is_hidden);
-        let waiting = hidden().nth(number as usize % (hidden().count() + 1)).map(|id| id.stream);
-        let stream = blocked.map(|report| report.stream).or(waiting).or(self.stream);
+        let forwarded = self.queue.flows().filter(|(id, _)| id.kind() == PacketKind::Spread);
+        let waiting = forwarded.map(|(id, _)| id.stream).take(FLOWS_FULL).chain(self.stream);
+        let reported = |id| self.reports.iter().position(|it| it.stream == id);
+        let waiting = waiting.min_by_key(|id| (self.flight.last_naming(*id), reported(*id)));
+        let stream = blocked.map(|report| report.stream).or(waiting);
         self.flight.on_request(number, stream, now);
+        self.owes_request = false;
         stream
     }
 
@@ -320,6 +363,7 @@ impl Window {
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
         (self.retries, self.has_acks) = (0, counts.is_some());
+        self.unconfirmed.relist(|number| self.flight.is_open(number));
         if let (Some(stream), Some((_, subtree))) = (sample.stream, counts) {
             self.reports.retain(|report| report.stream != stream);
             self.reports.drain(..self.reports.len().saturating_sub(REPORTS_MAX - 1));
@@ -339,6 +383,9 @@ impl Window {
             }
         }
         if !was_silent {
+            let outcomes = core::iter::repeat_n(MILLION, sample.unanswered).chain([0]);
+            self.unanswered_ppm =
+                outcomes.fold(self.unanswered_ppm, |mean, it| (15 * mean + it) / 16);
             // Gossip alone would only spoil the estimates for the next data.
             let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
             if self.has_data && (is_recent || self.has_waiting_data()) {
@@ -350,39 +397,58 @@ impl Window {
         // A receiver that was paused answers the old requests. After an outage or a restart it does
         // not, and would take old packets for new ones.
         let was_outage = sample.sent_at >= self.first_retry + SILENCE / 2;
+        if was_outage {
+            self.unconfirmed.expire(now);
+        }
         Some((sample, if was_outage { self.queue.expire(now, now) } else { 0 }))
     }
 
-    fn is_silent(&self, now: Instant) -> bool {
-        self.retries > 0 && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
+    pub(super) fn is_silent(&self, now: Instant) -> bool {
+        // The chance that loss alone has cost all these answers.
+        let chance = || {
+            (0..=self.retries.min(RETRIES_CERTAIN))
+                .fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION)
+        };
+        self.retries > 0
+            && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
+            && (self.retries >= RETRIES_CERTAIN || chance() < SILENCE_CHANCE_PPM)
     }
 
-    /// Adds a packet to the queue. Returns `false` if it is dropped.
+    /// Adds a packet to the queue. Returns how many are dropped.
     pub(super) fn push(
         &mut self,
         id: FlowId,
         port: Option<ReplyPort>,
         queued: Queued,
         Publisher { rtt, is_reliable }: Publisher,
-    ) -> bool {
+    ) -> u64 {
+        let is_covered = |it: &Unconfirmed| it.contains(id.stream, queued.sequence);
+        if id.kind() == PacketKind::Repair && self.unconfirmed(queued.since).is_some_and(is_covered)
+        {
+            return 0;
+        }
         let rate = self.bbr.bandwidth();
         let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
         let bytes =
-            bytes.max(if is_reliable { RELIABLE_BYTES } else { QUEUE_DATAGRAMS * self.datagram });
-        self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt })
+            bytes.max(if is_reliable { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
+        let burst_time = if self.credit.is_local { Duration::ZERO } else { BURST_TIME_MAX };
+        self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt, burst_time })
     }
 
     /// Begins a round, so much `time` after the last. Returns whether its state is still needed.
     pub(super) fn on_round(&mut self, time: Duration, common: &CommonLoss, now: Instant) -> bool {
         let window = if self.has_data { self.bbr.window() } else { 0 };
+        let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
-        let awaits_ack = self.awaits_ack() && now.since(self.flight.last_request()) < RTT_MAX;
         self.is_loss_common = common.is_high();
+        if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
+            self.congested_until = now + CONGESTION_TTL;
+        }
         self.gossip.expire(now);
         !self.gossip.is_empty()
             || match self.has_data {
                 true => now.since(self.last_sent()) < PATH_TTL,
-                false => !has_rested || awaits_ack,
+                false => !has_rested || self.is_measuring(now),
             }
     }
 
@@ -394,45 +460,37 @@ impl Window {
             false => (Instant::START, repairs - QUEUE_TIME),
         };
         self.directs.expire(directs);
+        self.unconfirmed.expire(match now < self.congested_until {
+            true if self.has_acks => forwarded,
+            true => now - SILENT_QUEUE_TIME,
+            false => now - (REQUEST_INTERVAL + 2 * self.rtt()),
+        });
         self.queue.expire(forwarded, repairs)
-    }
-
-    /// Whether a stream's packets wait here for long enough to keep the path busy.
-    pub(super) fn is_full(&self, stream: StreamId, now: Instant) -> bool {
-        let backlog = self.queue.backlog(&FlowId::new(stream, PacketKind::Spread));
-        let is_crowded = self.queue.flows().len() >= FLOWS_FULL && !stream.topic.is_for_all();
-        (backlog > bytes_in(FULL_TIME, self.bbr.bandwidth()) || is_crowded) && !self.is_silent(now)
-    }
-
-    fn fresh_reports(&self, now: Instant) -> impl DoubleEndedIterator<Item = &Report> {
-        let ttl = 2 * (REQUEST_INTERVAL + self.rtt());
-        self.reports.iter().filter(move |report| now.since(report.at) < ttl)
-    }
-
-    fn blocked_reports(&self, now: Instant) -> impl Iterator<Item = &Report> {
-        let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
-        self.fresh_reports(now).filter(move |report| is_recent && report.subtree.blocked > 0)
-    }
-
-    /// The receiver's report on a stream, or else its last one on a stream of the same sender.
-    pub(super) fn subtree(&self, stream: StreamId, now: Instant) -> Option<Subtree> {
-        let own = self.fresh_reports(now).find(|report| report.stream == stream);
-        let similar = || {
-            let mut latest = self.fresh_reports(now).rev();
-            latest.find(|it| it.stream.sender == stream.sender && !stream.topic.is_for_all())
-        };
-        own.or_else(similar).map(|report| report.subtree)
     }
 
     /// Whether nothing waits here, and no subscriber behind the receiver is blocked.
     pub(super) fn is_clear(&self, now: Instant) -> bool {
         !self.has_waiting_data()
+            && !self.owes_request
+            && self.unconfirmed(now).is_none()
             && self.gossip.is_empty()
             && self.blocked_reports(now).next().is_none()
     }
 
+    /// The least time between requests without data, so that they take little of a narrow link.
+    fn request_gap(&self) -> Duration {
+        match self.credit.is_local {
+            true => Duration::ZERO,
+            false => time_for(self.datagram, self.bbr.bandwidth()).min(REQUEST_GAP_MAX),
+        }
+    }
+
     /// The next step of a path that is not clear.
     pub(super) fn poll(&mut self, now: Instant) -> Step {
+        if self.owes_request {
+            let at = self.link_free_at();
+            return if at <= now { Step::Request } else { Step::Wait(at) };
+        }
         let mut ready = None;
         let mut lacks_credit = !self.has_waiting_data() && !self.gossip.is_empty();
         if self.has_waiting_data() {
@@ -452,31 +510,43 @@ impl Window {
         }
         self.awaits_pacer = ready.is_some();
         let is_open = self.flight.has_open_request();
+        let unconfirmed = self.unconfirmed(now);
+        // A backlog has requests of its own, and a repeated request lists packets anyway.
+        let lists = !self.has_waiting_data()
+            && self.retries == 0
+            && unconfirmed.is_some_and(|it| it.has_unlisted() || !is_open);
         let wait = match (is_open, self.has_waiting_data(), ready) {
+            _ if lists => LIST_INTERVAL.max(self.rtt() / 4),
             // Only the next rounds bring credit.
             _ if lacks_credit && self.flight.is_settled() => {
                 return Step::Wait(now + REQUEST_INTERVAL);
             }
             // On a full link, requests must not take the place of what waits.
-            _ if lacks_credit && (self.is_loss_common || !self.has_waiting_data()) => {
+            _ if lacks_credit
+                && (self.is_loss_common
+                    || !self.has_waiting_data()
+                    || self.flight.is_only_redundant()) =>
+            {
                 REQUEST_INTERVAL
             }
             (true, ..) => {
                 let rtt = self.bbr.smoothed_rtt().or(self.latest_rtt);
                 let first = rtt.map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
                 let backoff = first.max(RETRY_MIN) * (1 << self.retries.min(8));
-                backoff.min(REQUEST_INTERVAL)
+                backoff.clamp(self.request_gap(), REQUEST_INTERVAL)
             }
             // The window is full, or the last request may have overtaken the data.
             (false, true, None) => Duration::ZERO,
             // The publisher learns from these answers when it may go on.
-            (false, ..) if self.blocked_reports(now).next().is_some() => FULL_TIME / 2,
+            (false, ..) if self.blocked_reports(now).next().is_some() => {
+                (FULL_TIME / 2).max(self.request_gap())
+            }
             (false, ..) => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
         };
-        let due = self.flight.last_request() + wait;
+        let due = (self.flight.last_request() + wait).max(self.link_free_at());
         if due <= now {
             self.first_retry = if self.retries == 0 { now } else { self.first_retry };
-            self.retries += u32::from(is_open);
+            self.retries += u32::from(is_open && !lists);
             return Step::Request;
         }
         Step::Wait(ready.map_or(due, |ready| ready.min(due)))

@@ -1,0 +1,60 @@
+//! A path's part in backpressure: whether it is full, and the subscribers that lie behind it.
+
+use super::{FLOWS_FULL, FULL_TIME, POLL_TIME, REQUEST_INTERVAL, Report, Window};
+use crate::id::StreamId;
+use crate::time::Instant;
+use crate::transport::bbr::bytes_in;
+use crate::transport::{FlowId, Subtree};
+use crate::wire::frame::PacketKind;
+
+impl Window {
+    /// The size of a stream's next burst. It shares the window with the others that wait.
+    pub(in crate::transport) fn burst_bytes(&self, stream: StreamId) -> u64 {
+        let others = self.queue.flows().filter(|(id, _)| id.stream != stream);
+        let flows = if self.credit.is_local { 0 } else { others.count() as u64 };
+        (self.bbr.window() / (flows + 1)).max(self.datagram)
+    }
+
+    /// Whether a stream's packets wait here for long enough to keep the path busy.
+    fn is_full(&self, stream: StreamId, now: Instant) -> bool {
+        let backlog = self.queue.backlog(&FlowId::new(stream, PacketKind::Spread));
+        let is_crowded = self.queue.flows().len() >= FLOWS_FULL && !stream.topic.is_for_all();
+        (backlog > bytes_in(FULL_TIME, self.bbr.bandwidth()) || is_crowded) && !self.is_silent(now)
+    }
+
+    fn fresh_reports(&self, now: Instant) -> impl DoubleEndedIterator<Item = &Report> {
+        let ttl = 2 * (REQUEST_INTERVAL + self.rtt());
+        self.reports.iter().filter(move |report| now.since(report.at) < ttl)
+    }
+
+    pub(super) fn blocked_reports(&self, now: Instant) -> impl Iterator<Item = &Report> {
+        let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
+        self.fresh_reports(now).filter(move |report| is_recent && report.subtree.blocked > 0)
+    }
+
+    /// The subscribers that get a stream through the receiver, which can have no more than `most`.
+    ///
+    /// Without a fresh report, the last one on a stream of the same sender stands in. But a stream
+    /// that waits here may have more subscribers than that, and a request will soon ask for them.
+    pub(in crate::transport) fn subtree(
+        &self,
+        stream: StreamId,
+        most: u32,
+        now: Instant,
+    ) -> Subtree {
+        let is_similar =
+            |it: &&Report| it.stream.sender == stream.sender && !stream.topic.is_for_all();
+        let own =
+            self.reports.iter().find(|it| it.stream == stream && now.since(it.at) < POLL_TIME);
+        let fresh = self.fresh_reports(now).find(|it| it.stream == stream);
+        let fresh = fresh.or_else(|| self.fresh_reports(now).rfind(is_similar));
+        let is_waiting = self.queue.flow(&FlowId::new(stream, PacketKind::Spread)).is_some();
+        let counted = own.or_else(|| fresh.filter(|_| !is_waiting && most > 1));
+        let subscribers = counted.map_or(most, |it| it.subtree.subscribers.min(most));
+        let blocked = match self.is_full(stream, now) {
+            true => subscribers,
+            false => fresh.map_or(0, |it| it.subtree.blocked.min(subscribers)),
+        };
+        Subtree { subscribers, blocked }
+    }
+}
