@@ -3,6 +3,7 @@
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 
+use crate::backoff::Backoff;
 use crate::event::{Delivery, Input, Notice, Reject};
 use crate::ids::{Life, MemberId};
 use crate::journal::{Record, Saved};
@@ -53,6 +54,7 @@ pub struct Member {
     silence: Duration,
     /// The requests of others that have delayed this member's next one.
     joins_received: u32,
+    backoff: Backoff,
 }
 
 impl Member {
@@ -70,6 +72,7 @@ impl Member {
         Self {
             silence: settings.silence,
             joins_received: 0,
+            backoff: Backoff::default(),
             protocol: Protocol::restore(own, settings, saved),
             out: Outbox::default(),
             due: [None; Timer::ALL.len()],
@@ -89,6 +92,7 @@ impl Member {
     /// # Errors
     /// The input is of no use.
     pub fn handle(&mut self, now: Duration, input: Input) -> Result<(), Reject> {
+        self.back_off(now);
         // Hosts' timers are late, often by a millisecond, which is as long as a pause between log
         // messages.
         if self.due(Timer::Pace).take_if(|due| *due <= now).is_some() {
@@ -136,10 +140,18 @@ impl Member {
         self.set_timers(now);
     }
 
-    /// Lengthens the waits of the settings as far as these round trips need it. Timers that run
-    /// stay as they are.
+    /// Lengthens the waits of the settings as far as these round trips need it, and further while
+    /// they expire without progress. Timers that run stay as they are.
     pub fn set_round_trips(&mut self, round_trips: RoundTrips) {
-        self.protocol.set_round_trips(round_trips);
+        self.backoff.measured = round_trips;
+        self.protocol.set_round_trips(self.backoff.round_trips());
+    }
+
+    fn back_off(&mut self, now: Duration) {
+        self.backoff.update(self.protocol.awaits_others().then(|| self.protocol.committed()), now);
+        if self.backoff.round_trips() != self.protocol.round_trips() {
+            self.protocol.set_round_trips(self.backoff.round_trips());
+        }
     }
 
     /// Asks which members would answer an [`Input::Recall`], without changing anything. Each call
@@ -203,7 +215,12 @@ impl Member {
 
     /// The next message to send.
     pub fn poll_message(&mut self) -> Option<(To, Message)> {
-        self.out.messages.pop_front()
+        loop {
+            let (to, mut message) = self.out.messages.pop_front()?;
+            if self.backoff.trim(to, &mut message.body, self.protocol.settings().idle_beat) {
+                return Some((to, message));
+            }
+        }
     }
 
     /// The next notification for the host.

@@ -84,7 +84,7 @@ pub(crate) struct Eligible {
     pub(crate) is_movable: bool,
     /// Whether it is a lost keeper that may return. It is chosen only for lack of another member.
     pub(crate) is_lost: bool,
-    /// Whether it is an absent keeper that must not be replaced yet.
+    /// Whether it is a keeper that must not be replaced yet for its absence or its lag.
     pub(crate) is_excused: bool,
     /// `None` in a group without profiles, where each member counts as a machine.
     pub(crate) profile: Option<Profile>,

@@ -4,6 +4,9 @@ use core::time::Duration;
 
 use crate::settings::Settings;
 
+/// The round trips by which a keeper may lag. Its replacement and its return take four commits.
+const LAG_ROUND_TRIPS: u32 = 16;
+
 /// The times after which answers are overdue, as the host has measured them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
@@ -12,16 +15,18 @@ pub struct RoundTrips {
     pub leader: Duration,
     /// For the nearest keepers, other than the leader, that make a quorum.
     pub quorum: Duration,
+    /// For the farthest keeper.
+    pub farthest: Duration,
 }
 
 impl RoundTrips {
-    /// The times for the leader and for a quorum.
+    /// The times for the leader, for a quorum, and for the farthest keeper.
     #[must_use]
-    pub const fn new(leader: Duration, quorum: Duration) -> Self {
-        Self { leader, quorum }
+    pub const fn new(leader: Duration, quorum: Duration, farthest: Duration) -> Self {
+        Self { leader, quorum, farthest }
     }
 
-    /// The longer of the two.
+    /// The longer of those for the leader and for a quorum, which a commit waits for.
     #[must_use]
     pub fn longest(self) -> Duration {
         self.leader.max(self.quorum)
@@ -40,6 +45,8 @@ pub(crate) struct Timeouts {
     pub(crate) claim_wait: Duration,
     /// The time between two checks of the members by the leader.
     pub(crate) sweep: Duration,
+    /// The sweeps in a row at which a keeper must lag before it is replaced.
+    pub(crate) lagging_sweeps: u8,
     pub(crate) join_every: Duration,
     pub(crate) state_wait: Duration,
     pub(crate) want_every: Duration,
@@ -47,9 +54,14 @@ pub(crate) struct Timeouts {
 
 impl Timeouts {
     pub(crate) fn new(settings: &Settings, round_trips: RoundTrips) -> Self {
-        let (RoundTrips { leader, quorum }, longest) = (round_trips, round_trips.longest());
+        let (RoundTrips { leader, quorum, farthest }, longest) =
+            (round_trips, round_trips.longest());
         // A heartbeat and its repair. A path's delay alone does not widen the pauses between them.
         let idle_silence = settings.idle_silence.max(settings.idle_beat + leader.saturating_mul(2));
+        // A keeper may miss two.
+        let sweep = settings.idle_beat.max(longest);
+        let lagging_sweeps =
+            farthest.saturating_mul(LAG_ROUND_TRIPS).as_nanos() / sweep.as_nanos().max(1);
         Self {
             round_trips,
             // A message to the leader, its entry, and one repair.
@@ -59,8 +71,10 @@ impl Timeouts {
             patience: settings.patience.max(longest.saturating_mul(6)),
             claim_spread: settings.claim_spread.max(quorum),
             claim_wait: settings.claim_wait.max(quorum.saturating_mul(2)),
-            // A keeper may miss two.
-            sweep: settings.idle_beat.max(longest),
+            sweep,
+            lagging_sweeps: u8::try_from(lagging_sweeps)
+                .unwrap_or(u8::MAX)
+                .min(settings.absent_beats / 2),
             join_every: settings.join_every.max(longest),
             state_wait: settings.state_wait.max(longest.saturating_mul(6)),
             want_every: settings.want_every.max(longest),

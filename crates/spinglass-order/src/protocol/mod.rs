@@ -414,6 +414,11 @@ impl Protocol {
         &self.timeouts
     }
 
+    /// Whether it waits for a leader, a commit or an answer.
+    pub(crate) fn awaits_others(&self) -> bool {
+        !self.has_leader || self.is_asking || self.needs_state() || self.log.uncommitted() > 0
+    }
+
     pub(crate) fn set_round_trips(&mut self, round_trips: RoundTrips) {
         self.timeouts = Timeouts::new(&self.settings, round_trips);
     }

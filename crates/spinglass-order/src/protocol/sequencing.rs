@@ -54,6 +54,8 @@ pub(super) struct Progress {
     committed: Index,
     /// Sweeps since it was last heard.
     pub(super) missed: u8,
+    /// Sweeps in a row at which it was unheard or behind, as far as they are tolerated.
+    pub(super) lagged: u8,
 }
 
 /// Log messages that may leave without a pause while little happens: for each of two messages in a
@@ -400,6 +402,9 @@ impl Protocol {
             let initial = Progress { missed: MISSED_INITIALLY, ..Progress::default() };
             let progress = sequencer.progress.entry(life).or_insert(initial);
             progress.missed = progress.missed.saturating_add(1);
+            let lags = progress.missed > MISSED_INITIALLY || progress.held < sequencer.mark;
+            let lagged = if lags { progress.lagged.saturating_add(1) } else { 0 };
+            progress.lagged = lagged.min(self.timeouts.lagging_sweeps);
         }
     }
 

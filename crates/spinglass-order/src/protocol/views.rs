@@ -127,10 +127,11 @@ impl Protocol {
     fn eligible(&self, member: &Member, sequencer: &Sequencer) -> Option<Eligible> {
         let profile = if self.profiles.is_some() { Some(self.profile(member)?) } else { None };
         let is_active = self.is_active(member, sequencer);
-        let is_excused = member.is_keeper
-            && !is_active
-            && self.keeps_vote(member)
-            && !self.is_overdue(member, sequencer);
+        let is_expected =
+            !is_active && self.keeps_vote(member) && !self.is_overdue(member, sequencer);
+        let lagged = sequencer.progress.get(&member.life).map_or(0, |progress| progress.lagged);
+        let is_in_time = lagged < self.timeouts.lagging_sweeps && !self.is_lost(member, sequencer);
+        let is_excused = member.is_keeper && (is_expected || is_in_time);
         let is_listed = self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member));
         Some(Eligible {
             seat: member.seat,

@@ -35,6 +35,8 @@ pub(super) struct Reading {
 /// The members that one member waits for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Peers {
+    /// Whether it has yet to join. The keepers may then be anywhere.
+    is_outside: bool,
     leader: Option<MemberId>,
     /// The other keepers, and how many of them make a quorum with this member.
     keepers: Vec<MemberId>,
@@ -86,12 +88,13 @@ impl RoundTripMeter {
 impl Peers {
     fn of(protocol: &Protocol) -> Self {
         if !protocol.is_inside() {
-            return Self::default();
+            return Self { is_outside: true, ..Self::default() };
         }
         let (roster, own) = (protocol.latest(), protocol.own());
         let leader = roster.opened.1;
         let keepers = roster.keepers().map(|keeper| keeper.life);
         Self {
+            is_outside: false,
             leader: (leader != own).then(|| core_id(leader)),
             keepers: keepers.filter(|life| ![own, leader].contains(life)).map(core_id).collect(),
             needed: roster.keepers().count() / 2 + usize::from(!roster.is_keeper(own)),
@@ -112,7 +115,12 @@ impl Peers {
         let mut keepers: Vec<Duration> = self.keepers.iter().map(timeout).collect();
         keepers.sort_unstable();
         let leader = self.leader.as_ref().map(timeout).unwrap_or_default();
+        let farthest = if self.is_outside {
+            node.longest_rtt()
+        } else {
+            keepers.iter().copied().fold(leader, Ord::max)
+        };
         let quorum = keepers.into_iter().take(self.needed).next_back().unwrap_or(leader);
-        (RoundTrips::new(leader, quorum), all().all(|member| node.rtt(*member).is_some()))
+        (RoundTrips::new(leader, quorum, farthest), all().all(|member| node.rtt(*member).is_some()))
     }
 }

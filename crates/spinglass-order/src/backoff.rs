@@ -1,0 +1,128 @@
+//! Exponential backoff of a member's timeouts, and of what its heartbeats repeat.
+//!
+//! Probes measure a path, but messages also wait for its window and for their repair. On a full
+//! link, timeouts of a few round trips would expire again and again, and the repeated requests and
+//! elections would keep it full.
+
+use core::time::Duration;
+
+use crate::ids::{Index, Reach};
+use crate::message::{Append, Body, Held, To};
+use crate::timeouts::RoundTrips;
+
+/// A round trip counts as at least this part of the time for which the member has waited.
+const WAIT_PART: u32 = 4;
+/// That is at most so many measured ones, so a local network keeps the waits of its settings.
+const FACTOR_MAX: u32 = 32;
+const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
+/// After the wait it falls this many times as slowly as time passes. Else the next leader would be
+/// given up like the last one.
+const DECAY_PART: u32 = 16;
+
+#[derive(Debug, Default)]
+pub(crate) struct Backoff {
+    pub(crate) measured: RoundTrips,
+    /// The least round trip, and when it was computed.
+    least: Duration,
+    updated: Duration,
+    /// The commit index at which the member waits, and since when.
+    wait: Option<(Index, Duration)>,
+    /// The end of the last entries that it has sent as the leader, and when it did.
+    appended: Option<(Reach, Duration)>,
+    /// Its last acknowledgment as a follower, and when that was sent.
+    acknowledged: Option<((To, Held), Duration)>,
+}
+
+impl Backoff {
+    /// `waits_at` is the commit index, if the member waits for others.
+    pub(crate) fn update(&mut self, waits_at: Option<Index>, now: Duration) {
+        self.wait.take_if(|(index, _)| Some(*index) != waits_at);
+        self.wait = self.wait.or_else(|| Some((waits_at?, now)));
+        let waited = self.wait.map_or(Duration::ZERO, |(_, since)| now.saturating_sub(since));
+        let elapsed = now.saturating_sub(core::mem::replace(&mut self.updated, now));
+        let most = self.measured.farthest.saturating_mul(FACTOR_MAX).min(ROUND_TRIP_MAX);
+        self.least =
+            self.least.saturating_sub(elapsed / DECAY_PART).max(waited / WAIT_PART).min(most);
+    }
+
+    pub(crate) fn round_trips(&self) -> RoundTrips {
+        let RoundTrips { leader, quorum, farthest } = self.measured;
+        RoundTrips::new(leader.max(self.least), quorum.max(self.least), farthest.max(self.least))
+    }
+
+    /// Leaves out what is still on its way: the entries of a heartbeat, or a repeated answer to
+    /// one. Returns whether anything is left to send.
+    pub(crate) fn trim(&mut self, to: To, body: &mut Body, idle_beat: Duration) -> bool {
+        let (timeout, now) = (self.round_trips().longest().saturating_mul(2), self.updated);
+        match body {
+            Body::Append(Append { slice, .. }) => {
+                if !is_due(&mut self.appended, slice.last(), timeout, now) {
+                    slice.before = slice.last();
+                    slice.entries.clear();
+                }
+                true
+            }
+            // The leader must hear it between two sweeps.
+            Body::Held(held) => {
+                is_due(&mut self.acknowledged, (to, *held), timeout.min(idle_beat / 2), now)
+            }
+            _ => true,
+        }
+    }
+}
+
+/// Whether a value differs from the `last` one, or that has timed out. It then takes its place.
+fn is_due<T: PartialEq>(
+    last: &mut Option<(T, Duration)>,
+    value: T,
+    timeout: Duration,
+    now: Duration,
+) -> bool {
+    last.take_if(|(last, at)| *last != value || now.saturating_sub(*at) >= timeout);
+    let is_due = last.is_none();
+    last.get_or_insert((value, now));
+    is_due
+}
+
+#[cfg(test)]
+mod tests {
+    use alloc::vec;
+    use alloc::vec::Vec;
+
+    use super::*;
+    use crate::entry::{Entry, Kind, Slice};
+    use crate::ids::{Seat, Term};
+
+    const MS: Duration = Duration::from_millis(1);
+
+    fn on_path(ms: u32) -> Backoff {
+        Backoff { measured: RoundTrips::new(MS * ms, MS * ms, MS * ms), ..Backoff::default() }
+    }
+
+    #[test]
+    fn timeouts_grow_during_a_wait_and_shrink_slowly_once_entries_commit() {
+        let round_trips = |mut backoff: Backoff| {
+            [(0, 0), (0, 2_000), (0, 8_000), (1, 16_000), (2, 32_000)].map(|(committed, ms)| {
+                backoff.update(Some(Index(committed)), MS * ms);
+                backoff.round_trips().leader.as_millis()
+            })
+        };
+        assert_eq!(round_trips(on_path(80)), [80, 500, 1_000, 500, 80]);
+        assert_eq!(round_trips(on_path(1)), [1, 32, 32, 1, 1]);
+    }
+
+    #[test]
+    fn heartbeats_repeat_their_entries_once_in_two_round_trips() {
+        let (mut backoff, epoch) = (on_path(200), Term(1));
+        let entries = vec![Entry { epoch, kind: Kind::Run { seat: Seat(0), until: 1 } }];
+        let slice = Slice { before: Reach { epoch, index: Index(7) }, entries };
+        let has_entries = |beat: &u32| {
+            backoff.update(None, MS * 100 * *beat);
+            let mut body = Body::Append(Append { epoch, settled: Index(7), slice: slice.clone() });
+            assert!(backoff.trim(To::All, &mut body, 1_000 * MS));
+            assert!(matches!(&body, Body::Append(it) if it.slice.last() == slice.last()));
+            matches!(body, Body::Append(it) if it.slice == slice)
+        };
+        assert_eq!((0..10).filter(has_entries).collect::<Vec<_>>(), [0, 4, 8]);
+    }
+}
