@@ -19,8 +19,10 @@ const ACK_SEGMENTS: u32 = 2;
 pub(super) const SHARED_BITMAP_BYTES: usize = 16;
 const RTO_MIN: Duration = Duration::from_millis(25);
 const RTO_INITIAL: Duration = Duration::from_millis(50);
-/// Timeouts double up to this, unless round trips take longer.
-const BACKOFF_MAX: Duration = Duration::from_millis(500);
+/// Timeouts double so often, and up to this time or three of the shortest round trips. Others may
+/// include seconds in which the path was full.
+const DOUBLINGS_MAX: u32 = 4;
+const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// A segment is lost once a packet that was sent this many later has arrived. On a path that has
 /// reordered packets, only the time counts, as in RFC 8985.
 const REORDERING: u64 = 3;
@@ -165,9 +167,16 @@ impl Channel {
         self.rtt
     }
 
+    /// Takes the path's round trip, unless it has one.
+    pub(crate) fn learn_rtt(&mut self, of_path: impl FnOnce() -> Option<Rtt>) {
+        self.rtt = self.rtt.or_else(of_path);
+    }
+
     fn rto(&self) -> Duration {
         let rto = self.rtt.map_or(RTO_INITIAL, retransmission_timeout);
-        (rto * (1 << self.timeouts.saturating_sub(1).min(8))).min(BACKOFF_MAX.max(rto))
+        let shortest = self.rtt.map_or(Duration::ZERO, |rtt| rtt.min());
+        (rto * (1 << self.timeouts.saturating_sub(1).min(DOUBLINGS_MAX)))
+            .min(BACKOFF_MAX.max(3 * shortest))
     }
 
     /// Takes a packet, and returns the messages that it completes.
@@ -219,6 +228,10 @@ impl Channel {
         while self.sent.front().is_some_and(|(_, state)| *state == State::Acknowledged) {
             self.sent.pop_front();
             self.first += 1;
+        }
+        if self.sent.is_empty() {
+            // The echo of a needless copy may come only with the next message, much later.
+            self.timed.clear();
         }
         if has_progressed {
             (self.timeouts, self.timer, self.waiting_since) = (0, now, now);
@@ -311,5 +324,28 @@ impl Channel {
         let has_window = self.sent.len() < self.limits.window;
         let send = recheck.or_else(|| self.send_at.filter(|_| has_window));
         [timeout, send, self.ack_at].into_iter().flatten().min()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LIMITS: Limits = Limits { window: 8, message_bytes: 1_000, header_bytes: 50 };
+
+    #[test]
+    fn the_late_echo_of_a_needless_copy_is_no_round_trip() {
+        let at = |ms| Instant::START + Duration::from_millis(ms);
+        let poll = |channel: &mut Channel, ms| channel.poll(1_000, &mut 1_000, at(ms)).unwrap();
+        let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, None, at(0)));
+        near.push(0, (vec![0; 4], Bytes::new()), false, at(0));
+        let (first, copy) = (poll(&mut near, 0), poll(&mut near, 50));
+        far.receive(first, at(40)).unwrap();
+        near.receive(poll(&mut far, 40), at(80)).unwrap();
+        far.receive(copy, at(90)).unwrap();
+        let _lost = poll(&mut far, 90);
+        far.push(0, (vec![0; 4], Bytes::new()), false, at(9_000));
+        near.receive(poll(&mut far, 9_000), at(9_040)).unwrap();
+        assert_eq!(near.rtt().unwrap().smoothed(), Duration::from_millis(80));
     }
 }

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use bytes::Bytes;
 use spinglass_core::rules::Action;
+use spinglass_core::transport::Rtt;
 use spinglass_core::{Instant, MemberId, Prng};
 
 use super::channel::Channel;
@@ -20,6 +21,8 @@ pub(super) struct Cx<'a> {
     pub(super) packet_bytes: usize,
     /// Whether the rules allow a member an action.
     pub(super) allows: &'a dyn Fn(MemberId, &Action<'_>) -> bool,
+    /// The round trip to a member, if it has been measured.
+    pub(super) rtt: &'a dyn Fn(MemberId) -> Option<Rtt>,
     /// The bytes that the path to a member takes now, from a connection with so many in flight.
     pub(super) room: &'a dyn Fn(Remote, usize) -> usize,
     /// Set if a connection waits for that. The host then polls again once there may be more.
@@ -31,6 +34,7 @@ pub(super) struct Cx<'a> {
 impl Cx<'_> {
     /// Sends a channel's packets, with this kind, connection and token.
     pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: (Kind, u64, u64)) {
+        channel.learn_rtt(|| (self.rtt)(to.0));
         let mut room = (self.room)(to, channel.in_flight());
         let (kind, connection, token) = header;
         while let Some(body) = channel.poll(self.packet_bytes, &mut room, self.now) {

@@ -193,6 +193,7 @@ impl Service {
             now: now.monotonic,
             packet_bytes: node.direct_bytes_max(),
             allows: &allows,
+            rtt: &|member| node.rtt(member),
             room: &room,
             is_blocked: false,
             out: Vec::new(),

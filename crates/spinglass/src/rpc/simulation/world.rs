@@ -189,6 +189,7 @@ impl World {
             now,
             packet_bytes: PACKET_BYTES,
             allows: &|_, _| true,
+            rtt: &|_| None,
             room: &|_, in_flight| if is_blocked { 0 } else { ROOM_BYTES.saturating_sub(in_flight) },
             is_blocked: false,
             out: Vec::new(),
