@@ -108,7 +108,13 @@ impl Store {
 
     /// Founds a group, unless another agent does so first.
     async fn found(&self, topic: &Group, key: &str) -> Result<Option<Ordered>, StoreError> {
-        let Locked::Held(lock) = self.lock(key, true, None).await? else { return Ok(None) };
+        // Each turn at the lock takes several commits, so others do not wait for theirs.
+        let locked = tokio::select! {
+            biased;
+            locked = self.lock(key, true, None) => locked?,
+            exists = self.until_exists(key) => return exists.map(|()| None),
+        };
+        let Locked::Held(lock) = locked else { return Ok(None) };
         let mut group = None;
         if self.get(key).await?.is_none() {
             group = Some(retry_join(|| group_of(topic, Founders::of(1)).join()).await?);
@@ -116,6 +122,16 @@ impl Store {
         }
         lock.release(false).await?;
         Ok(group)
+    }
+
+    async fn until_exists(&self, key: &str) -> Result<(), StoreError> {
+        let mut watch = self.watch(key, None);
+        loop {
+            watch.next().await?;
+            if self.get(key).await?.is_some() {
+                return Ok(());
+            }
+        }
     }
 
     /// Has a member that nobody admits found its group, unless one answers it now. Other founders
