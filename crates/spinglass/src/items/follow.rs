@@ -16,7 +16,12 @@ pub(super) const CONTROL_TOPIC: &str = "&items";
 const LINGER_MS: u64 = 600_000;
 /// For this long after its last use, a topic is not given up for another: writes may need repairs.
 const BUSY_MS: u64 = 15_000;
+/// The first interval between hellos. It doubles up to this part of a discovery.
 const HELLO_INTERVAL_MS: u64 = 500;
+const HELLO_PART: u64 = 4;
+/// A congested link delays a discovery for this long at most. By then, holders have also announced
+/// their digests five times unasked.
+const CONGESTION_DELAY_MAX_MS: u64 = 30_000;
 /// The round trips in which a subscription becomes known and a hello is answered, with repairs.
 const DISCOVERY_ROUND_TRIPS: u32 = 16;
 
@@ -69,6 +74,8 @@ struct Follow {
     lease: Lease,
     used_at: u64,
     since: u64,
+    /// The time by which congestion has moved `since`.
+    delay_ms: u64,
     /// The time that its discovery needs on the slowest path that was seen meanwhile.
     path_ms: u64,
     hello_at: u64,
@@ -128,6 +135,7 @@ impl Follows {
             lease: Arc::new(pattern.clone()),
             used_at: now_ms,
             since,
+            delay_ms: 0,
             path_ms,
             hello_at: now_ms,
             _task: start(),
@@ -192,7 +200,10 @@ impl Follows {
     /// Starts the discoveries that are under way again, since their answers may be late or lost.
     pub(super) fn restart_discovery(&mut self, now_ms: u64) {
         for follow in self.follows.values_mut() {
-            if !follow.is_discovered(self.reach, now_ms) {
+            if !follow.is_discovered(self.reach, now_ms)
+                && follow.delay_ms < CONGESTION_DELAY_MAX_MS
+            {
+                follow.delay_ms += now_ms.saturating_sub(follow.since);
                 // Further hellos would add to the congestion.
                 (follow.since, follow.hello_at) = (now_ms, now_ms + HELLO_INTERVAL_MS / 2);
             }
@@ -206,7 +217,7 @@ impl Follows {
         let mut unused = Vec::new();
         for (pattern, follow) in &mut self.follows {
             if was_apart {
-                follow.since = now;
+                (follow.since, follow.delay_ms) = (now, 0);
             }
             if Arc::strong_count(&follow.lease) > 1 || replica.publishes(pattern.as_str()) {
                 follow.used_at = now;
@@ -223,7 +234,9 @@ impl Follows {
         let is_due =
             |it: &Follow| (it.hello_at..it.since + self.reach.discovery_ms()).contains(&now_ms);
         let follow = self.follows.values_mut().find(|it| is_due(it))?;
-        follow.hello_at = now_ms + HELLO_INTERVAL_MS;
+        let age = now_ms.saturating_sub(follow.since) + follow.delay_ms;
+        follow.hello_at =
+            now_ms + age.clamp(HELLO_INTERVAL_MS, self.reach.discovery_ms() / HELLO_PART);
         Some(Pattern::clone(&follow.lease))
     }
 }
@@ -243,6 +256,7 @@ mod tests {
                 lease: Arc::clone(&lease),
                 used_at: 0,
                 since: 0,
+                delay_ms: 0,
                 path_ms: 0,
                 hello_at: 0,
                 _task: Scoped::spawn(async {}),

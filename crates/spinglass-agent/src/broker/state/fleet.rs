@@ -15,6 +15,8 @@ use crate::broker::{Message, Refusal};
 const HEARTBEAT_TICKS: u64 = 20;
 const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
+/// All agents receive each heartbeat. So the fast interval grows with their number, from this one.
+const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was heard within this many ticks.
 const REACHABLE_TICKS: u64 = 60;
 /// Without receivers the multicast is slow. So an isolated agent does not make publishers wait for
@@ -85,7 +87,9 @@ impl State {
         self.count_agents();
         self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
         let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
-        if self.ticks < met_tick + NEW_TICKS || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
+        let fast = FAST_HEARTBEAT_TICKS * (self.stats.agents / FAST_AGENTS).next_power_of_two();
+        let is_fast = self.ticks < met_tick + NEW_TICKS && self.ticks.is_multiple_of(fast);
+        if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
             let pending =
                 self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
             let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);

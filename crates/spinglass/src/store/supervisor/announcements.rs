@@ -16,6 +16,9 @@ const GAP: Duration = Duration::from_millis(190);
 /// The interval of a query: at first, and once it has gone on for a while.
 const QUERY_EVERY: Duration = Duration::from_millis(290);
 const SLOW_QUERY_EVERY: Duration = Duration::from_millis(990);
+/// All agents receive each beacon. So the interval at which an agent repeats one grows with their
+/// number, by this time each, as in RTCP. It ends at [`SLOW_QUERY_EVERY`].
+const REPEAT_GAP_EACH: Duration = Duration::from_millis(80);
 /// The interval of the leader's beacon.
 pub(super) const LEADER_EVERY: Duration = Duration::from_secs(4);
 /// The interval of calls and answers for released agents.
@@ -28,6 +31,8 @@ pub(super) struct Announcer {
     last: Option<(Instant, Beacon)>,
     /// Whether a beacon is due as soon as the gap allows.
     is_due: bool,
+    /// Whether an agent waits for it that acts soon if it gets no answer.
+    is_urgent: bool,
     /// When this agent's present query began, or begins.
     query_since: Option<Instant>,
     /// When another agent last asked the keepers, whose answers all agents receive.
@@ -62,6 +67,8 @@ impl Supervisor {
             Query::Keepers => is_keeper,
             Query::All => is_keeper || self.copy.is_some() || is_sampled(),
         };
+        self.announcer.is_urgent |=
+            beacon.is_leaving || beacon.is_candidate && self.known.is_some();
         self.announcer.asked_at = Some(Instant::now());
     }
 
@@ -88,11 +95,13 @@ impl Supervisor {
     fn query(&mut self) -> Query {
         let leadership = self.member.as_ref().and_then(|it| it.leadership.as_ref());
         let is_urgent = self.is_candidate || self.inquiry.is_some() || self.handover.is_some();
-        let query = if is_urgent || self.is_probing() {
+        // Programs come and go, and each answer reaches the whole fleet.
+        let is_bystander = !self.options.is_agent && self.options.role == VotingRole::Client;
+        let query = if is_urgent || self.is_probing() && !is_bystander {
             Query::All
         } else if let Some(leadership) = leadership {
             leadership.query
-        } else if self.is_searching() {
+        } else if self.is_searching() || self.is_probing() {
             Query::Keepers
         } else {
             Query::None
@@ -162,13 +171,15 @@ impl Supervisor {
             .as_ref()
             .is_some_and(|(_, it)| it.stage != Stage::Outside && was(it) != was(&beacon));
         let answers = self.answers_released(&beacon);
+        let gap = self.gap_before(&beacon);
         let announcer = &mut self.announcer;
         announcer.is_due = (announcer.is_due || answers) && self.fleet.size > 1;
-        if announcer.is_due && (age >= GAP || answers) {
+        if announcer.is_due && (age >= gap || answers) {
             // A beacon that is lost is sent again when it is asked for.
             let revision = self.route.borrow().report.revision.0;
             drop(self.beacons.try_publish(Beacon { revision, ..beacon.clone() }.encode()));
             (announcer.last, announcer.is_due) = (Some((Instant::now(), beacon)), false);
+            announcer.is_urgent = false;
             self.call_released();
         }
         if answers {
@@ -178,6 +189,18 @@ impl Supervisor {
         if listens != self.listener.is_some() {
             self.listener = listens.then(|| self.control.subscribe());
         }
+    }
+
+    /// The least time between the last beacon and this one.
+    fn gap_before(&self, beacon: &Beacon) -> Duration {
+        let Announcer { last, is_urgent, .. } = &self.announcer;
+        let is_awaited =
+            *is_urgent || beacon.is_candidate || beacon.is_leaving || beacon.leader.is_some();
+        if is_awaited || last.as_ref().is_none_or(|(_, last)| last != beacon) {
+            return GAP;
+        }
+        let agents = u32::try_from(self.fleet.size).unwrap_or(u32::MAX);
+        REPEAT_GAP_EACH.saturating_mul(agents).clamp(GAP, SLOW_QUERY_EVERY)
     }
 
     /// Whether a released agent's call must be answered, so that it founds no store.
