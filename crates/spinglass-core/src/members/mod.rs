@@ -273,6 +273,14 @@ impl Members {
         }
     }
 
+    /// Notes that the member at an address has verified packets of a sender, and so has its record.
+    pub(crate) fn confirm_introduction(&mut self, to: SocketAddr, sender: MemberId) {
+        let position = self.introduction_position(Some(to), sender).ok();
+        if let Some((_, backoff)) = position.and_then(|it| self.introductions.get_mut(it)) {
+            backoff.confirm();
+        }
+    }
+
     /// Whether any other member has answered this one since it started.
     pub(crate) const fn was_answered(&self) -> bool {
         self.was_answered

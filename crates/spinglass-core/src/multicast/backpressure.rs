@@ -11,9 +11,10 @@ use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::keep::TAIL_ROUNDS;
+use super::keep::{KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::request_backoff::is_local;
+use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
@@ -47,6 +48,9 @@ pub(super) struct Upstream {
     forwarded: u64,
     /// The last round in which missing packets were probably still on their way.
     pub(super) awaited_round: u32,
+    /// Until when packets that have been missing for long are still expected: here, or by the
+    /// subscribers if this is the stream's sender.
+    pub(super) late_until: u32,
 }
 
 const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
@@ -124,8 +128,21 @@ impl Multicast {
         if self.pace.is_fixed() || cx.paths.windows().is_none_or(|windows| windows.are_clear()) {
             return false;
         }
+        if self.is_light_and_awaited(topic, cx) {
+            return false;
+        }
         let below = self.count_below(&self.key(&self.own_id(topic), self.next_own(topic)), cx);
         below.blocked > below.subscribers / 2
+    }
+
+    /// Whether a topic of the store has one packet at most to send, and none waits for a path.
+    /// Other topics' backlog must not hold that back.
+    fn is_light_and_awaited(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
+        let mut flows = cx.paths.windows().into_iter().flat_map(|windows| windows.flows());
+        !topic.is_for_all()
+            && self.skips_stale(topic)
+            && self.senders.get(&topic).is_some_and(|it| it.waiting() <= self.packet_bytes)
+            && flows.all(|(_, flow, _)| flow.stream != self.own_id(topic))
     }
 
     /// The size limit of this member's next burst on a topic: that of its median subscriber's path.
@@ -158,7 +175,7 @@ impl Multicast {
     /// The subscribers that get a stream through this member.
     pub(crate) fn subtree(&self, id: StreamId, cx: &mut Cx<'_>) -> Subtree {
         let Some(stream) = self.streams.get(&id) else {
-            return Subtree { subscribers: u32::MAX, blocked: 0 };
+            return Subtree::UNKNOWN;
         };
         let below = self.count_below(&stream.key(stream.high().saturating_sub(1)), cx);
         // A pattern counts while the topic's text is on its way. Else nothing would hold the
@@ -258,9 +275,28 @@ impl Multicast {
         run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
     }
 
+    /// Notes that a missing packet has come. If it has taken long over a link, the stream's other
+    /// missing packets may take as long.
+    pub(super) fn on_hole_filled(&mut self, id: StreamId, hole: &Hole, cx: &Cx<'_>) {
+        let is_late =
+            cx.now.since(hole.since) >= self.config.round * self.config.give_up_rounds_min.into();
+        if is_late
+            && self.may_wait_for(id.sender, cx)
+            && let Some(stream) = self.streams.peek_mut(&id)
+        {
+            stream.upstream.late_until = self.round.saturating_add(KEPT_GIVE_UP_ROUNDS);
+        }
+    }
+
+    /// Whether a sender is not local, and its packets are awaited while they are on their way.
+    fn may_wait_for(&self, sender: MemberId, cx: &Cx<'_>) -> bool {
+        self.may_wait_for_queues()
+            && cx.members.address_of(sender).is_some_and(|address| !is_local(address, cx))
+    }
+
     /// Whether a packet that is on its way is awaited beyond `give_up_rounds_max`. A user who has
     /// lowered that wants gaps instead.
-    const fn may_wait_for_queues(&self) -> bool {
+    pub(super) const fn may_wait_for_queues(&self) -> bool {
         self.config.give_up_rounds_max >= GIVE_UP_ROUNDS_MAX
     }
 
@@ -304,16 +340,13 @@ impl Multicast {
             .streams
             .active()
             .filter(|it| round.saturating_sub(TAIL_ROUNDS) < it.upstream.long_until);
-        let is_remote = |sender: &MemberId| {
-            self.may_wait_for_queues()
-                && cx.members.address_of(*sender).is_some_and(|address| !is_local(address, cx))
-        };
         let delayed: BTreeSet<MemberId> =
-            delayed.map(|it| it.id.sender).filter(is_remote).collect();
+            delayed.map(|it| it.id.sender).filter(|it| self.may_wait_for(*it, cx)).collect();
         for stream in self.streams.active_mut().filter(|it| it.has_holes()) {
             let upstream = stream.upstream;
             let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
-            if is_queued || upstream.delays(round) || stream.backs_off() {
+            let is_late = round < upstream.late_until && !upstream.has_dropped(round);
+            if is_queued || is_late || upstream.delays(round) || stream.backs_off() {
                 // Its repairs take longer, too.
                 stream.slept(1);
             }
@@ -323,8 +356,9 @@ impl Multicast {
             }
             // A packet that was old when a parent skipped it was lost in an outage.
             let oldest = stream.holes().first_key_value();
-            if is_queued
-                && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
+            if is_late
+                || is_queued
+                    && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
             {
                 stream.upstream.awaited_round = round;
             }

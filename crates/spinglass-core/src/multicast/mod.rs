@@ -409,12 +409,17 @@ impl Multicast {
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
         let is_link_lossy = cx.paths.windows().is_some_and(|it| it.lose_much());
+        let is_link_congested = self.may_wait_for_queues()
+            && (self.is_link_full
+                || cx.paths.windows().is_some_and(|it| it.has_congested_link(cx.now)));
         let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.active_mut() {
             let mut lost = 0;
-            if stream.has_holes() {
+            if stream.has_holes()
+                && !(is_link_congested && stream.awaits_retained(round, QUEUED_ROUNDS_MAX))
+            {
                 let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
                 let queued =
                     if stream.upstream.awaited_round == round { QUEUED_ROUNDS_MAX } else { 0 };
@@ -446,6 +451,10 @@ impl Multicast {
                 false => u64::MAX,
             };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
+            let mut longest = longest;
+            if is_link_congested && id.sender == own && round < stream.upstream.late_until {
+                (longest, stream.upstream.awaited_round) = (longest.max(QUEUED_ROUNDS_MAX), round);
+            }
             let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
             let released = stream.release(round, holding, |sequence, load| {

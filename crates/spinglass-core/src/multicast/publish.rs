@@ -185,11 +185,18 @@ impl Multicast {
         self.queue.stalled_bytes(topic).is_some()
     }
 
+    /// Whether a topic is urgent, or of the store.
+    fn is_awaited(&self, topic: TopicId) -> bool {
+        topic.is_for_all() || self.skips_stale(topic)
+    }
+
     /// Checks that the queue has room for a message. The error is the limit.
     pub(crate) fn check_room(&self, topic: TopicId, bytes: usize) -> Result<(), usize> {
-        let reserve = if topic.is_for_all() { self.urgent_bytes_max() } else { 0 };
-        let limit = self.queue_bytes_max() + reserve;
         let waiting = self.queue.stalled_bytes(topic).unwrap_or_else(|| self.shared_waiting());
+        let mut limit = self.queue_bytes_max();
+        if waiting + bytes > limit && self.is_awaited(topic) {
+            limit += self.urgent_bytes_max();
+        }
         if waiting > 0 && waiting + bytes > limit { Err(limit) } else { Ok(()) }
     }
 
@@ -357,8 +364,7 @@ impl Multicast {
     /// Sends a few packets that others wait for to a second representative of a zone, if its head
     /// has stopped answering. Repair would take a round trip more, for each step of an election.
     fn bypass_unresponsive(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
-        let is_awaited = id.topic.is_for_all() || self.skips_stale(id.topic);
-        if !is_awaited || until - start > BYPASS_PACKETS_MAX {
+        if !self.is_awaited(id.topic) || until - start > BYPASS_PACKETS_MAX {
             return;
         }
         let unresponsive = cx.paths.unresponsive(cx.now);

@@ -239,12 +239,18 @@ impl Multicast {
         cx.stats.packets_received += 1;
         candidate.trace(cx);
         let is_kept = age > TAIL_ROUNDS || accepted.filled.is_some_and(|hole| hole.is_kept);
+        accepted.filled.iter().for_each(|hole| self.on_hole_filled(id, hole, cx));
         let arrival = self.note_arrival(*via, accepted, candidate.from, cx);
         if !is_kept {
             self.pace.note(id.sender, packet.bytes.len(), arrival, round);
         }
         if *via == Via::Repair {
             self.catch_up.note(packet.bytes.len());
+            if !cx.paths.is_local(candidate.source)
+                && let Some(stream) = self.streams.peek_mut(&id)
+            {
+                stream.request_credit.on_repair();
+            }
             self.note_answer(candidate.from, cx);
         }
         if *via == Via::Repair && !is_kept {

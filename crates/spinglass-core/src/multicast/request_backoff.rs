@@ -19,6 +19,39 @@ const FREE_REQUESTS: u8 = 3;
 const WAIT_PART: u32 = 3;
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
+/// The requests for a stream that need no answer, and the rounds in which one of them returns.
+const CREDIT_INITIAL: u32 = 8;
+const CREDIT_ROUNDS: u32 = 5;
+/// Each repair earns so many more, up to the second number.
+const CREDIT_PER_REPAIR: u16 = 4;
+const CREDIT_MAX: u16 = 256;
+
+/// Clocks the requests for a stream by its repairs. Else a stream that lacks many packets would be
+/// requested far faster than a link brings them.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct RequestCredit {
+    earned: u16,
+    /// The round from which it has all of its initial credit again.
+    spent_until: u32,
+}
+
+impl RequestCredit {
+    const fn has_any(self, round: u32) -> bool {
+        self.earned > 0 || self.spent_until.saturating_sub(round) < CREDIT_INITIAL * CREDIT_ROUNDS
+    }
+
+    fn spend(&mut self, round: u32) {
+        match self.earned.checked_sub(1) {
+            Some(left) => self.earned = left,
+            None => self.spent_until = self.spent_until.max(round).saturating_add(CREDIT_ROUNDS),
+        }
+    }
+
+    pub(super) fn on_repair(&mut self) {
+        self.earned = (self.earned + CREDIT_PER_REPAIR).min(CREDIT_MAX);
+    }
+}
+
 /// The requests for one packet over paths that are not local.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Backoff {
@@ -65,6 +98,11 @@ impl Multicast {
         let Some(stream) = self.streams.peek_mut(&id).filter(|_| !is_local) else {
             return falling.into();
         };
+        // Packets that others only claim need no credit, or a liar could use it up.
+        let needs_credit = falling.first().is_some_and(|it| stream.holes().contains_key(it));
+        if needs_credit && !stream.request_credit.has_any(self.round) {
+            return Vec::new();
+        }
         let timeout = rtt.map_or_else(|| cx.paths.longest(), |rtt| rtt.expected()) / 4 * 5;
         // A packet that a link has lost is missing in the whole region, whose head fetches it.
         let defers = !is_near && {
@@ -97,6 +135,9 @@ impl Multicast {
         };
         let mut admitted: Vec<u64> = falling.iter().rev().copied().filter(is_admitted).collect();
         admitted.reverse();
+        if needs_credit && !admitted.is_empty() {
+            stream.request_credit.spend(self.round);
+        }
         admitted
     }
 }

@@ -25,6 +25,7 @@ use super::packet::PacketHeader;
 use super::positions::Position;
 use super::rating_change::RatingChange;
 use super::replay::Suspended;
+use super::request_backoff::RequestCredit;
 use super::slabs::Slabs;
 use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot};
 use super::streams::Class;
@@ -81,6 +82,7 @@ pub(super) struct Stream {
     pub(super) credit: usize,
     pub(super) tail: Tail,
     pub(super) upstream: Upstream,
+    pub(super) request_credit: RequestCredit,
     pub(super) class: Class,
     packet_bytes: usize,
     /// Its load, as its newest packet says.
@@ -143,6 +145,7 @@ impl Stream {
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             upstream: Upstream::default(),
+            request_credit: RequestCredit::default(),
             class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,
@@ -638,6 +641,15 @@ impl Stream {
             round.saturating_sub(hole.since_round) >= patience
         };
         self.give_up_while(old)
+    }
+
+    /// Whether the oldest missing packet is retained, and the last progress is younger than so many
+    /// rounds.
+    pub(super) fn awaits_retained(&self, round: u32, rounds: u32) -> bool {
+        self.holes.first_key_value().is_some_and(|(first, hole)| {
+            let progress = hole.since_round.max(self.fetched_round);
+            self.is_retained(*first) && round.saturating_sub(progress) < rounds
+        })
     }
 
     /// Whether the sender still retains a packet for later subscribers.

@@ -140,20 +140,19 @@ impl Node {
     pub(super) fn post_direct(
         &mut self,
         to: SocketAddr,
-        frame: Vec<u8>,
+        mut frame: Vec<u8>,
         has_waited: bool,
         now: Instant,
     ) {
         let sent = Sent { bytes: frame_cost(&frame), stream: None, has_waited };
         // A new path is measured before a burst makes a queue on it.
         let needs_request = windows!(self).is_new(to) | windows!(self).on_sent(to, sent, now);
+        // Written at once: the request covers what was counted before it, and no more. A flooded
+        // member names its port beside the request alone.
+        let limit = if self.reply_port.is_some() { 0 } else { self.introduced_bytes_max() };
+        let request = needs_request.then(|| self.attach_ack_request(to, limit, now, &mut frame));
         self.outbox.add(Route::to(to), Content::Frames { bytes: frame, asks: false });
-        if needs_request {
-            // Written at once: the request covers what was counted before it, and no more.
-            let mut bytes = Vec::new();
-            self.write_ack_request(to, now, &mut bytes);
-            self.outbox.add(Route::to(to), Content::Frames { bytes, asks: true });
-        }
+        request.flatten().into_iter().for_each(|request| self.outbox.add(Route::to(to), request));
     }
 
     /// The next direct datagram that has arrived. Recordings leave this call out.

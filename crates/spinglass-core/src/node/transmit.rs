@@ -107,14 +107,11 @@ impl Node {
         buffer: &mut Vec<u8>,
     ) {
         let bytes = cost(buffer.len() - start);
-        if !self.path_table.windows_mut().is_some_and(|it| it.on_gossip(path, bytes, now)) {
-            return;
-        }
-        let end = buffer.len();
-        self.write_ack_request(to, now, buffer);
-        if buffer.len() > self.control_bytes_max() {
-            let bytes = buffer.split_off(end);
-            self.outbox.add_first(Route::to(to), Content::Frames { bytes, asks: true });
+        if self.path_table.windows_mut().is_some_and(|it| it.on_gossip(path, bytes, now))
+            && let Some(request) =
+                self.attach_ack_request(to, self.control_bytes_max(), now, buffer)
+        {
+            self.outbox.add_first(Route::to(to), request);
         }
     }
 

@@ -1,5 +1,6 @@
 //! A node's part in its paths: acknowledgments, and measurements for the layers above it.
 
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -11,8 +12,10 @@ use crate::multicast::{Candidate, Cx};
 use crate::node::origin::Peer;
 use crate::table::{TableRow, ZonePath};
 use crate::time::{Instant, Now};
-use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, cost};
+use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, Subtree, cost};
+use crate::wire::frame::PacketKind;
 use crate::wire::frame::types::Frame;
+use crate::wire::outbox::Content;
 
 impl Node {
     /// Probes the path to a member, if its address is known and it was not measured in the last
@@ -35,6 +38,12 @@ impl Node {
     #[must_use]
     pub fn longest_rtt(&self) -> Duration {
         self.path_table.longest()
+    }
+
+    /// Whether many paths beyond the local network lose over a quarter of their round trips.
+    #[must_use]
+    pub fn has_lossy_link(&self) -> bool {
+        self.path_table.windows().is_some_and(|windows| windows.has_lossy_link())
     }
 
     /// Probes a representative of each zone in [`zone_paths`](Self::zone_paths), as far as the
@@ -87,6 +96,35 @@ impl Node {
             + windows.unconfirmed_streams().filter(|it| it.sender == self.id()).count()
     }
 
+    /// The most bytes of this member's packets that have yet to leave for one member that answers.
+    /// Topics whose subscribers [fetch what they miss](Self::skip_stale) do not count.
+    #[must_use]
+    pub fn queued_bytes(&self, now: Instant) -> usize {
+        let Some(windows) = self.path_table.windows() else { return 0 };
+        let mut bytes = BTreeMap::<SocketAddr, usize>::new();
+        for (to, id, flow) in windows.flows() {
+            let is_own = id.stream.sender == self.id() && id.kind() == PacketKind::Spread;
+            if is_own && !self.multicast.skips_stale(id.stream.topic) && windows.answers(to, now) {
+                *bytes.entry(to).or_default() += flow.bytes() as usize;
+            }
+        }
+        bytes.into_values().max().unwrap_or(0)
+    }
+
+    /// Adds a request for an acknowledgment to the frames in `buffer`. If they would exceed
+    /// `limit`, returns it as a message of its own.
+    pub(super) fn attach_ack_request(
+        &mut self,
+        to: SocketAddr,
+        limit: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Content> {
+        let end = buffer.len();
+        self.write_ack_request(to, now, buffer);
+        (buffer.len() > limit).then(|| Content::Frames { bytes: buffer.split_off(end), asks: true })
+    }
+
     pub(super) fn write_ack_request(&mut self, to: SocketAddr, now: Instant, buffer: &mut Vec<u8>) {
         let request = windows!(self).on_request(to, now);
         self.path_table.find_local(to);
@@ -133,6 +171,10 @@ impl Node {
         let Ack { number, received, subtree, is_busy, .. } = *ack;
         self.members.note_answer(from.address);
         if let Some(windows) = self.path_table.windows_mut() {
+            let named = windows.named_stream(from.address, number);
+            if let Some(stream) = named.filter(|_| subtree != Subtree::UNKNOWN) {
+                self.members.confirm_introduction(from.address, stream.sender);
+            }
             windows.resend(from.address, number, &ack.missing, now);
         }
         self.on_ack(from, Answer { number, counts: Some((received, subtree)), is_busy }, now);

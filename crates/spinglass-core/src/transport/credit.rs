@@ -14,8 +14,10 @@ use core::time::Duration;
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
 
-/// The rate at which a path regains its initial credit, in bytes per second.
-const TRICKLE_RATE: u64 = 512;
+/// The seconds in which a path regains its initial credit.
+const TRICKLE_SECONDS: u64 = 8;
+/// The interval at which one of a member's paths in debt may send a datagram, while little is lost.
+const PERSIST_INTERVAL: Duration = Duration::from_millis(300);
 /// The time constant with which spare credit and the common loss fade.
 const MEMORY: Duration = Duration::from_secs(2);
 /// The common loss is computed as if so many further bytes had arrived: a few say nothing.
@@ -66,6 +68,10 @@ pub(super) struct Credit {
     /// In bytes. A debt is at most one datagram, so that a path soon recovers.
     essential: i64,
     redundant: i64,
+    /// Its share of the time in debt, since it last sent despite that.
+    persisted: Duration,
+    /// Bytes of introductions: before the next datagram, and since the last acknowledgment.
+    introduced: (u64, u64),
     datagram: u64,
     min_rtt: Duration,
     /// The redundant bytes of the last sample with a loss, and all of its bytes.
@@ -84,6 +90,8 @@ impl Credit {
         let mut credit = Self {
             essential: 0,
             redundant: 0,
+            persisted: Duration::ZERO,
+            introduced: (0, 0),
             datagram,
             min_rtt: Duration::MAX,
             last_loss,
@@ -126,6 +134,15 @@ impl Credit {
     pub(super) fn spend(&mut self, class: Class, bytes: u64) {
         self.is_forgiven |= self.essential > Class::Essential.initial_credit().cast_signed();
         self.add(class, -bytes.cast_signed());
+        let introduced = core::mem::take(&mut self.introduced.0);
+        self.add(Class::Essential, -introduced.cast_signed());
+        self.introduced.1 += introduced;
+    }
+
+    /// Counts the records that precede a packet. They are paid for with it: else they could use up
+    /// its credit, and be due again before there is more.
+    pub(super) const fn on_introduction(&mut self, bytes: u64) {
+        self.introduced.0 += bytes;
     }
 
     pub(super) const fn is_granted(&self) -> bool {
@@ -140,8 +157,15 @@ impl Credit {
     }
 
     /// Takes an acknowledgment, whose loss the classes share by their bytes. Unless `is_exact`, it
-    /// includes the loss of the way back, and twice as much is tolerated.
-    pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
+    /// includes the loss of the way back, and twice as much is tolerated. Redundant gossip yields
+    /// on a path that `is_contended`.
+    pub(super) fn on_ack(
+        &mut self,
+        sample: &Sample,
+        is_exact: bool,
+        is_contended: bool,
+        common: &CommonLoss,
+    ) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
         self.min_rtt = self.min_rtt.min(sample.rtt);
         let is_queued = sample.rtt > self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX;
@@ -168,13 +192,28 @@ impl Credit {
             } else {
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
             };
-            let yields = class == Class::Redundant && is_queued;
+            let yields = class == Class::Redundant && (is_queued || is_contended);
             self.add(class, if yields { earned.min(sent.cast_signed() / 2) } else { earned });
+        }
+        // The receiver does not count introductions. They have arrived if all else has.
+        let introduced = core::mem::take(&mut self.introduced.1);
+        if delivered >= acknowledged {
+            self.add(Class::Essential, introduced.cast_signed());
         }
         // One lost burst must not stop a path for seconds. As TCP after a timeout, it goes on with
         // one datagram once nothing is in flight.
         if self.essential <= 0 && sample.in_flight == 0 && core::mem::take(&mut self.is_forgiven) {
             self.essential = 1;
+        }
+    }
+
+    /// Lets time pass for a path whose data waits for credit. As with TCP's persist timer, it sends
+    /// a datagram now and then at any debt, which lost urgent ones could otherwise renew for ever.
+    pub(super) fn persist(&mut self, time: Duration, common: &CommonLoss) {
+        let micros = common.free(time.as_micros() as u64, Class::Essential) / common.starved.max(1);
+        self.persisted += Duration::from_micros(micros);
+        if self.persisted >= PERSIST_INTERVAL {
+            (self.essential, self.persisted) = (1, Duration::ZERO);
         }
     }
 
@@ -184,7 +223,8 @@ impl Credit {
         let mut has_rested = true;
         for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
             let most = class.initial_credit();
-            let [initial, rate] = [most, TRICKLE_RATE].map(|bytes| common.shared(bytes, class));
+            let [initial, rate] =
+                [most, most / TRICKLE_SECONDS].map(|bytes| common.shared(bytes, class));
             let kept = common.free(most + window, class);
             let account = self.account(class);
             let missing = u64::try_from(initial.cast_signed() - *account).unwrap_or(0);
@@ -206,6 +246,8 @@ pub(super) struct CommonLoss {
     overdue: u64,
     /// The number of those paths, as of the last round, and of all that were added since.
     paths: u64,
+    /// Those whose data waits for credit.
+    starved: u64,
 }
 
 impl CommonLoss {
@@ -221,8 +263,8 @@ impl CommonLoss {
         self.overdue = overdue.map(|bytes| bytes.min(OVERDUE_BYTES_MAX)).sum();
     }
 
-    pub(super) const fn set_paths(&mut self, paths: u64) {
-        self.paths = paths;
+    pub(super) const fn set_paths(&mut self, paths: u64, starved: u64) {
+        (self.paths, self.starved) = (paths, starved);
     }
 
     pub(super) const fn add_path(&mut self) {
@@ -246,10 +288,10 @@ impl CommonLoss {
     }
 
     /// The part of some credit that a path gets without an acknowledgment. It falls between the
-    /// tolerated loss and twice that.
+    /// tolerated loss and half as much again.
     fn free(&self, bytes: u64, class: Class) -> u64 {
         let tolerated = class.tolerated_loss();
-        let percent = (2 * tolerated).saturating_sub(self.percent()) * 100 / tolerated;
+        let percent = (tolerated * 3 / 2).saturating_sub(self.percent()) * 200 / tolerated;
         bytes * percent.clamp(FREE_PERCENT_MIN, 100) / 100
     }
 
@@ -264,4 +306,36 @@ impl CommonLoss {
 fn faded(bytes: u64, time: Duration) -> u64 {
     let [time, memory] = [time.min(MEMORY), MEMORY].map(|it| it.as_millis() as u64);
     bytes.saturating_mul(time).div_ceil(memory)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ROUND: Duration = Duration::from_millis(100);
+
+    #[test]
+    fn paths_in_debt_share_a_few_datagrams_a_second() {
+        let sent_in_six_seconds = |starved| {
+            let common = CommonLoss { paths: 32, starved, ..CommonLoss::default() };
+            let mut credit = Credit::new(1_200, &common);
+            let may_send = |_: &u32| {
+                credit.spend(Class::Essential, 1_200);
+                credit.persist(ROUND, &common);
+                credit.available(Class::Essential) > 0
+            };
+            (0..60).filter(may_send).count()
+        };
+        assert_eq!([1, 4].map(sent_in_six_seconds), [20, 5]);
+    }
+
+    #[test]
+    fn an_introduction_leaves_the_credit_for_its_packet() {
+        let mut credit = Credit::new(1_200, &CommonLoss::default());
+        credit.spend(Class::Essential, credit.available(Class::Essential) - 300);
+        credit.on_introduction(330);
+        assert!(credit.available(Class::Essential) > 0);
+        credit.spend(Class::Essential, 100);
+        assert_eq!(credit.available(Class::Essential), 0);
+    }
 }

@@ -178,6 +178,10 @@ impl Flight {
         self.requests.iter().rposition(|request| request.stream == Some(stream))
     }
 
+    pub(super) fn named_stream(&self, number: u64) -> Option<StreamId> {
+        self.requests.iter().find(|request| request.number == number)?.stream
+    }
+
     pub(super) fn is_open(&self, number: u64) -> bool {
         self.requests.iter().any(|request| request.number == number)
     }

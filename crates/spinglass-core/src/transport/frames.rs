@@ -94,6 +94,11 @@ pub(crate) struct Subtree {
     pub(crate) blocked: u32,
 }
 
+impl Subtree {
+    /// The answer of a member that has no packet of the stream.
+    pub(crate) const UNKNOWN: Self = Self { subscribers: u32::MAX, blocked: 0 };
+}
+
 // Both skip further bytes, which later versions may add.
 
 impl AckRequest {

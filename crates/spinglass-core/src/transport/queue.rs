@@ -90,6 +90,10 @@ pub(crate) struct Flow {
 }
 
 impl Flow {
+    pub(crate) const fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     /// The first packets, up to the one that reaches so many bytes.
     pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> {
         let mut total = 0;
@@ -126,6 +130,8 @@ pub(super) struct FairQueue {
     /// The stream whose turn was last, by `is_usual` and lane.
     last: BTreeMap<(bool, Lane), StreamId>,
     was_repair: bool,
+    /// New flows whose first turn comes before the others, as in FQ-CoDel (RFC 8290).
+    expedited: VecDeque<FlowId>,
 }
 
 impl FairQueue {
@@ -153,6 +159,14 @@ impl FairQueue {
 
     pub(super) fn is_dropping(&self, id: &FlowId) -> bool {
         self.flow(id).is_some_and(|flow| flow.is_dropping)
+    }
+
+    /// Gives the next turn to a flow that is about to be added.
+    pub(super) fn expedite(&mut self, id: FlowId) {
+        if id.is_usual && !self.flows.contains_key(&id) {
+            self.expedited.retain(|it| self.flows.contains_key(it));
+            self.expedited.push_back(id);
+        }
     }
 
     /// Adds a packet, unless it waits already. Returns how many are dropped.
@@ -222,7 +236,10 @@ impl FairQueue {
             true => [Lane::Resent, Lane::Forwarded, Lane::Repair],
             false => [Lane::Resent, Lane::Repair, Lane::Forwarded],
         };
-        lanes.into_iter().find_map(|lane| self.next_of(is_usual, lane))
+        let expedited = self.expedited.iter().find(|it| is_usual && self.flows.contains_key(it));
+        expedited
+            .copied()
+            .or_else(|| lanes.into_iter().find_map(|lane| self.next_of(is_usual, lane)))
     }
 
     fn next_of(&self, is_usual: bool, lane: Lane) -> Option<FlowId> {
@@ -238,7 +255,7 @@ impl FairQueue {
 
     /// Removes a flow's first packets, which ends its turn.
     pub(super) fn pop(&mut self, id: FlowId, count: usize, mut sent: impl FnMut(Queued)) {
-        let Some(flow) = self.flows.get_mut(&id) else { return };
+        let Some(flow) = self.flows.get_mut(&id).filter(|_| count > 0) else { return };
         for queued in flow.packets.drain(..count) {
             let bytes = cost(queued.packet.len());
             (flow.bytes, self.bytes) = (flow.bytes - bytes, self.bytes - bytes);
@@ -247,8 +264,12 @@ impl FairQueue {
         if flow.packets.is_empty() {
             self.flows.remove(&id);
         }
-        self.last.insert((id.is_usual, id.lane), id.stream);
-        self.was_repair = id.lane == Lane::Repair;
+        if let Some(position) = self.expedited.iter().position(|it| *it == id) {
+            self.expedited.remove(position);
+        } else {
+            self.last.insert((id.is_usual, id.lane), id.stream);
+            self.was_repair = id.lane == Lane::Repair;
+        }
     }
 
     /// Drops forwarded packets and repairs that were added before these times. Returns how many.

@@ -12,7 +12,7 @@ use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
-use super::window::{PATH_TTL, Publisher, Sent, Step, Window};
+use super::window::{ABSENCE, PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
@@ -134,9 +134,10 @@ impl Windows {
     /// Drops what has waited for too long. Returns whether any state is left.
     pub(super) fn on_round(&mut self, now: Instant) -> bool {
         let time = now.since(self.last_round.replace(now).unwrap_or(now));
-        self.common.on_round(time, self.windows.values().map(|window| window.overdue(now)));
-        self.common
-            .set_paths(self.windows.values().filter(|it| !it.credit.is_local).count() as u64);
+        let remote = self.windows.values().filter(|it| it.shares_link(now));
+        self.common.on_round(time, remote.clone().map(|window| window.overdue(now)));
+        let starved = remote.clone().filter(|it| it.is_starved()).count();
+        self.common.set_paths(remote.count() as u64, starved as u64);
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
@@ -230,9 +231,9 @@ impl Windows {
         self.window(to, now).on_sent(sent, now)
     }
 
-    /// Counts the records that precede data. No acknowledgment returns their credit.
+    /// Counts the records that precede data.
     pub(crate) fn on_introduction(&mut self, to: SocketAddr, bytes: u64) {
-        self.windows.entry(to).and_modify(|window| window.credit.spend(Class::Essential, bytes));
+        self.windows.entry(to).and_modify(|window| window.credit.on_introduction(bytes));
     }
 
     /// Lets packets wait for a path.
@@ -367,6 +368,11 @@ impl Windows {
         Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
     }
 
+    /// The stream that an open request names.
+    pub(crate) fn named_stream(&self, to: SocketAddr, number: u64) -> Option<StreamId> {
+        self.get(to)?.flight.named_stream(number)
+    }
+
     /// Takes an acknowledgment. Returns when its request was sent.
     pub(super) fn on_ack(
         &mut self,
@@ -391,6 +397,26 @@ impl Windows {
     /// Whether the paths that are not local lose so much that announcements may be held back.
     pub(crate) fn lose_much(&self) -> bool {
         self.common.is_notable()
+    }
+
+    /// Whether a path that is not local is congested, and still answers.
+    pub(crate) fn has_congested_link(&self, now: Instant) -> bool {
+        self.windows
+            .values()
+            .any(|it| !it.credit.is_local && it.is_congested(now) && it.answers(now))
+    }
+
+    /// Whether a quarter of the paths that answer, and are not local, are lossy.
+    pub(crate) fn has_lossy_link(&self) -> bool {
+        let now = self.last_round.unwrap_or_default();
+        let is_recent =
+            |window: &Window| now.since(window.last_ack()) < ABSENCE && window.answers(now);
+        let remote = self.windows.values().filter(|it| !it.credit.is_local && is_recent(it));
+        4 * remote.clone().filter(|it| it.is_lossy()).count() >= remote.count().max(1)
+    }
+
+    pub(crate) fn answers(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.answers(now))
     }
 
     pub(crate) fn burst_bytes(&self, to: SocketAddr, stream: StreamId) -> Option<u64> {

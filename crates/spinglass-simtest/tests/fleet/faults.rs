@@ -11,10 +11,7 @@ use tokio::sync::mpsc;
 use crate::dice::{self, chance, seconds};
 use crate::fleet::Fleet;
 use crate::member::Kind;
-use crate::plan::{Faults, PROGRAMS_MAX};
-
-/// The short-lived programs of one run.
-const SHORT_LIVED_MAX: usize = 30;
+use crate::plan::{Faults, PROGRAMS_MAX, SHORT_LIVED_MAX};
 
 type Fault = fn(Rc<Fleet>) -> Pin<Box<dyn Future<Output = ()>>>;
 

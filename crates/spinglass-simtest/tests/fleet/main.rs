@@ -113,6 +113,16 @@ fn every_promise_holds_at_a_high_random_loss() {
     assert!(report.unexpected().next().is_none(), "{report}");
 }
 
+/// Their fleets would fill a link of 256 to 450 kbit/s even without topics. They stay congested if
+/// requests are repeated without backoff, or if a path in debt sends nothing.
+#[test]
+fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
+    let options = Options { is_logged: false, is_thorough: true };
+    for report in for_each([30, 103, 136].into_iter(), |seed| run::run(seed, options)) {
+        assert!(!report.fails_for_issue(68), "{report}");
+    }
+}
+
 /// Both members of an ordered topic leave it at the same time, and one publishes again.
 #[test]
 fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {

@@ -8,6 +8,8 @@ use crate::dice::{self, chance, count, scaled, seconds, sometimes};
 /// The limit on streams, names or rows, where it is tiny.
 pub(crate) const TINY_LIMIT: usize = 8;
 pub(crate) const PROGRAMS_MAX: usize = 4;
+/// The short-lived programs of one run.
+pub(crate) const SHORT_LIVED_MAX: usize = 30;
 pub(crate) const RETAINED_MESSAGES: usize = 3;
 /// The number of messages in a burst of MQTT, and their size.
 pub(crate) const MQTT_BURST: (usize, usize) = (300, 16 << 10);
@@ -183,7 +185,14 @@ impl Plan {
         light * LIGHT_RATE * self.members() as f64 / self.capacity()
     }
 
-    /// The same with the messages of topics.
+    /// The same with as many short-lived programs as may run at once.
+    pub(crate) fn peak_idle_utilization(&self) -> f64 {
+        let added = if self.faults.churn { SHORT_LIVED_MAX } else { 0 };
+        let members = (self.members() + added).min(self.machines * (1 + PROGRAMS_MAX));
+        self.idle_utilization() * members as f64 / self.members() as f64
+    }
+
+    /// The [idle share](Self::idle_utilization) with the messages of topics.
     pub(crate) fn utilization(&self) -> f64 {
         let published = self.features.topics.map_or(0.0, |load| load.rate);
         self.idle_utilization() + published * self.copies() / self.capacity()

@@ -244,6 +244,12 @@ impl Report {
         self.findings.iter().any(|finding| self.is_known(finding, exclusion))
     }
 
+    /// Whether it has a finding that no exclusion of another issue covers.
+    pub(crate) fn fails_for_issue(&self, issue: u32) -> bool {
+        let others = || EXCLUSIONS.iter().filter(|it| it.issue != issue);
+        self.findings.iter().any(|finding| !others().any(|it| self.is_known(finding, it)))
+    }
+
     /// The name of the known cause of a finding.
     fn cause(&self, finding: &Finding) -> Option<&'static str> {
         let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));

@@ -3,6 +3,7 @@
 //! the console all read this list.
 
 pub(crate) mod limits;
+pub(crate) mod link;
 pub(crate) mod mismatch;
 
 use std::collections::BTreeMap;

@@ -10,6 +10,7 @@ use spinglass_core::{MemberId, Node as CoreNode};
 
 use crate::alarms::Alarm;
 use crate::alarms::limits::{LimitAlarms, Usage};
+use crate::alarms::link::LinkAlarm;
 use crate::env::sleep;
 use crate::node::Shared;
 
@@ -30,6 +31,7 @@ const CLOCKS: &str = "clocks";
 struct PeerStatus {
     hears_nobody: bool,
     is_clock_disputed: bool,
+    has_lossy_link: bool,
     usage: Usage,
     /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
@@ -46,6 +48,7 @@ struct PeerStatus {
 /// Checks once a second until the node is gone.
 pub(crate) async fn watch(shared: Arc<Shared>) {
     let (mut revision, mut limits) = (None, LimitAlarms::default());
+    let mut link = LinkAlarm::default();
     loop {
         sleep(CHECK_EVERY).await;
         let known = revision;
@@ -53,6 +56,7 @@ pub(crate) async fn watch(shared: Arc<Shared>) {
         revision = Some(status.revision);
         status.update_alarms(&shared);
         limits.update(&status.usage, &shared.alarms);
+        link.update(status.has_lossy_link, &shared.alarms);
     }
 }
 
@@ -61,6 +65,7 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
     PeerStatus {
         hears_nobody: node.hears_nobody(),
         is_clock_disputed: node.is_clock_disputed(),
+        has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
         twin: node.twin().map(|address| (address, node.lives_elsewhere().is_some())),
         others: node.member_count().saturating_sub(1),

@@ -447,7 +447,8 @@ impl Node {
     /// rounds to repair their losses, leaves the fleet and stops.
     ///
     /// # Errors
-    /// Not everything could be sent within five seconds; the node has stopped all the same.
+    /// Not everything could be sent within five seconds, perhaps only to subscribers behind a slow
+    /// link; the node has stopped all the same.
     pub async fn close(self) -> Result<(), Unsent> {
         self.close_within(CLOSE_DEADLINE).await
     }

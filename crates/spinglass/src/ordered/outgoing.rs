@@ -20,6 +20,8 @@ const BYTES_MAX: usize = 8 << 20;
 /// come, so that it probes for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
 const CAPACITY_FACTOR: usize = 2;
+/// Bytes of the store's messages that go before other topics' backlog.
+const OVERTAKING_BYTES_MAX: usize = 1 << 10;
 
 /// Messages of the application, and the number of the first one.
 pub(super) type OwnBatch = (u64, Vec<Bytes>);
@@ -110,7 +112,7 @@ impl Outgoing {
 
     /// Publishes queued messages while the node accepts them. Returns the application's messages
     /// that were published on the group's topic.
-    pub(super) fn send(&mut self, group: &Group) -> Vec<OwnBatch> {
+    pub(super) fn send(&mut self, group: &Group, is_store: bool) -> Vec<OwnBatch> {
         if self.is_empty() {
             return Vec::new();
         }
@@ -118,18 +120,20 @@ impl Outgoing {
         let space = group.shared().inbox.owned_space();
         self.controls.send();
         self.parts.send();
-        let sent = std::iter::from_fn(|| self.send_together(group)).collect();
+        let sent = std::iter::from_fn(|| self.send_together(group, is_store)).collect();
         self.space = (!self.is_empty()).then(|| Box::pin(space));
         sent
     }
 
     /// Publishes the application's next messages, if the node has space.
-    fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
+    fn send_together(&mut self, group: &Group, is_store: bool) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
         let (capacity, is_free) = inbox.capacity(group.topic());
         self.capacity = capacity;
-        if !is_free {
+        let is_small = is_store && self.payload_bytes <= OVERTAKING_BYTES_MAX;
+        let overtakes = is_small && inbox.may_overtake(group.topic());
+        if !is_free && !overtakes {
             return None;
         }
         let fits = |(index, message): &(usize, &Bytes)| {
@@ -141,7 +145,10 @@ impl Outgoing {
         let messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
         self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
         match group.may_publish() {
-            Ok(()) => inbox.publish_together(group.topic(), sequence::drafts(first, &messages)),
+            Ok(()) => {
+                let drafts = sequence::drafts(first, &messages);
+                inbox.publish_together(group.topic(), drafts, overtakes);
+            }
             Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),
         }
         Some((first, messages))

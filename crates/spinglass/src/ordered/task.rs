@@ -686,7 +686,7 @@ impl Task {
             let group = self.member(MemberId(to.0)).clone();
             self.outgoing.part(&group, self.draft(&part));
         }
-        self.outgoing.send(&self.group)
+        self.outgoing.send(&self.group, self.engine.gate().is_some())
     }
 
     fn post_to(&mut self, member: MemberId, control: &ControlMessage) {

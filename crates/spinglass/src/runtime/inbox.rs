@@ -127,7 +127,7 @@ pub(crate) struct Inbox {
 #[derive(Debug, Default)]
 struct State {
     messages: Lane,
-    /// Messages for all subscribers.
+    /// Messages for all subscribers, and those that [overtake](Inbox::may_overtake).
     urgent: Lane,
     /// Maximum bytes that may wait in the core, and whether the pace holds messages back there.
     core_bytes_max: usize,
@@ -298,7 +298,9 @@ impl Inbox {
         let state = self.lock();
         let (most, Lane { messages, bytes, .. }) =
             (state.bytes_max(Caller::Blocking), &state.messages);
-        let is_free = *bytes < most && messages.len() < INBOX_MESSAGES_MAX;
+        // Messages that have overtaken others must not be overtaken by later ones of their topic.
+        let is_in_order = state.urgent.messages.iter().all(|(it, _)| *it != topic);
+        let is_free = *bytes < most && messages.len() < INBOX_MESSAGES_MAX && is_in_order;
         (most, is_free && !state.parked.contains(&topic))
     }
 
@@ -308,15 +310,26 @@ impl Inbox {
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
+    /// Whether a few bytes of a topic of the store may go before the messages of other topics that
+    /// wait here. The core has room for them, as for urgent ones.
+    pub(crate) fn may_overtake(&self, topic: TopicId) -> bool {
+        let State { messages, urgent, parked, .. } = &*self.lock();
+        let mut waiting = messages.messages.iter().chain(&urgent.messages);
+        !messages.messages.is_empty()
+            && waiting.all(|(it, _)| *it != topic)
+            && !parked.contains(&topic)
+    }
+
     /// Adds messages with no other one between them, for a caller that found
-    /// [room](Self::capacity).
-    pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
+    /// [room](Self::capacity), or that `overtakes`.
+    pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>, overtakes: bool) {
         let mut state = self.lock();
         if state.closed {
             return;
         }
-        state.messages.bytes += drafts.iter().map(Draft::bytes).sum::<usize>();
-        state.messages.messages.extend(drafts.into_iter().map(|draft| (topic, draft)));
+        let lane = if overtakes { &mut state.urgent } else { &mut state.messages };
+        lane.bytes += drafts.iter().map(Draft::bytes).sum::<usize>();
+        lane.messages.extend(drafts.into_iter().map(|draft| (topic, draft)));
         wake(state);
     }
 

@@ -35,13 +35,13 @@ impl Linger {
     }
 
     /// Whether the member may leave. It stays while it sends or repairs packets, or is still
-    /// meeting its region. Progress on a slow path counts until the caller's `deadline`.
+    /// meeting its region. A slow path that answers keeps it until the caller's `deadline`.
     pub(crate) fn is_over(&mut self, node: &Node, deadline: Instant, now: Instant) -> bool {
         let repairs = node.stats().repairs_sent;
         let has_repaired = std::mem::replace(&mut self.repairs, repairs) != repairs;
         let queued = node.queued_packets();
-        if queued < self.queued && now < deadline {
-            (self.queued, self.limit) = (queued, now + longest_time(node));
+        if now < deadline && (queued < self.queued || node.queued_bytes(now) > 0) {
+            (self.queued, self.limit) = (queued.min(self.queued), now + longest_time(node));
         }
         if has_repaired || queued > 0 || is_synchronizing(node) {
             self.until = self.limit.min(now + quiet_time(node));

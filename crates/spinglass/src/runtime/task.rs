@@ -612,7 +612,7 @@ impl Task {
         {
             return Turn::Again;
         }
-        closing.unsent = unsent;
+        closing.unsent = unsent + node.queued_bytes(now_at);
         self.stop(now);
         Turn::Stop
     }

@@ -27,6 +27,7 @@ use super::delivery::Consumer;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::positions::Position as IdlePosition;
+use super::request_backoff::is_local;
 use super::stream::Stream;
 use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
@@ -46,6 +47,8 @@ const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
 const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
 /// Of a topic with more subscribers, a random sample of this size asks the sender.
 const REQUESTERS_MAX: usize = 128;
+/// A repeated request waits for this part of the time since the first one.
+const BACKOFF_PART: u32 = 3;
 /// Responses that a sender gives in one round.
 pub(super) const RESPONSES_PER_ROUND: u16 = 1024;
 /// A longer range of packets is assumed to contain one of every share.
@@ -82,9 +85,11 @@ pub(super) struct StartPoint {
 struct Pending {
     point: StartPoint,
     owed_since: Instant,
-    /// Requests so far: at most one in each round, and two in each round trip.
+    /// Attempts so far: at most one in each round, and two in each round trip.
     attempts: u32,
-    /// When the last request was sent.
+    /// The attempt with the next request. Beyond a local network, they back off.
+    next_request: u32,
+    /// When the last attempt was made.
     requested: Instant,
 }
 
@@ -121,7 +126,8 @@ impl Multicast {
         let Some(owed_since) = owed_since.filter(|_| self.should_ask(id, &point, cx)) else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
-        let pending = Pending { point, owed_since, attempts: 0, requested: cx.now };
+        let pending =
+            Pending { point, owed_since, attempts: 0, next_request: 0, requested: cx.now };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
@@ -271,7 +277,10 @@ impl Pending {
     fn request(&mut self, stream: StreamId, cx: &mut Cx<'_>) {
         let is_repeated = self.attempts > 0;
         (self.attempts, self.requested) = (self.attempts + 1, cx.now);
-        if let Some(sender) = cx.members.address_of(stream.sender) {
+        if let Some(sender) = cx.members.address_of(stream.sender)
+            && (self.attempts >= self.next_request || is_local(sender, cx))
+        {
+            self.next_request = self.attempts + self.attempts / BACKOFF_PART;
             let age = cx.now.since(self.owed_since);
             cx.outbox.later(sender, Position::Request { stream, age }.content());
             if is_repeated {

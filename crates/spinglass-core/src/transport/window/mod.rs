@@ -36,6 +36,9 @@ const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
 const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// Its packets are listed in a request within this time, or within a quarter of a round trip.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
+/// The share of unanswered requests from which a path is lossy: 14 % are lost each way, or the way
+/// back is full. Acknowledgments must not keep it full (RFC 5690).
+const LOSSY_PPM: u64 = 260_000;
 /// Credit returns this many times as slowly while an acknowledgment is overdue.
 const OVERDUE_SLOWDOWN: u32 = 8;
 /// A path is silent if nothing was acknowledged for this time and four round trips.
@@ -44,6 +47,8 @@ const SILENCE: Duration = Duration::from_secs(1);
 /// failed.
 const SILENCE_CHANCE_PPM: u64 = 100;
 const RETRIES_CERTAIN: u32 = 12;
+/// After this time without an answer, a path says more about its member than about the link.
+pub(super) const ABSENCE: Duration = RTT_MAX.saturating_mul(2);
 /// For how long packets wait for a silent path: its receiver may only be paused.
 const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
 /// A flow that needs this long to leave holds its publisher back.
@@ -68,6 +73,8 @@ const REPAIR_TIME: Duration = Duration::from_millis(200);
 /// For how long after the last data a receiver is asked whether its subscribers are still blocked.
 /// Then its report expires, so no receiver can stop a publisher for good.
 const POLL_TIME: Duration = Duration::from_secs(10);
+/// The interval of these questions is this part of the time for which they have been blocked.
+const POLL_PART: u32 = 8;
 /// The time after which a path that has carried data is forgotten.
 pub(super) const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
@@ -97,6 +104,15 @@ struct Report {
     stream: StreamId,
     subtree: Subtree,
     at: Instant,
+    /// Since when all its reports on this stream have had blocked subscribers.
+    blocked_since: Instant,
+}
+
+impl Report {
+    /// When to ask whether they still are. The interval grows with the time that they have been.
+    fn poll_at(&self) -> Instant {
+        self.at + (self.at.since(self.blocked_since) / POLL_PART).min(REQUEST_INTERVAL)
+    }
 }
 
 #[derive(Debug)]
@@ -104,13 +120,15 @@ struct Report {
 pub(super) struct Window {
     datagram: u64,
     bbr: Bbr,
-    flight: Flight,
+    pub(super) flight: Flight,
     pub(super) credit: Credit,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
     unconfirmed: Unconfirmed,
     congested_until: Instant,
+    /// Until when redundant gossip yields, since data has waited.
+    contended_until: Instant,
     /// Whether it has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
@@ -150,6 +168,7 @@ impl Window {
             directs: DirectQueue::default(),
             unconfirmed: Unconfirmed::new(datagram),
             congested_until: Instant::START,
+            contended_until: Instant::START,
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
@@ -317,6 +336,10 @@ impl Window {
         is_due && !self.owes_request
     }
 
+    fn list_interval(&self) -> Duration {
+        if self.is_lossy() { REQUEST_INTERVAL / 2 } else { LIST_INTERVAL.max(self.rtt() / 4) }
+    }
+
     /// When the last data has passed the link. An earlier request would wait for it there, or be
     /// dropped by a short queue.
     fn link_free_at(&self) -> Instant {
@@ -341,7 +364,7 @@ impl Window {
     /// turns with the one that was sent last, which would otherwise hide them.
     pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
         let is_poll = self.flight.unrequested() == 0;
-        let blocked = self.blocked_reports(now).next().filter(|_| is_poll);
+        let blocked = self.blocked_reports(now).min_by_key(|it| it.poll_at()).filter(|_| is_poll);
         let forwarded = self.queue.flows().filter(|(id, _)| id.kind() == PacketKind::Spread);
         let waiting = forwarded.map(|(id, _)| id.stream).take(FLOWS_FULL).chain(self.stream);
         let reported = |id| self.reports.iter().position(|it| it.stream == id);
@@ -365,9 +388,11 @@ impl Window {
         (self.retries, self.has_acks) = (0, counts.is_some());
         self.unconfirmed.relist(|number| self.flight.is_open(number));
         if let (Some(stream), Some((_, subtree))) = (sample.stream, counts) {
+            let last = self.blocked_reports(now).find(|report| report.stream == stream);
+            let blocked_since = last.map_or(now, |report| report.blocked_since);
             self.reports.retain(|report| report.stream != stream);
             self.reports.drain(..self.reports.len().saturating_sub(REPORTS_MAX - 1));
-            self.reports.push(Report { stream, subtree, at: now });
+            self.reports.push(Report { stream, subtree, at: now, blocked_since });
         }
         self.latest_rtt = Some(sample.rtt);
         self.credit.is_local |= sample.rtt <= RTT_LOCAL;
@@ -375,9 +400,16 @@ impl Window {
             self.credit.restart(common);
         } else if self.credit.is_local || is_busy {
             // The loss of a busy host is left to the publishers' pace.
-            self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, true, common);
+            self.credit.on_ack(
+                &Sample { delivered: sample.acknowledged, ..sample },
+                true,
+                false,
+                common,
+            );
         } else {
-            self.credit.on_ack(&sample, self.has_acks, common);
+            let is_contended =
+                self.unanswered_ppm > LOSSY_PPM && self.has_acks || now < self.contended_until;
+            self.credit.on_ack(&sample, self.has_acks, is_contended, common);
             if self.has_acks {
                 common.on_ack(&sample);
             }
@@ -401,6 +433,15 @@ impl Window {
             self.unconfirmed.expire(now);
         }
         Some((sample, if was_outage { self.queue.expire(now, now) } else { 0 }))
+    }
+
+    /// Whether its receiver has answered, and is not silent.
+    pub(super) fn answers(&self, now: Instant) -> bool {
+        self.latest_rtt.is_some() && !self.is_silent(now)
+    }
+
+    pub(super) fn is_congested(&self, now: Instant) -> bool {
+        now < self.congested_until
     }
 
     pub(super) fn is_silent(&self, now: Instant) -> bool {
@@ -432,17 +473,26 @@ impl Window {
         let bytes =
             bytes.max(if is_reliable { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
         let burst_time = if self.credit.is_local { Duration::ZERO } else { BURST_TIME_MAX };
+        if is_reliable && id.kind() == PacketKind::Spread {
+            self.queue.expedite(id);
+        }
         self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt, burst_time })
     }
 
     /// Begins a round, so much `time` after the last. Returns whether its state is still needed.
     pub(super) fn on_round(&mut self, time: Duration, common: &CommonLoss, now: Instant) -> bool {
         let window = if self.has_data { self.bbr.window() } else { 0 };
+        if self.is_starved() && self.shares_link(now) {
+            self.credit.persist(time, common);
+        }
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
+        }
+        if self.has_waiting_data() {
+            self.contended_until = now + 2 * (REQUEST_INTERVAL + self.rtt());
         }
         self.gossip.expire(now);
         !self.gossip.is_empty()
@@ -460,7 +510,7 @@ impl Window {
             false => (Instant::START, repairs - QUEUE_TIME),
         };
         self.directs.expire(directs);
-        self.unconfirmed.expire(match now < self.congested_until {
+        self.unconfirmed.expire(match self.is_congested(now) {
             true if self.has_acks => forwarded,
             true => now - SILENT_QUEUE_TIME,
             false => now - (REQUEST_INTERVAL + 2 * self.rtt()),
@@ -477,10 +527,28 @@ impl Window {
             && self.blocked_reports(now).next().is_none()
     }
 
+    /// Whether much is lost, here or on all paths together.
+    pub(super) const fn is_lossy(&self) -> bool {
+        !self.credit.is_local && (self.is_loss_common || self.unanswered_ppm > LOSSY_PPM)
+    }
+
+    /// Whether it counts among the paths that may share a link. Those to dead members must not slow
+    /// the others down.
+    pub(super) fn shares_link(&self, now: Instant) -> bool {
+        !self.credit.is_local
+            && self.flight.waiting_since().is_none_or(|it| now.since(it) < ABSENCE)
+    }
+
+    /// Whether data waits for credit.
+    pub(super) fn is_starved(&self) -> bool {
+        self.has_waiting_data() && self.credit.available(Class::Essential) == 0
+    }
+
     /// The least time between requests without data, so that they take little of a narrow link.
     fn request_gap(&self) -> Duration {
         match self.credit.is_local {
             true => Duration::ZERO,
+            false if self.is_lossy() && !self.has_waiting_data() => REQUEST_INTERVAL,
             false => time_for(self.datagram, self.bbr.bandwidth()).min(REQUEST_GAP_MAX),
         }
     }
@@ -516,14 +584,14 @@ impl Window {
             && self.retries == 0
             && unconfirmed.is_some_and(|it| it.has_unlisted() || !is_open);
         let wait = match (is_open, self.has_waiting_data(), ready) {
-            _ if lists => LIST_INTERVAL.max(self.rtt() / 4),
+            _ if lists => self.list_interval(),
             // Only the next rounds bring credit.
             _ if lacks_credit && self.flight.is_settled() => {
                 return Step::Wait(now + REQUEST_INTERVAL);
             }
             // On a full link, requests must not take the place of what waits.
             _ if lacks_credit
-                && (self.is_loss_common
+                && (self.is_lossy()
                     || !self.has_waiting_data()
                     || self.flight.is_only_redundant()) =>
             {
@@ -538,10 +606,12 @@ impl Window {
             // The window is full, or the last request may have overtaken the data.
             (false, true, None) => Duration::ZERO,
             // The publisher learns from these answers when it may go on.
-            (false, ..) if self.blocked_reports(now).next().is_some() => {
-                (FULL_TIME / 2).max(self.request_gap())
-            }
-            (false, ..) => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
+            (false, ..) => match self.blocked_reports(now).map(Report::poll_at).min() {
+                Some(at) => {
+                    at.since(self.flight.last_request()).max(FULL_TIME / 2).max(self.request_gap())
+                }
+                None => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
+            },
         };
         let due = (self.flight.last_request() + wait).max(self.link_free_at());
         if due <= now {

@@ -20,7 +20,7 @@ impl Window {
 
     /// The packets that are resent if they are lost. Only a congested path has any.
     pub(in crate::transport) fn unconfirmed(&self, now: Instant) -> Option<&Unconfirmed> {
-        let resends = self.has_acks && self.may_congest(now) && now < self.congested_until;
+        let resends = self.has_acks && self.may_congest(now) && self.is_congested(now);
         Some(&self.unconfirmed).filter(|it| resends && !it.is_empty())
     }
 

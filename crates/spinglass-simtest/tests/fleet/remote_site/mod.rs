@@ -3,7 +3,9 @@
 mod connections;
 mod handover;
 mod idle_traffic;
+mod keepers;
 mod leader_crash;
+mod link_alarm;
 mod many_topics;
 mod narrow_link;
 mod ordered_topics;

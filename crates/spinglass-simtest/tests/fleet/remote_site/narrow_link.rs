@@ -163,29 +163,90 @@ fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
     assert!(has_arrived);
 }
 
-/// The remote subscriber is no majority, so the message waits in the path's queue.
-#[test]
-fn a_closing_publisher_stays_while_the_link_takes_its_last_message() {
+/// A publisher sends a message that takes the link 10 s, and closes. The remote subscriber is no
+/// majority, so the message waits in the path's queue. Returns whether the close succeeds, and
+/// whether the local and the remote subscriber get the message.
+fn close_within(deadline: Duration, is_cut_off: bool) -> [bool; 3] {
     let link = Link { loss: 0.02, ..narrow_link() };
-    simulation_with(1, 3, &link).block_on(async {
-        drop(spawn(2, async {
+    simulation_with(1, 3, &link).block_on(async move {
+        let is_closed = spawn(2, async move {
             let node = builder(2).start().await.unwrap();
             sleep(20 * S).await;
+            link.cut_off.set(is_cut_off.then_some(REMOTE));
             node.topic("bulk").publish(vec![0; MEGABYTE]).await.unwrap();
-            node.close_within(30 * S).await.unwrap();
-        }));
-        let subscribers = [SEED, REMOTE].map(|machine| {
+            node.close_within(deadline).await.is_ok()
+        });
+        let [local, remote] = [SEED, REMOTE].map(|machine| {
             spawn(machine, async move {
                 let node = builder(machine).start().await.unwrap();
-                let received = timeout(60 * S, receive(node.topic("bulk").subscribe(), 1)).await;
+                let mut bulk = node.topic("bulk").subscribe();
+                let message =
+                    async { while !matches!(bulk.next().await.unwrap(), Event::Message(_)) {} };
+                let received = timeout(60 * S, message).await;
                 sleep(30 * S).await;
                 received.is_some()
             })
         });
-        for has_received in subscribers {
-            assert!(has_received.await.unwrap());
-        }
+        [is_closed.await, local.await, remote.await].map(Result::unwrap)
+    })
+}
+
+#[test]
+fn a_closing_publisher_stays_while_the_link_takes_its_last_message() {
+    assert_eq!(close_within(30 * S, false), [true; 3]);
+}
+
+#[test]
+fn a_close_fails_if_packets_still_wait_for_the_link() {
+    assert_eq!(close_within(3 * S, false)[..2], [false, true]);
+}
+
+#[test]
+fn a_close_succeeds_although_packets_wait_for_a_dead_subscriber() {
+    assert_eq!(close_within(5 * S, true), [true, true, false]);
+}
+
+/// A turn of all topics takes the link a second.
+#[test]
+fn the_store_overtakes_many_topics_that_wait_for_the_link() {
+    let link = Link { is_duplex: true, queue: Some(100 * MS), ..narrow_link() };
+    let mut times = simulation_with(1, 2, &link).block_on(async {
+        drop(start_node(REMOTE, Some(VotingRole::Auto), async |node, store| {
+            let mut bulk = node.groups("bulk/+").unwrap().subscribe();
+            sleep(20 * S).await;
+            store.get("small").await.unwrap();
+            while bulk.next().await.is_some() {}
+        }));
+        let times = start_node(SEED, Some(VotingRole::Auto), async |node, store| {
+            sleep(10 * S).await;
+            store.set("small", "value", None).await.unwrap();
+            sleep(START - time()).await;
+            let publish = async {
+                for number in (0..100).cycle() {
+                    node.topic(&format!("bulk/{number}")).publish(vec![0; 5_000]).await.unwrap();
+                }
+            };
+            let write = async {
+                let mut times = Vec::new();
+                for _ in 0..20 {
+                    sleep(S).await;
+                    let begun = time();
+                    store.set("small", "value", None).await.unwrap();
+                    times.push(time() - begun);
+                }
+                times
+            };
+            tokio::select! {
+                biased;
+                times = write => times,
+                () = publish => unreachable!(),
+            }
+        });
+        times.await.unwrap()
     });
+    times.sort_unstable();
+    println!("{times:.0?}");
+    assert!(times[times.len() / 2] < 3 * link.round_trip + 100 * MS);
 }
 
 /// They are only seconds old, so they are recent as well as retained.

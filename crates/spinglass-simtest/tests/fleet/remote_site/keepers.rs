@@ -1,0 +1,47 @@
+//! The remote agent is a keeper of a busy store, and others in the data centre could replace it.
+
+use std::time::Duration;
+
+use spinglass::VotingRole;
+use spinglass::env::simulated::time;
+use spinglass::env::sleep;
+
+use super::{Link, REMOTE, SEED, simulation_with, start, start_node};
+
+const S: Duration = Duration::from_secs(1);
+const MACHINES: usize = 8;
+
+#[test]
+fn a_remote_keeper_is_not_replaced_for_a_lost_message() {
+    for seed in spinglass_testbed::seeds(0..2) {
+        let link = Link { round_trip: Duration::from_millis(600), loss: 0.05, ..Link::default() };
+        let (is_keeper, views) = simulation_with(seed, MACHINES, &link).block_on(async {
+            for machine in SEED..MACHINES {
+                drop(start(machine, Some(VotingRole::Auto), async move |store| {
+                    sleep(if machine == SEED { 10 * S } else { 15 * S }).await;
+                    loop {
+                        store.set("key", "value", None).await.unwrap();
+                        sleep(2 * S + S / machine as u32).await;
+                    }
+                }));
+            }
+            let remote = start_node(REMOTE, Some(VotingRole::Auto), async |node, store| {
+                sleep(15 * S).await;
+                store.get("key").await.unwrap();
+                let view = || node.ordered_groups().remove(0).1.view;
+                while time() < 40 * S || !view().keepers.contains(&node.id()) {
+                    assert!(time() < 120 * S, "the remote agent gets no vote");
+                    sleep(S).await;
+                }
+                println!("a keeper by {:.0?}", time());
+                // The keeper that it has replaced leaves with the next view.
+                sleep(3 * S).await;
+                let first = view().number;
+                sleep(60 * S).await;
+                (view().keepers.contains(&node.id()), view().number - first)
+            });
+            remote.await.unwrap()
+        });
+        assert_eq!((is_keeper, views), (true, 0), "seed {seed}");
+    }
+}
