@@ -119,7 +119,8 @@ fn without_a_quorum_errors_say_so_and_recovery_continues() {
     }
     let (scene, http) = (Scene::new("quorum"), Http::new());
     let [agent, second, third] = scene.fleet(&http.options());
-    assert_eq!(status(&agent)["tolerated_failures"], 1);
+    // The leader reports this after the view that has made the keepers.
+    wait_for("a tolerated failure", || status(&agent)["tolerated_failures"] == 1);
     drop((second, third));
     let run = |arguments: &[&str]| failure(scene.spinglass(&agent, arguments).output().unwrap());
     let sql = || {

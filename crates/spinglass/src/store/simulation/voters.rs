@@ -182,7 +182,9 @@ fn a_keeper_that_restarts_as_a_client_gives_its_vote_up() {
         }
         expect_keepers(&cluster, &[0, 1, 2], 1).await;
         assert_eq!(keys(&cluster, 4, "key/").await, ["key/kept"]);
-        assert_eq!(cluster.store(4).report().role, StoreRole::Client);
+        // It leaves the view in a later step than that in which it loses its vote.
+        let is_client = |it: &Cluster| it.store(4).report().role == StoreRole::Client;
+        cluster.until(5 * S, "the end of its replica", is_client).await;
     });
 }
 
