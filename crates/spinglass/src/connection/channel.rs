@@ -19,9 +19,10 @@ const ACK_SEGMENTS: u32 = 2;
 pub(super) const SHARED_BITMAP_BYTES: usize = 16;
 const RTO_MIN: Duration = Duration::from_millis(25);
 const RTO_INITIAL: Duration = Duration::from_millis(50);
-/// Timeouts double so often, and up to this time or three of the shortest round trips. Others may
-/// include seconds in which the path was full.
-const DOUBLINGS_MAX: u32 = 4;
+/// Timeouts double up to so many of the shortest round trips, within these bounds. Only three of
+/// those may exceed the upper one: others can include seconds in which the path was full.
+const BACKOFF_ROUND_TRIPS: u32 = 16;
+const BACKOFF_MIN: Duration = Duration::from_millis(500);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// A segment is lost once a packet that was sent this many later has arrived. On a path that has
 /// reordered packets, only the time counts, as in RFC 8985.
@@ -175,8 +176,9 @@ impl Channel {
     fn rto(&self) -> Duration {
         let rto = self.rtt.map_or(RTO_INITIAL, retransmission_timeout);
         let shortest = self.rtt.map_or(Duration::ZERO, |rtt| rtt.min());
-        (rto * (1 << self.timeouts.saturating_sub(1).min(DOUBLINGS_MAX)))
-            .min(BACKOFF_MAX.max(3 * shortest))
+        let most = rto.max(shortest * BACKOFF_ROUND_TRIPS);
+        let most = most.clamp(BACKOFF_MIN, BACKOFF_MAX.max(3 * shortest));
+        (rto * (1 << self.timeouts.saturating_sub(1).min(8))).min(most)
     }
 
     /// Takes a packet, and returns the messages that it completes.
