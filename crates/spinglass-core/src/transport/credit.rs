@@ -14,8 +14,8 @@ use core::time::Duration;
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
 
-/// The seconds in which a path regains its initial credit.
-const TRICKLE_SECONDS: u64 = 8;
+/// The rate at which a path regains its initial credit, in bytes per second.
+const TRICKLE_RATE: u64 = 512;
 /// The interval at which one of a member's paths in debt may send a datagram, while little is lost.
 const PERSIST_INTERVAL: Duration = Duration::from_millis(300);
 /// The time constant with which spare credit and the common loss fade.
@@ -157,15 +157,8 @@ impl Credit {
     }
 
     /// Takes an acknowledgment, whose loss the classes share by their bytes. Unless `is_exact`, it
-    /// includes the loss of the way back, and twice as much is tolerated. Redundant gossip yields
-    /// on a path that `is_contended`.
-    pub(super) fn on_ack(
-        &mut self,
-        sample: &Sample,
-        is_exact: bool,
-        is_contended: bool,
-        common: &CommonLoss,
-    ) {
+    /// includes the loss of the way back, and twice as much is tolerated.
+    pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
         self.min_rtt = self.min_rtt.min(sample.rtt);
         let is_queued = sample.rtt > self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX;
@@ -192,7 +185,7 @@ impl Credit {
             } else {
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
             };
-            let yields = class == Class::Redundant && (is_queued || is_contended);
+            let yields = class == Class::Redundant && is_queued;
             self.add(class, if yields { earned.min(sent.cast_signed() / 2) } else { earned });
         }
         // The receiver does not count introductions. They have arrived if all else has.
@@ -223,8 +216,7 @@ impl Credit {
         let mut has_rested = true;
         for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
             let most = class.initial_credit();
-            let [initial, rate] =
-                [most, most / TRICKLE_SECONDS].map(|bytes| common.shared(bytes, class));
+            let [initial, rate] = [most, TRICKLE_RATE].map(|bytes| common.shared(bytes, class));
             let kept = common.free(most + window, class);
             let account = self.account(class);
             let missing = u64::try_from(initial.cast_signed() - *account).unwrap_or(0);

@@ -127,8 +127,6 @@ pub(super) struct Window {
     pub(super) directs: DirectQueue,
     unconfirmed: Unconfirmed,
     congested_until: Instant,
-    /// Until when redundant gossip yields, since data has waited.
-    contended_until: Instant,
     /// Whether it has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
@@ -168,7 +166,6 @@ impl Window {
             directs: DirectQueue::default(),
             unconfirmed: Unconfirmed::new(datagram),
             congested_until: Instant::START,
-            contended_until: Instant::START,
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
@@ -400,16 +397,9 @@ impl Window {
             self.credit.restart(common);
         } else if self.credit.is_local || is_busy {
             // The loss of a busy host is left to the publishers' pace.
-            self.credit.on_ack(
-                &Sample { delivered: sample.acknowledged, ..sample },
-                true,
-                false,
-                common,
-            );
+            self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, true, common);
         } else {
-            let is_contended =
-                self.unanswered_ppm > LOSSY_PPM && self.has_acks || now < self.contended_until;
-            self.credit.on_ack(&sample, self.has_acks, is_contended, common);
+            self.credit.on_ack(&sample, self.has_acks, common);
             if self.has_acks {
                 common.on_ack(&sample);
             }
@@ -490,9 +480,6 @@ impl Window {
         self.is_loss_common = common.is_high();
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
-        }
-        if self.has_waiting_data() {
-            self.contended_until = now + 2 * (REQUEST_INTERVAL + self.rtt());
         }
         self.gossip.expire(now);
         !self.gossip.is_empty()
