@@ -244,10 +244,12 @@ impl Report {
         self.findings.iter().any(|finding| self.is_known(finding, exclusion))
     }
 
-    /// Whether it has a finding that no exclusion of another issue covers.
-    pub(crate) fn fails_for_issue(&self, issue: u32) -> bool {
+    /// The broken promises that no exclusion of another issue covers.
+    pub(crate) fn broken_for_issue(&self, issue: u32) -> Vec<Promise> {
         let others = || EXCLUSIONS.iter().filter(|it| it.issue != issue);
-        self.findings.iter().any(|finding| !others().any(|it| self.is_known(finding, it)))
+        let own =
+            self.findings.iter().filter(|finding| !others().any(|it| self.is_known(finding, it)));
+        own.map(|finding| finding.promise).collect()
     }
 
     /// The name of the known cause of a finding.
