@@ -19,9 +19,9 @@ const SLOT_TICKS: u64 = SLOT_NANOS / TICK.as_nanos() as u64;
 const WARM_UP: Duration = Duration::from_secs(1);
 /// Slots after the last message, in which members get what is under way.
 const SETTLE_SLOTS: u64 = 30;
-/// The same for several senders: their queues drain at a fraction of the rate, and then each
-/// missing packet must arrive or become a gap.
-const SHARED_SETTLE_SLOTS: u64 = 500;
+/// The same at a found pace: each missing packet must arrive or become a gap. An overloaded member
+/// waits 10 s for one, and the queues of several senders drain at a fraction of the rate.
+const FOUND_SETTLE_SLOTS: u64 = 500;
 /// More senders than this share the floors of this many, down to an eighth each.
 const FEW_SENDERS: u64 = 4;
 /// Slots whose losses count as early.
@@ -271,10 +271,10 @@ impl<'a> Run<'a> {
         for receiver in self.meter.receivers.iter_mut().flatten() {
             receiver.pause(now);
         }
-        let is_shared = self.publishers.len() > 1 && self.group.pace == Pace::Found;
+        let is_found = self.group.pace == Pace::Found;
         let stalls: Vec<u64> = self.healthy().map(|(_, receiver)| receiver.stall).collect();
         let sent = self.sent(now);
-        for _ in 0..if is_shared { SHARED_SETTLE_SLOTS } else { SETTLE_SLOTS } {
+        for _ in 0..if is_found { FOUND_SETTLE_SLOTS } else { SETTLE_SLOTS } {
             if self.healthy().all(|(member, receiver)| receiver.count == sent(member)) {
                 break;
             }
