@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use crate::backoff::Backoff;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Life, MemberId};
+use crate::ids::{Index, Life, MemberId};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
@@ -55,6 +55,14 @@ pub struct Member {
     /// The requests of others that have delayed this member's next one.
     joins_received: u32,
     backoff: Backoff,
+    /// The last offer of a snapshot that was refused, with its provider and its entry.
+    last_offer: Option<((Life, Index), Input)>,
+}
+
+fn offer_of(input: &Input) -> Option<((Life, Index), Input)> {
+    let Input::Message { from, message, .. } = input else { return None };
+    let Body::Offer { at, .. } = message.body else { return None };
+    Some(((*from, at), input.clone()))
 }
 
 impl Member {
@@ -73,6 +81,7 @@ impl Member {
             silence: settings.silence,
             joins_received: 0,
             backoff: Backoff::default(),
+            last_offer: None,
             protocol: Protocol::restore(own, settings, saved),
             out: Outbox::default(),
             due: [None; Timer::ALL.len()],
@@ -100,9 +109,23 @@ impl Member {
             self.set_timers(now);
         }
         self.give_way(&input);
+        let (offer, early_offer) = (offer_of(&input), self.take_early_offer(&input));
         let result = self.protocol.handle(input, &mut self.out);
+        if result.is_err() {
+            self.last_offer = offer.or_else(|| self.last_offer.take());
+        } else if let Some(offer) = early_offer {
+            let _ = self.protocol.handle(offer, &mut self.out);
+        }
         self.set_timers(now);
         result
+    }
+
+    /// The offer that belongs to a welcome, if it has come first. It is sent to all members, so it
+    /// takes another way, and it is not repeated for seconds.
+    fn take_early_offer(&mut self, input: &Input) -> Option<Input> {
+        let Input::Message { from, message, .. } = input else { return None };
+        let Body::Welcome(roster) = &message.body else { return None };
+        self.last_offer.take_if(|(it, _)| *it == (*from, roster.at.index)).map(|(_, offer)| offer)
     }
 
     /// Founds the group at once, after [`Input::Join`] with one founder. This is for a host that
