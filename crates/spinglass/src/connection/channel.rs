@@ -24,6 +24,9 @@ const RTO_INITIAL: Duration = Duration::from_millis(50);
 const BACKOFF_ROUND_TRIPS: u32 = 16;
 const BACKOFF_MIN: Duration = Duration::from_millis(500);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
+/// A sample that is so many times shorter than the estimate replaces it. Earlier packets have then
+/// waited for the path, and the timeout would stay long for dozens of round trips.
+const STALE_FACTOR: u32 = 4;
 /// A segment is lost once a packet that was sent this many later has arrived. On a path that has
 /// reordered packets, only the time counts, as in RFC 8985.
 const REORDERING: u64 = 3;
@@ -203,7 +206,9 @@ impl Channel {
         let echoed = self.timed.partition_point(|(number, _)| *number <= echo);
         let last = self.timed.drain(..echoed).next_back().filter(|(number, _)| *number == echo);
         if let Some((_, at)) = last {
-            self.rtt = Some(Rtt::with_sample(self.rtt, now.since(at)));
+            let sample = now.since(at);
+            let earlier = self.rtt.filter(|it| it.smoothed() < (sample + ACK_DELAY) * STALE_FACTOR);
+            self.rtt = Some(Rtt::with_sample(earlier, sample));
         }
     }
 
@@ -334,6 +339,16 @@ mod tests {
     use super::*;
 
     const LIMITS: Limits = Limits { window: 8, message_bytes: 1_000, header_bytes: 50 };
+
+    #[test]
+    fn the_timeout_is_short_again_once_packets_no_longer_wait_for_the_path() {
+        let (slow, start) = (Some(Rtt::with_sample(None, BACKOFF_MAX / 2)), Instant::START);
+        let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, slow, start));
+        near.push(0, (vec![0; 4], Bytes::new()), false, start);
+        far.receive(near.poll(1_000, &mut 1_000, start).unwrap(), start).unwrap();
+        near.receive(far.poll(1_000, &mut 1_000, start).unwrap(), start + ACK_DELAY).unwrap();
+        assert_eq!(near.rto(), RTO_MIN);
+    }
 
     #[test]
     fn the_late_echo_of_a_needless_copy_is_no_round_trip() {

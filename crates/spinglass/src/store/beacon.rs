@@ -95,7 +95,9 @@ pub(super) struct Beacon {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) query: Query,
     /// The store that the agent knows of.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) store: Option<StoreId>,
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) stage: Stage,
     pub(super) traits: Traits,
     /// Whether it is about to found a store.
@@ -110,8 +112,10 @@ pub(super) struct Beacon {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_restarting: bool,
     /// The run of its replica, for calls.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) run: u64,
     /// The revision of its replica, or of the copy that it kept.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) revision: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) absorbed: Vec<Absorbed>,

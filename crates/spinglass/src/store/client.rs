@@ -27,6 +27,8 @@ pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(2);
 /// The time without progress, beside a few timeouts of the path, after which later calls go to
 /// another server. A lease has time for several such changes.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
+/// It grows up to this one while calls take long: another server would wait for the same quorum.
+const SUSPECT_AFTER_MAX: Duration = SUSPECT_AFTER.saturating_mul(4);
 /// The time for which a change is still sent to its server. No other server may get it.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The time by which a repeated call must have ended: its server forgets a result after a minute.
@@ -43,15 +45,33 @@ pub(super) struct Patience {
 }
 
 impl Patience {
-    fn of(call: &Call) -> Self {
+    fn of(call: &Call, timeout: Duration) -> Self {
         let suspect = match call {
-            Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => LONG_POLL + SUSPECT_AFTER,
-            Call::Page { .. } | Call::See(View::Prefix(..)) => 4 * SUSPECT_AFTER,
-            Call::Change(_) | Call::See(_) | Call::Alive(_) => SUSPECT_AFTER,
+            Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => LONG_POLL + timeout,
+            Call::Page { .. } | Call::See(View::Prefix(..)) => SUSPECT_AFTER_MAX,
+            Call::Change(_) | Call::See(_) | Call::Alive(_) => timeout,
         };
         let is_change = matches!(call, Call::Change(_) | Call::Alive(_));
         let fail = if is_change { CHANGE_TIMEOUT } else { suspect };
         Self { started: Instant::now(), suspect, fail }
+    }
+}
+
+/// The time of the slowest recent call, answered or not, in milliseconds.
+#[derive(Debug, Default)]
+struct CallTime(AtomicU64);
+
+impl CallTime {
+    /// The time after which a server is suspect.
+    fn timeout(&self) -> Duration {
+        let time = Duration::from_millis(self.0.load(Ordering::Relaxed));
+        (2 * time).clamp(SUSPECT_AFTER, SUSPECT_AFTER_MAX)
+    }
+
+    fn add(&self, time: Duration) {
+        let faded = self.0.load(Ordering::Relaxed) / 4 * 3;
+        let sample = time.min(SUSPECT_AFTER_MAX / 2).as_millis() as u64;
+        self.0.store(sample.max(faded), Ordering::Relaxed);
     }
 }
 
@@ -62,6 +82,7 @@ pub(super) struct Client {
     /// The topic on which a server needs the right to publish.
     answers: Arc<str>,
     next: AtomicU64,
+    call_time: CallTime,
     /// Notified when a server becomes suspect.
     suspicion: Arc<Notify>,
     legacy: Arc<TopicCalls>,
@@ -75,6 +96,7 @@ impl Client {
             answers: answers.name().into(),
             // Calls of this agent's earlier runs must not be taken for later ones.
             next: AtomicU64::new(env::random() >> 1),
+            call_time: CallTime::default(),
             suspicion,
             legacy: TopicCalls::new(answers.subscribe()),
         })
@@ -117,7 +139,9 @@ impl Remote {
     /// Calls the server. It executes a change once, however often that is sent.
     pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
         let id = self.client.next.fetch_add(1, Ordering::Relaxed);
-        let (patience, call) = (Patience::of(&call), call.encode(id));
+        let is_timed = matches!(call, Call::Change(_) | Call::See(_) | Call::Alive(_));
+        let (patience, call) =
+            (Patience::of(&call, self.client.call_time.timeout()), call.encode(id));
         if call.len() > MESSAGE_BYTES_MAX {
             return Err(OrderedError::TooLarge(call.len()));
         }
@@ -132,6 +156,9 @@ impl Remote {
             Err(CallError::Unavailable) => pending.ask(self, call, patience).await,
             Err(_) => None,
         };
+        if is_timed {
+            self.client.call_time.add(patience.started.elapsed());
+        }
         answer.filter(|answer| *answer != Answer::Failed).ok_or_else(|| self.suspect())
     }
 
@@ -208,5 +235,20 @@ impl Remote {
                 return Ok(all);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_timeout_doubles_while_calls_time_out_and_falls_with_quick_answers() {
+        let time = CallTime::default();
+        let timeouts = [true, true, true, false, false, false, false, false].map(|times_out| {
+            time.add(if times_out { time.timeout() } else { Duration::ZERO });
+            time.timeout().as_millis()
+        });
+        assert_eq!(timeouts, [2_800, 5_600, 5_600, 4_200, 3_150, 2_358, 1_764, 1_400]);
     }
 }
