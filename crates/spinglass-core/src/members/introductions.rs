@@ -57,6 +57,10 @@ impl Backoff {
         self.0 &= !TIMES_MAX;
     }
 
+    pub(super) const fn was_sent(self) -> bool {
+        self.times() > 0
+    }
+
     /// Whether the only record was sent at this moment.
     pub(super) fn is_first(self, now: Instant) -> bool {
         self.times() == 1 && self.at() == now

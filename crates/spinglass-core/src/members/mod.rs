@@ -299,26 +299,36 @@ impl Members {
 
     /// Whether the record of `id` was sent to `to` at this moment, for the first time.
     pub(crate) fn is_first_introduction(&self, to: To, id: MemberId, now: Instant) -> bool {
+        self.introduction(to, id).is_some_and(|backoff| backoff.is_first(now))
+    }
+
+    fn introduction(&self, to: To, id: MemberId) -> Option<&Backoff> {
         let of_met = to.filter(|_| id == self.own.id()).and_then(|to| self.directory.backoff(to));
         let of_others = || {
             self.introductions
                 .get(self.introduction_position(to, id).ok()?)
                 .map(|(_, backoff)| backoff)
         };
-        of_met.or_else(of_others).is_some_and(|backoff| backoff.is_first(now))
+        of_met.or_else(of_others)
     }
 
     /// The destinations of a run that must first get the records of this member and of the packets'
-    /// sender. These then count as sent.
+    /// sender. These then count as sent. A path that `resends` the packets if they are of no use
+    /// needs the records once, and again only with those.
     pub(crate) fn introduces(
         &mut self,
         to: &Destinations,
         sender: MemberId,
         now: Instant,
+        resends: impl Fn(SocketAddr) -> bool,
     ) -> Introductions {
         let own = self.own.id();
         let mut just_now = false;
         let mut should_introduce = |to: To| {
+            let was_sent = |id| self.introduction(to, id).is_some_and(|it| it.was_sent());
+            if to.is_some_and(&resends) && was_sent(own) && was_sent(sender) {
+                return false;
+            }
             let sends = [self.note_send(to, own, now), self.note_send(to, sender, now)];
             just_now |= sends.iter().any(|(_, backoff)| backoff.is_fresh(now));
             sends.iter().any(|(is_due, _)| *is_due)

@@ -427,6 +427,20 @@ impl Members {
         self.view.doublings > 0
     }
 
+    /// The other members of this region that take a packet.
+    pub(crate) fn near_subscribers(&mut self, packet: &PacketKey) -> Vec<SocketAddr> {
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, 1).map(|cut| (&*subscribers, cut));
+        let others = self.view.near_subscribers(cut.as_ref()).filter(|it| *it != self.view.own);
+        others.filter_map(|position| self.view.at(position)).collect()
+    }
+
+    /// Whether this member is one of its region's contacts, or there is only one region.
+    pub(crate) fn is_representative(&self) -> bool {
+        let region = self.view.zones.last().and_then(|table| table.child(table.own?));
+        region.is_none_or(|row| row.contacts().contains(&self.own_address()))
+    }
+
     /// Whether a member is of this member's region.
     pub(crate) fn is_near(&self, id: MemberId) -> bool {
         self.find(id).is_some_and(|record| record.region == self.view.region)

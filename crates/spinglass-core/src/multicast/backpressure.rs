@@ -57,6 +57,10 @@ const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
     u32::from_le_bytes([a, b, c, d])
 }
 
+fn is_beyond_link(sender: MemberId, cx: &Cx<'_>) -> bool {
+    cx.members.address_of(sender).is_some_and(|address| !is_local(address, cx))
+}
+
 impl Upstream {
     pub(super) const fn on_forwarded(&mut self, parent: MemberId, Sequence(sequence): Sequence) {
         if sequence >= self.forwarded {
@@ -132,7 +136,12 @@ impl Multicast {
             return false;
         }
         let below = self.count_below(&self.key(&self.own_id(topic), self.next_own(topic)), cx);
-        below.blocked > below.subscribers / 2
+        // A few subscribers may be an ordered group's quorum, and the others fetch what they miss.
+        let tolerated = match self.skips_stale(topic) {
+            true => below.subscribers.saturating_sub(1),
+            false => below.subscribers / 2,
+        };
+        below.blocked > tolerated
     }
 
     /// Whether a topic of the store has one packet at most to send, and none waits for a path.
@@ -290,8 +299,7 @@ impl Multicast {
 
     /// Whether a sender is not local, and its packets are awaited while they are on their way.
     fn may_wait_for(&self, sender: MemberId, cx: &Cx<'_>) -> bool {
-        self.may_wait_for_queues()
-            && cx.members.address_of(sender).is_some_and(|address| !is_local(address, cx))
+        self.may_wait_for_queues() && is_beyond_link(sender, cx)
     }
 
     /// Whether a packet that is on its way is awaited beyond `give_up_rounds_max`. A user who has
@@ -342,11 +350,18 @@ impl Multicast {
             .filter(|it| round.saturating_sub(TAIL_ROUNDS) < it.upstream.long_until);
         let delayed: BTreeSet<MemberId> =
             delayed.map(|it| it.id.sender).filter(|it| self.may_wait_for(*it, cx)).collect();
+        let overdue_rounds = u32::from(self.config.give_up_rounds_min / 2);
         for stream in self.streams.active_mut().filter(|it| it.has_holes()) {
             let upstream = stream.upstream;
             let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
             let is_late = round < upstream.late_until && !upstream.has_dropped(round);
-            if is_queued || is_late || upstream.delays(round) || stream.backs_off() {
+            // The representatives' requests to another region back off by now.
+            let is_overdue = |hole: &Hole| round.saturating_sub(hole.since_round) > overdue_rounds;
+            let is_delegated = stream.holes().values().next().is_some_and(is_overdue)
+                && is_beyond_link(stream.id.sender, cx)
+                && !cx.members.is_representative();
+            if is_queued || is_late || is_delegated || upstream.delays(round) || stream.backs_off()
+            {
                 // Its repairs take longer, too.
                 stream.slept(1);
             }

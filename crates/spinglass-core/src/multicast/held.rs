@@ -65,10 +65,10 @@ impl Held {
         Self::new(bytes, 0..leaf, leaf..all, packet.header.load, round)
     }
 
-    /// A packet of zeros.
+    /// A packet of equal bytes.
     #[cfg(test)]
-    pub(crate) fn zeroed(bytes: usize) -> Self {
-        Self::new(alloc::vec![0; bytes].into(), 0..bytes, bytes..bytes, Load::NONE, 0)
+    pub(crate) fn filled(byte: u8, bytes: usize) -> Self {
+        Self::new(alloc::vec![byte; bytes].into(), 0..bytes, bytes..bytes, Load::NONE, 0)
     }
 
     /// Copies a run of packets into one allocation.
@@ -161,6 +161,10 @@ impl Held {
     pub(super) fn first(&self) -> u16 {
         let [header, ..] = self.parts();
         PacketHeader::first_of(header)
+    }
+
+    pub(crate) fn starts_message(&self) -> bool {
+        self.first() != super::packet::NO_FIRST
     }
 
     /// Copies it, since it outlives its neighbours: into `slabs`, or an allocation of its own.

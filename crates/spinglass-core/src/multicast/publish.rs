@@ -356,23 +356,27 @@ impl Multicast {
                 cx.outbox.packets(id, Way::Tree { zones_only: true }, start, until);
             }
         }
-        self.bypass_unresponsive(id, start, until, cx);
+        self.bypass_slow_children(id, start, until, cx);
         self.watch_tail(id, cx);
         self.make_room(id, cx.now);
     }
 
-    /// Sends a few packets that others wait for to a second representative of a zone, if its head
-    /// has stopped answering. Repair would take a round trip more, for each step of an election.
-    fn bypass_unresponsive(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
+    /// Sends a few packets that others wait for around slow children: to a second representative of
+    /// a zone whose head has stopped answering, and to local members whose parents may lie beyond a
+    /// congested link. Repair would take a round trip more, for each step of an election.
+    fn bypass_slow_children(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
         if !self.is_awaited(id.topic) || until - start > BYPASS_PACKETS_MAX {
             return;
         }
-        let unresponsive = cx.paths.unresponsive(cx.now);
-        if !unresponsive.is_empty() {
-            let (packet, shape) = (self.key(&id, start), self.config.tree_shape());
-            for to in cx.members.substitutes(&packet, shape, &unresponsive) {
-                cx.outbox.packets(id, Way::Repair(to), start, until);
-            }
+        let (packet, shape) = (self.key(&id, start), self.config.tree_shape());
+        let mut others = cx.members.substitutes(&packet, shape, &cx.paths.unresponsive(cx.now));
+        let (tree, windows) = (cx.members.tree(&packet, shape), cx.paths.windows());
+        if tree.agents.iter().any(|to| windows.is_some_and(|it| it.is_congested_link(*to, cx.now)))
+        {
+            let near = cx.members.near_subscribers(&packet).into_iter();
+            let local = near.filter(|to| cx.paths.is_local(*to) && !tree.agents.contains(to));
+            others.extend(local.take(shape.arity));
         }
+        others.into_iter().for_each(|to| cx.outbox.packets(id, Way::Repair(to), start, until));
     }
 }

@@ -253,8 +253,8 @@ impl Multicast {
             }
             self.note_answer(candidate.from, cx);
         }
-        if *via == Via::Repair && !is_kept {
-            self.repaired(id, packet.header.sequence.0, candidate.from, cx);
+        if *via == Via::Repair && age <= TAIL_ROUNDS {
+            self.repaired(candidate, is_kept, cx);
         }
         if *via == Via::Spread {
             self.forward(&packet.header, 1, cx);
@@ -268,11 +268,12 @@ impl Multicast {
 
     /// Passes on a packet that came by repair: this member's children in its tree may lack it, too,
     /// and so may the whole region, if it came from another one.
-    fn repaired(&mut self, id: StreamId, sequence: u64, from: MemberId, cx: &mut Cx<'_>) {
-        let is_from_afar = !cx.members.is_near(from) && !cx.members.is_near(id.sender);
+    fn repaired(&mut self, candidate: &Candidate<'_>, is_kept: bool, cx: &mut Cx<'_>) {
+        let (id, sequence) = (candidate.packet.header.stream, candidate.packet.header.sequence.0);
+        let is_from_afar = !cx.members.is_near(candidate.from) && !cx.members.is_near(id.sender);
         if is_from_afar && self.config.dissemination == Dissemination::Trees {
             cx.outbox.packets(id, Way::Crown, sequence, sequence + 1);
-        } else {
+        } else if !is_kept {
             self.announce_to_children(id, sequence, cx);
         }
     }

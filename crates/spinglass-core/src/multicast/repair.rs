@@ -59,11 +59,12 @@ impl Multicast {
         let current = self.round;
         // The current or previous round, or the next one, since the asker may have guessed it.
         let timely = solicit.round == 0 || solicit.round.abs_diff(current) <= 1;
+        // A member that has just woken misjudges rounds, and may sleep again before it asks again.
+        self.note_request(solicit, !timely || !is_local(from.address, cx));
         if !timely {
             cx.stats.solicits_late += 1;
             return;
         }
-        self.note_request(solicit, !is_local(from.address, cx));
         // An asker that does not know this member's round gets the smaller half.
         let reserve = if solicit.round == 0 { self.config.repair_bytes_per_round / 2 } else { 0 };
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
@@ -293,7 +294,7 @@ impl Multicast {
                 }
                 // Each packet has its own bufferers; the newest proves that the others exist.
                 Source::Bufferer => {
-                    self.solicit_bufferers(stream, newest.into_iter().take(1), cx);
+                    self.solicit_bufferers(stream, newest.into_iter().take(1), true, cx);
                 }
             }
         }

@@ -84,6 +84,28 @@ pub(super) fn is_local(to: SocketAddr, cx: &Cx<'_>) -> bool {
 }
 
 impl Multicast {
+    /// Whether this member may ask a stream's sender now. A packet that a link has lost is missing
+    /// in the whole region, which shares what one member fetches. So beside its representatives,
+    /// one subscriber asks another region on average, as in RRMP (Xiao and Birman, INFOCOM 2001).
+    pub(super) fn may_ask_sender(&mut self, id: StreamId, cx: &mut Cx<'_>) -> bool {
+        if cx.members.is_near(id.sender)
+            || cx.members.is_representative()
+            || self.is_region_silent(cx)
+        {
+            return true;
+        }
+        let newest = self.key(&id, self.reach_of(&id).0.saturating_sub(1));
+        // The subscribers of the store have other ways to what they miss.
+        !self.skips_stale(id.topic)
+            && self.rng.index(cx.members.near_subscribers(&newest).len() + 1) == 0
+    }
+
+    /// Whether no digest has come from this region lately. It may then share nothing.
+    pub(super) fn is_region_silent(&self, cx: &Cx<'_>) -> bool {
+        let since = cx.now - self.config.round * self.config.idle_rounds.into();
+        !self.is_link_full && !self.peers.active_since(since).any(|it| cx.members.is_near(it))
+    }
+
     /// Those of the packets that a member may be asked for now. Both lists have the newest first.
     pub(super) fn admit_requests(
         &mut self,

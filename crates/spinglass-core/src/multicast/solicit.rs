@@ -140,12 +140,13 @@ impl Multicast {
         let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
         let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
         let mut whom = BTreeMap::new();
+        let may_ask_sender = !due.is_empty() && self.may_ask_sender(id, cx);
         for asked in [young, again] {
             let sequences: Vec<u64> = asked.iter().map(|(sequence, _)| *sequence).collect();
             // If only the sender has it, a few of the members that lack it ask the sender.
             let retries = asked.iter().any(|(_, hole)| hole.tries > 0);
             let may_be_alone = is_patient || !cx.members.all_take_all(id.topic, load);
-            let of_sender = may_be_alone && retries && {
+            let of_sender = may_ask_sender && may_be_alone && retries && {
                 let members = cx.members.subscriber_count(id.topic) as u64;
                 self.rng.below(members.max(1)) < SENDER_ASKED_BY
             };
@@ -155,9 +156,12 @@ impl Multicast {
                 whom.extend(chunk.iter().map(|sequence| (*sequence, asked)));
             }
         }
-        whom.extend(self.solicit_paced_sender(id, &mut old, per_request, cx));
-        self.solicit_overdue(id, &old, per_request, cx);
-        whom.extend(self.solicit_bufferers(id, old.into_iter().map(|(sequence, _)| sequence), cx));
+        if may_ask_sender {
+            whom.extend(self.solicit_paced_sender(id, &mut old, per_request, cx));
+            self.solicit_overdue(id, &old, per_request, cx);
+        }
+        let old = old.into_iter().map(|(sequence, _)| sequence);
+        whom.extend(self.solicit_bufferers(id, old, may_ask_sender, cx));
         for (sequence, whom) in whom {
             let retry = self.note_asked(id, sequence, whom, cx);
             next = Some(next.map_or(retry, |next| next.min(retry)));
@@ -203,11 +207,12 @@ impl Multicast {
         }
         // Its round trip decides for how long the packets are waited for.
         cx.refresh_path(sender);
+        let is_alone = self.is_region_silent(cx);
         let is_overdue = |(_, hole): &&(u64, Hole)| {
             let slept = if cx.paths.is_local(sender) { hole.slept.into() } else { 0 };
             let awake = self.round.saturating_sub(hole.since_round).saturating_sub(slept);
             // Loss makes this member more patient, but the sender holds packets no longer for it.
-            awake >= u32::from(self.config.give_up_rounds_min / 2)
+            is_alone || awake >= u32::from(self.config.give_up_rounds_min / 2)
         };
         let overdue = old.iter().rev().filter(is_overdue).take(most);
         let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
@@ -231,7 +236,10 @@ impl Multicast {
         let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
         // The oldest packets are about to be released then, and this member may soon sleep again.
         let has_slept = self.has_just_slept();
+        // Behind a full path, new losses may use up each round's limit. But the oldest packets may
+        // be gone, so both ends take turns.
         let is_in_order = self.is_congested(stream)
+            || is_delayed && self.round.is_multiple_of(2)
             || stream.backs_off()
             || has_slept
             || is_bulk && self.catch_up.is_in_order(self.round);
@@ -348,12 +356,14 @@ impl Multicast {
         &mut self,
         id: StreamId,
         falling: impl Iterator<Item = u64>,
+        may_ask_sender: bool,
         cx: &mut Cx<'_>,
     ) -> Vec<(u64, Option<SocketAddr>)> {
         let (mut whom, mut requests) = (Vec::new(), BTreeMap::<_, Vec<u64>>::new());
+        let spared = cx.members.address_of(id.sender).filter(|_| !may_ask_sender);
         for sequence in falling {
             let load = |address: &SocketAddr| requests.get(address).map_or(0, Vec::len);
-            let bufferer = self.choose_bufferer(id, sequence, load, cx);
+            let bufferer = self.choose_bufferer(id, sequence, spared, load, cx);
             bufferer.into_iter().for_each(|to| requests.entry(to).or_default().push(sequence));
             whom.push((sequence, bufferer.or_else(|| self.solicit_anybody(id, &[sequence], cx))));
         }
@@ -371,13 +381,14 @@ impl Multicast {
         &mut self,
         id: StreamId,
         sequence: u64,
+        spared: Option<SocketAddr>,
         load: impl Fn(&SocketAddr) -> usize,
         cx: &mut Cx<'_>,
     ) -> Option<SocketAddr> {
         let count = self.config.long_term_bufferers;
         let own = cx.members.own_address();
         let mut keepers = cx.members.bufferers(&self.key(&id, sequence), count);
-        keepers.retain(|keeper| *keeper != own);
+        keepers.retain(|keeper| *keeper != own && Some(*keeper) != spared);
         let drawn = self.rng.index(keepers.len());
         keepers.rotate_left(drawn);
         keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))

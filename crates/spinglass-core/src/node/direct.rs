@@ -68,6 +68,11 @@ impl Node {
         self.control_bytes_max() - (LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX)
     }
 
+    /// The size up to which a packet usually leaves room for a request for an acknowledgment.
+    pub(super) fn small_packet_bytes_max(&self) -> usize {
+        self.introduced_bytes_max() / 4 * 3
+    }
+
     /// Bytes of direct datagrams that the path to an address takes now, from a connection that has
     /// `in_flight` bytes unacknowledged. A host that sends more delays its own datagrams, and loses
     /// those that wait for seconds. The room grows with received datagrams and timeouts.
@@ -140,13 +145,27 @@ impl Node {
     pub(super) fn post_direct(
         &mut self,
         to: SocketAddr,
-        mut frame: Vec<u8>,
+        frame: Vec<u8>,
         has_waited: bool,
         now: Instant,
     ) {
         let sent = Sent { bytes: frame_cost(&frame), stream: None, has_waited };
+        self.post_data(to, frame, sent, now);
+    }
+
+    /// Sends a frame of data. If a request for an acknowledgment is due, it shares the datagram.
+    pub(super) fn post_data(
+        &mut self,
+        to: SocketAddr,
+        mut frame: Vec<u8>,
+        sent: Sent,
+        now: Instant,
+    ) {
+        let has_room = frame.len() <= FRAME_HEADER_BYTES + self.small_packet_bytes_max();
+        let windows = windows!(self);
         // A new path is measured before a burst makes a queue on it.
-        let needs_request = windows!(self).is_new(to) | windows!(self).on_sent(to, sent, now);
+        let needs_request = windows.is_new(to) | windows.on_sent(to, sent, now)
+            || has_room && windows.wants_request(to, now);
         // Written at once: the request covers what was counted before it, and no more. A flooded
         // member names its port beside the request alone.
         let limit = if self.reply_port.is_some() { 0 } else { self.introduced_bytes_max() };

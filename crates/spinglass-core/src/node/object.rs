@@ -182,7 +182,7 @@ impl Node {
         if windows!(self).is_new(to) {
             // A new path is measured before a burst makes a queue on it.
             let mut bytes = Vec::new();
-            self.write_ack_request(to, now, &mut bytes);
+            self.write_ack_request(to, false, now, &mut bytes);
             self.outbox.add(Route::to(to), Content::Frames { bytes, asks: true });
         } else if windows!(self).admits(to, 0, now) {
             return Some(self.write_pieces(to, segments_max, now, buffer));

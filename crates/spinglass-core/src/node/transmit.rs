@@ -21,7 +21,7 @@ use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES, SHORT_HEADER_BYTES};
-use crate::wire::outbox::{Content, Envelope, Route};
+use crate::wire::outbox::{Content, Envelope, Route, Way};
 
 /// Bytes of a control datagram at most, also where packets may be larger: gossip stays small.
 pub(super) const CONTROL_BYTES_MAX: usize = 1200;
@@ -43,12 +43,19 @@ impl Node {
         self.clock.wall_ms = self.clock.host(now).wall_ms;
         loop {
             buffer.clear();
+            if let Some(transmit) = self.write_spaced(now.monotonic, buffer) {
+                return Some(transmit);
+            }
             let made = if let Some(envelope) = self.next_control(now.monotonic) {
-                self.write_control(envelope, now.monotonic, buffer)
+                let is_spaced = envelope.content.is_forwarding();
+                self.write_control(envelope, now.monotonic, buffer).map(|it| (it, is_spaced))
             } else if let Some(run) = self.outbox.first_run() {
+                let is_spaced = !matches!(run.way, Way::Repair(_));
                 self.write_run(run, segments_max.max(1), now.monotonic, buffer)
-            } else if let Some(made) = self.write_due(segments_max.max(1), now.monotonic, buffer) {
-                made
+                    .map(|it| (it, is_spaced))
+            } else if let Some(due) = self.next_due(now.monotonic) {
+                self.write_due(due, segments_max.max(1), now.monotonic, buffer)
+                    .map(|it| (it, due.is_forwarding()))
             } else if self.multicast.waiting() > 0
                 && self.multicast.make_burst(&mut cx!(self, now.monotonic))
             {
@@ -62,12 +69,44 @@ impl Node {
                 self.count_sent(&transmit, buffer.len());
                 return Some(transmit);
             };
-            if let Some(transmit) = made {
+            if let Some((transmit, is_spaced)) = made {
                 self.multicast.pace.overload.sends(now.monotonic, true);
                 self.count_sent(&transmit, buffer.len());
-                return Some(transmit);
+                if !is_spaced {
+                    return Some(transmit);
+                } else if let Some(rest) = self.space(transmit, buffer, now.monotonic) {
+                    return Some(rest);
+                }
             }
         }
+    }
+
+    /// Holds the copies of a send back that must be spaced. Returns what leaves at once. Gossip and
+    /// repairs do not come here, since they count for the budget of the round in which they leave.
+    fn space(&mut self, mut transmit: Transmit, bytes: &[u8], now: Instant) -> Option<Transmit> {
+        // A member that has left may end at any moment.
+        if !self.has_left
+            && self.path_table.windows().is_some_and(|it| it.is_narrow(now))
+            && let Destinations::Members(members) = &mut transmit.to
+        {
+            let remote: Vec<_> =
+                members.extract_if(.., |to| !self.path_table.is_local(*to)).collect();
+            for datagram in bytes.chunks(transmit.segment_bytes.max(1)) {
+                remote.iter().for_each(|to| windows!(self).spacer.push(*to, datagram, now));
+            }
+            members.first()?;
+        }
+        Some(transmit)
+    }
+
+    fn write_spaced(&mut self, now: Instant, buffer: &mut Vec<u8>) -> Option<Transmit> {
+        let spacer = &mut self.path_table.windows_mut()?.spacer;
+        let Some((to, datagram)) = spacer.pop(now) else {
+            self.timers.set_earlier(Timer::Pace, spacer.due()?);
+            return None;
+        };
+        buffer.put(&datagram);
+        Some(Route::to(to).transmit(buffer.len()))
     }
 
     /// The next control message that may leave.
@@ -115,36 +154,37 @@ impl Node {
         }
     }
 
-    /// Does what is due on a path whose data waits. `None`: nothing is, and the timer is set.
+    /// The work that is due on a path whose data waits. If there is none, the timer is set.
+    fn next_due(&mut self, now: Instant) -> Option<Due> {
+        let due = self.path_table.windows_mut()?.poll(now);
+        let Due::Wait(until) = due else { return Some(due) };
+        self.timers.set_earlier(Timer::Pace, until?);
+        None
+    }
+
     fn write_due(
         &mut self,
+        due: Due,
         segments_max: usize,
         now: Instant,
         buffer: &mut Vec<u8>,
-    ) -> Option<Option<Transmit>> {
-        match self.path_table.windows_mut()?.poll(now) {
+    ) -> Option<Transmit> {
+        match due {
             Due::Send(to, flow, bytes) => {
-                Some(self.write_queued((to, flow, bytes), segments_max, now, buffer))
+                self.write_queued((to, flow, bytes), segments_max, now, buffer)
             }
-            Due::SendDirect(to) => Some(match windows!(self).pop_direct(to)? {
+            Due::SendDirect(to) => match windows!(self).pop_direct(to)? {
                 Unicast::Frame(_, frame) => {
                     self.post_direct(to, frame, true, now);
                     None
                 }
                 Unicast::Pieces => self.write_pieces(to, segments_max, now, buffer),
-            }),
+            },
             Due::Request(to) => {
-                let route = Route::to(to);
-                Some(self.write_control(
-                    Envelope { route, content: Content::AckRequest },
-                    now,
-                    buffer,
-                ))
+                let envelope = Envelope { route: Route::to(to), content: Content::AckRequest };
+                self.write_control(envelope, now, buffer)
             }
-            Due::Wait(until) => {
-                until.into_iter().for_each(|until| self.timers.set_earlier(Timer::Pace, until));
-                None
-            }
+            Due::Wait(_) => None,
         }
     }
 
@@ -240,7 +280,7 @@ impl Node {
         buffer: &mut Vec<u8>,
     ) {
         match content {
-            Content::AckRequest => self.write_ack_request(to, now, buffer),
+            Content::AckRequest => self.write_ack_request(to, false, now, buffer),
             Content::Frames { bytes, .. } => buffer.put(&bytes),
             Content::Mtu(frame) => frame.encode(buffer),
             Content::Digest => _ = self.write_digest(to, None, buffer),

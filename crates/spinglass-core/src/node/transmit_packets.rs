@@ -50,10 +50,18 @@ enum Source {
 }
 
 /// The packets that a send has taken of its source.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Default)]
 struct Taken {
     packets: u64,
     bytes: u64,
+    /// The frames of a small packet that has yet to be sealed for each destination.
+    unsealed: Option<Vec<u8>>,
+}
+
+impl Taken {
+    const fn one(packet_bytes: usize) -> Self {
+        Self { packets: 1, bytes: cost(packet_bytes), unsealed: None }
+    }
 }
 
 impl Node {
@@ -111,7 +119,7 @@ impl Node {
                     let sent = queued(&self.multicast, run.stream, from..from + packets, now);
                     windows!(self).keep(to, run.stream, sent, now);
                 }
-                self.count_data(to, batch, taken, now);
+                self.count_data(to, batch, &taken, now);
             }
         }
         self.enqueue(&full, flow, port, from..from + packets, now);
@@ -170,7 +178,7 @@ impl Node {
         }
         for to in paths {
             windows!(self).pop(to, flow, taken.packets as usize, now);
-            self.count_data(to, batch, taken, now);
+            self.count_data(to, batch, &taken, now);
             if is_forwarded && windows!(self).flow(to, &flow).is_none() {
                 // The stream's announcements have left this member out.
                 self.multicast.watch_tail(flow.stream, &mut cx!(self, now));
@@ -180,11 +188,13 @@ impl Node {
     }
 
     /// Counts packets for a path's window, and asks for an acknowledgment if one is due.
-    fn count_data(&mut self, to: SocketAddr, batch: Batch, taken: Taken, now: Instant) {
+    fn count_data(&mut self, to: SocketAddr, batch: Batch, taken: &Taken, now: Instant) {
         let stream = batch.is_forwarded.then_some(batch.flow.stream);
         let has_waited = matches!(batch.source, Source::Queue(..));
         let sent = Sent { bytes: taken.bytes, stream, has_waited };
-        if taken.bytes > 0 && windows!(self).on_sent(to, sent, now) {
+        if let Some(frames) = &taken.unsealed {
+            self.post_data(to, frames.clone(), sent, now);
+        } else if taken.bytes > 0 && windows!(self).on_sent(to, sent, now) {
             self.outbox.add(Route::to(to), Content::AckRequest);
         }
     }
@@ -199,8 +209,11 @@ impl Node {
     ) -> (Option<Transmit>, Taken) {
         let (Batch { flow, port, .. }, nothing) = (batch, Taken::default());
         let sender = flow.stream.sender;
+        let is_first_copy = batch.is_forwarded && flow != flow.resent();
+        let windows = self.path_table.windows().filter(|_| is_first_copy);
+        let resends = |to| windows.is_some_and(|it| it.is_congested_link(to, now));
         let Introductions { mut unintroduced, just_now } =
-            self.members.introduces(&to, sender, now);
+            self.members.introduces(&to, sender, now, resends);
         if unintroduced.as_ref().is_some_and(|it| self.owe_certificates(it, port, sender, now)) {
             return (None, nothing);
         }
@@ -211,6 +224,13 @@ impl Node {
             is_stranger |= self.aim_packets(&mut to, now);
         }
         let text = self.text_to_attach(batch);
+        if !is_stranger
+            && text.is_none()
+            && unintroduced.is_none()
+            && let Some(taken) = self.take_small_packet(batch, &to, now)
+        {
+            return (None, taken);
+        }
         if (unintroduced.is_some() || just_now) && text.is_none() || is_stranger {
             let capacity =
                 self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
@@ -218,7 +238,7 @@ impl Node {
             if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
                 let (packet, kind) = (packet.to_vec(), flow.kind());
                 let transmit = self.write_introduction(to, sender, Some((kind, &packet)), buffer);
-                return (Some(transmit), Taken { packets: 1, bytes: cost(packet.len()) });
+                return (Some(transmit), Taken::one(packet.len()));
             }
         }
         if let Some(unintroduced) = unintroduced {
@@ -234,8 +254,33 @@ impl Node {
         frame::put_packet_parts(flow.kind(), packet.parts(), buffer);
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.count_packets(flow.kind(), sender == self.own.id(), 1, buffer.len() as u64, &to);
-        let taken = Taken { packets: 1, bytes: cost(packet.len()) };
+        let taken = Taken::one(packet.len());
         (Some(Transmit { to, segment_bytes: buffer.len() }), taken)
+    }
+
+    /// Takes a packet that can share its datagram with a request for an acknowledgment, if its
+    /// path is congested. A full queue drops the second of two datagrams far more often.
+    fn take_small_packet(
+        &mut self,
+        batch: Batch,
+        to: &Destinations,
+        now: Instant,
+    ) -> Option<Taken> {
+        let (windows, sender) = (self.path_table.windows()?, batch.flow.stream.sender);
+        let Destinations::Members(members) = to else { return None };
+        let is_small = |packet: &&Held| packet.len() <= self.small_packet_bytes_max();
+        let packet = self.first_packet(batch).filter(is_small)?;
+        // A reply port is no member's address.
+        if !members.iter().any(|to| windows.is_congested_link(*to, now))
+            || !members.iter().all(|to| self.members.has_met(*to))
+        {
+            return None;
+        }
+        let (mut frames, is_own) = (Vec::new(), sender == self.own.id());
+        frame::put_packet_parts(batch.flow.kind(), packet.parts(), &mut frames);
+        let (taken, bytes) = (Taken::one(packet.len()), (OVERHEAD_BYTES + frames.len()) as u64);
+        self.count_packets(batch.flow.kind(), is_own, 1, bytes, to);
+        Some(Taken { unsealed: Some(frames), ..taken })
     }
 
     /// The topic's text, if one of a stream's first packets has waited, and patterns may need that.

@@ -121,12 +121,18 @@ impl Node {
         buffer: &mut Vec<u8>,
     ) -> Option<Content> {
         let end = buffer.len();
-        self.write_ack_request(to, now, buffer);
+        self.write_ack_request(to, true, now, buffer);
         (buffer.len() > limit).then(|| Content::Frames { bytes: buffer.split_off(end), asks: true })
     }
 
-    pub(super) fn write_ack_request(&mut self, to: SocketAddr, now: Instant, buffer: &mut Vec<u8>) {
-        let request = windows!(self).on_request(to, now);
+    pub(super) fn write_ack_request(
+        &mut self,
+        to: SocketAddr,
+        is_attached: bool,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) {
+        let request = windows!(self).on_request(to, is_attached, now);
         self.path_table.find_local(to);
         let cx = &cx!(self, now);
         let stream = request.stream.map(|id| (id, self.multicast.delay(id, to, cx)));

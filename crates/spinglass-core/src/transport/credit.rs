@@ -13,6 +13,8 @@ use core::time::Duration;
 
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
+use super::rtt::RTT_MAX;
+use super::spacer::NARROW_RATE;
 
 /// The rate at which a path regains its initial credit, in bytes per second.
 const TRICKLE_RATE: u64 = 512;
@@ -261,6 +263,23 @@ impl CommonLoss {
 
     pub(super) const fn add_path(&mut self) {
         self.paths += 1;
+    }
+
+    /// The least time between the requests of a path. Many that lose much share one rate of them.
+    pub(super) fn request_interval(&self) -> Duration {
+        let paths = if self.is_high() && self.is_thinly_spread() { self.paths } else { 0 };
+        PERSIST_INTERVAL.saturating_mul(u32::try_from(paths).unwrap_or(u32::MAX)).min(RTT_MAX)
+    }
+
+    /// Whether there are many paths, and the narrowest link would carry all that they deliver.
+    pub(super) fn is_thinly_spread(&self) -> bool {
+        self.paths > SHARED_PATHS && self.delivered <= bytes_in(MEMORY, NARROW_RATE)
+    }
+
+    /// Whether acknowledgments alone show a [notable](Self::is_notable) loss. Overdue ones may be
+    /// those of dead or hostile members.
+    pub(super) fn is_of_link(&self) -> bool {
+        Self { overdue: 0, ..*self }.is_notable()
     }
 
     fn percent(&self) -> u64 {

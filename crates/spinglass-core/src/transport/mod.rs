@@ -10,6 +10,7 @@ mod gossip_queue;
 mod path_table;
 mod queue;
 mod rtt;
+mod spacer;
 #[cfg(test)]
 mod tests;
 mod unconfirmed;

@@ -193,9 +193,11 @@ impl FairQueue {
         let long_for = flow.long_since.map_or(Duration::ZERO, |since| now.since(since));
         // A slight excess grows slowly, and is better dropped while others can still repair it.
         let is_steep = backlog / (long_for.as_secs() + 2) >= limit.bytes / 2;
+        let may_grow = is_steep && long_for <= limit.grace + limit.burst_time;
+        // A part of a message is of no use (early packet discard: Romanow and Floyd, 1994).
         let is_burst = !flow.has_dropped
             && backlog < BURST_BYTES_MAX
-            && (is_steep && long_for <= limit.grace + limit.burst_time || flow.bytes < flow.peak);
+            && (may_grow || flow.bytes < flow.peak || !queued.packet.starts_message());
         flow.is_dropping =
             long_for > limit.grace && !is_burst || flow.is_dropping && backlog > limit.bytes / 2;
         if flow.is_dropping {
@@ -302,7 +304,7 @@ mod tests {
         Limit { bytes: 10 * cost(1_000), grace: S, burst_time: Duration::from_secs(5) };
 
     fn packet(sequence: u64, at: Duration) -> Queued {
-        Queued::new(sequence, Held::zeroed(1_000), Instant::START + at)
+        Queued::new(sequence, Held::filled(0, 1_000), Instant::START + at)
     }
 
     fn push(queue: &mut FairQueue, kind: PacketKind, sequence: u64, at: Duration) -> u64 {
@@ -333,6 +335,18 @@ mod tests {
         let resend =
             || pop(&mut queue).map(|it| queue.resend(StreamId::default(), it, Instant::START));
         assert_eq!(core::iter::from_fn(resend).take(100).filter(|is_added| *is_added).count(), 10);
+    }
+
+    #[test]
+    fn a_flow_does_not_begin_to_drop_within_a_message() {
+        let (mut queue, kind) = (FairQueue::default(), PacketKind::Spread);
+        let id = FlowId::new(StreamId::default(), kind);
+        for it in 0..800 {
+            let rest =
+                Queued { packet: Held::filled(0xff, 1_000), ..packet(it.into(), S * it / 10) };
+            assert_eq!(queue.push(id, None, rest, LIMIT), 0);
+        }
+        assert!(push(&mut queue, kind, 800, 80 * S) > 0);
     }
 
     #[test]

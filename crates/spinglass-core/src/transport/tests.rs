@@ -70,12 +70,16 @@ impl Member {
         for to in (1..=paths).flat_map(|port| core::iter::repeat_n(address(port), datagrams)) {
             if windows.admit_gossip((to, class), envelope(to, tail()), *now).is_some() {
                 let is_due = windows.on_gossip((to, class), GOSSIP_BYTES, *now);
-                sent.push((to, GOSSIP_BYTES, is_due.then(|| windows.on_request(to, *now).number)));
+                sent.push((
+                    to,
+                    GOSSIP_BYTES,
+                    is_due.then(|| windows.on_request(to, false, *now).number),
+                ));
             }
         }
         let count = sent.len();
         while let Due::Request(to) = windows.poll(*now) {
-            sent.push((to, 0, Some(windows.on_request(to, *now).number)));
+            sent.push((to, 0, Some(windows.on_request(to, false, *now).number)));
         }
         for (to, bytes, number) in sent {
             if !self.rng.chance_ppm(loss_ppm(count)) {
@@ -143,7 +147,7 @@ fn a_path_asks_again_if_its_request_has_overtaken_the_data() {
     let mut exchange = |windows: &mut Windows, bytes, received| {
         windows.on_sent(to, Sent { bytes, stream: None, has_waited: false }, now);
         let (number, counts) =
-            (windows.on_request(to, now).number, Some((received, Subtree::default())));
+            (windows.on_request(to, false, now).number, Some((received, Subtree::default())));
         now = now + ROUND;
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
         now
@@ -164,7 +168,7 @@ fn data_that_was_overtaken_returns_its_credit_even_beside_gossip() {
         windows.on_sent(to, Sent { bytes: data, stream: None, has_waited: false }, now);
         windows.on_gossip((to, Class::Redundant), gossip, now);
         let (number, counts) =
-            (windows.on_request(to, now).number, Some((received, Subtree::default())));
+            (windows.on_request(to, false, now).number, Some((received, Subtree::default())));
         now = now + ROUND;
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
     }
@@ -231,7 +235,7 @@ fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
     for round in 1..=130 {
         windows.on_sent(to, Sent { bytes: 300, stream: None, has_waited: false }, now);
         let (number, counts) =
-            (windows.on_request(to, now).number, Some((300 * round, Subtree::default())));
+            (windows.on_request(to, false, now).number, Some((300 * round, Subtree::default())));
         now = now + if round == 1 { ROUND * 3 / 4 } else { ROUND };
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
     }
@@ -241,7 +245,7 @@ fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
 /// Takes the answer to a request, after a round trip. Returns the path's credit.
 fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) -> [u64; 2] {
     let (to, counts) = (address(1), Some((received, Subtree::default())));
-    let number = windows.on_request(to, *now).number;
+    let number = windows.on_request(to, false, *now).number;
     *now = *now + rtt;
     windows.on_ack(to, Answer { number, counts, is_busy: false }, *now);
     [Class::Essential, Class::Redundant].map(|it| windows.get(to).unwrap().credit.available(it))

@@ -12,7 +12,8 @@ use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
-use super::window::{ABSENCE, PATH_TTL, Publisher, Sent, Step, Window};
+use super::spacer::Spacer;
+use super::window::{ABSENCE, CONGESTION_TTL, PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
@@ -39,6 +40,8 @@ pub(crate) struct Windows {
     /// The paths that are not clear.
     busy: BTreeSet<SocketAddr>,
     common: CommonLoss,
+    pub(crate) spacer: Spacer,
+    narrow_until: Instant,
     last_round: Option<Instant>,
     /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
     received: BTreeMap<MemberId, (u64, Instant)>,
@@ -62,6 +65,16 @@ pub(crate) enum Due {
     Wait(Option<Instant>),
 }
 
+impl Due {
+    /// Whether it forwards packets, or sends a request that must not overtake those.
+    pub(crate) fn is_forwarding(self) -> bool {
+        match self {
+            Self::Send(_, flow, _) => flow.kind() == PacketKind::Spread,
+            _ => matches!(self, Self::Request(_)),
+        }
+    }
+}
+
 /// A request for an acknowledgment that is about to leave.
 #[derive(Debug)]
 pub(crate) struct Request {
@@ -79,6 +92,8 @@ impl Windows {
             windows: BTreeMap::new(),
             busy: BTreeSet::new(),
             common: CommonLoss::default(),
+            spacer: Spacer::default(),
+            narrow_until: Instant::START,
             last_round: None,
             received: BTreeMap::new(),
             requests: 0,
@@ -138,6 +153,11 @@ impl Windows {
         self.common.on_round(time, remote.clone().map(|window| window.overdue(now)));
         let starved = remote.clone().filter(|it| it.is_starved()).count();
         self.common.set_paths(remote.count() as u64, starved as u64);
+        if !self.common.is_thinly_spread() {
+            self.narrow_until = now;
+        } else if self.common.is_of_link() {
+            self.narrow_until = now + CONGESTION_TTL;
+        }
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
@@ -147,7 +167,7 @@ impl Windows {
             is_needed || self.busy.contains(to)
         });
         self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
-        !self.windows.is_empty() || !self.received.is_empty()
+        !self.windows.is_empty() || !self.received.is_empty() || self.spacer.due().is_some()
     }
 
     /// The packets that were dropped since the last call.
@@ -358,12 +378,18 @@ impl Windows {
         Due::Wait(next)
     }
 
-    pub(crate) fn on_request(&mut self, to: SocketAddr, now: Instant) -> Request {
+    pub(crate) fn on_request(
+        &mut self,
+        to: SocketAddr,
+        is_attached: bool,
+        now: Instant,
+    ) -> Request {
         self.requests += 1;
         let number = mix(u128::from(self.requests) << 64, now.as_nanos());
         let (window, _) = self.path(to, now);
         let stream = window.on_request(number, now);
-        let runs = if stream.is_some() { window.list(number, now) } else { Vec::new() };
+        let runs =
+            if stream.is_some() { window.list(number, is_attached, now) } else { Vec::new() };
         // A released agent may have taken the place of a silent receiver.
         Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
     }
@@ -415,6 +441,22 @@ impl Windows {
         4 * remote.clone().filter(|it| it.is_lossy()).count() >= remote.count().max(1)
     }
 
+    /// Whether the paths that are not local may share a narrow link: they are many, deliver little,
+    /// and have lost much lately.
+    pub(crate) fn is_narrow(&self, now: Instant) -> bool {
+        now < self.narrow_until
+    }
+
+    /// Whether a path is congested, and not local.
+    pub(crate) fn is_congested_link(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|it| !it.credit.is_local && it.is_congested(now))
+    }
+
+    /// Whether a request would otherwise follow in a datagram of its own.
+    pub(crate) fn wants_request(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.wants_request(now))
+    }
+
     pub(crate) fn answers(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.answers(now))
     }
@@ -460,6 +502,11 @@ impl Windows {
 
     // --- receiving
 
+    /// Notes that a member has sent something.
+    pub(crate) fn on_activity(&mut self, from: SocketAddr, now: Instant) {
+        self.windows.get_mut(&from).into_iter().for_each(|window| window.on_activity(now));
+    }
+
     /// Counts data of a member, if it asks for acknowledgments.
     pub(crate) fn on_received(&mut self, from: MemberId, bytes: u64) {
         self.received.entry(from).and_modify(|(total, _)| *total += bytes);
@@ -494,7 +541,8 @@ mod tests {
     /// Sends a request, and takes an answer. A blind receiver answers with a wrong number.
     fn exchange(windows: &mut Windows, port: u16, [sent, answered]: [u64; 2], is_blind: bool) {
         windows.allowance(address(port), at(sent));
-        let number = windows.on_request(address(port), at(sent)).number ^ u64::from(is_blind);
+        let number =
+            windows.on_request(address(port), false, at(sent)).number ^ u64::from(is_blind);
         let answer = Answer { number, counts: None, is_busy: false };
         windows.on_ack(address(port), answer, at(answered));
     }

@@ -61,7 +61,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.idle_utilization() > if plan.has_regions { 3.0 } else { 0.8 },
         promises: PROGRESS,
-        failing_seed: Some(1478),
+        failing_seed: Some(2812),
     },
     Exclusion {
         name: "long bursts",
@@ -120,6 +120,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| plan.features.jobs || plan.features.new_workers,
         promises: &[JobsBalanced, WorkerReady],
-        failing_seed: Some(101),
+        failing_seed: Some(3012),
     },
 ];

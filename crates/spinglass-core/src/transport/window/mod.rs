@@ -32,8 +32,10 @@ const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_MIN: Duration = Duration::from_millis(5);
 /// Beyond a local network, it is also the time that a datagram takes, up to this one.
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
+/// Paths that share a rate of requests wait for so many round trips at most.
+const FLOOR_ROUND_TRIPS: u32 = 32;
 /// A path counts as congested for this time after packets have waited for it.
-const CONGESTION_TTL: Duration = Duration::from_secs(10);
+pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// Its packets are listed in a request within this time, or within a quarter of a round trip.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
 /// The share of unanswered requests from which a path is lossy: 14 % are lost each way, or the way
@@ -133,6 +135,8 @@ pub(super) struct Window {
     is_turn_of_gossip: bool,
     /// Whether this member's paths lost much, as of the last round.
     is_loss_common: bool,
+    /// The least time before a request that no data needs.
+    request_floor: Duration,
     /// The round trip of the last acknowledgment.
     latest_rtt: Option<Duration>,
     /// The time up to which the pacing rate is spent.
@@ -169,6 +173,7 @@ impl Window {
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
+            request_floor: Duration::ZERO,
             latest_rtt: None,
             paced_until: Instant::START,
             awaits_pacer: false,
@@ -333,6 +338,14 @@ impl Window {
         is_due && !self.owes_request
     }
 
+    pub(super) fn wants_request(&self, now: Instant) -> bool {
+        let is_list_due = !self.has_waiting_data()
+            && now.since(self.flight.last_request())
+                >= self.list_interval().max(self.request_floor)
+            && self.unconfirmed(now).is_some_and(Unconfirmed::has_unlisted);
+        self.owes_request || is_list_due
+    }
+
     fn list_interval(&self) -> Duration {
         if self.is_lossy() { REQUEST_INTERVAL / 2 } else { LIST_INTERVAL.max(self.rtt() / 4) }
     }
@@ -351,7 +364,9 @@ impl Window {
     fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= self.credit.available(class)
+        let is_early =
+            now.since(self.flight.last_request()) < self.list_interval().min(self.request_floor);
+        unrequested >= self.credit.available(class) && !is_early
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -434,6 +449,17 @@ impl Window {
         now < self.congested_until
     }
 
+    /// Notes that the receiver has sent something. A full link may then have lost its answers,
+    /// which is no outage. Only so many are excused: the path may have failed in one direction.
+    pub(super) fn on_activity(&mut self, now: Instant) {
+        if (1..RETRIES_CERTAIN).contains(&self.retries)
+            && !self.credit.is_local
+            && !self.is_silent(now)
+        {
+            self.first_retry = now;
+        }
+    }
+
     pub(super) fn is_silent(&self, now: Instant) -> bool {
         // The chance that loss alone has cost all these answers.
         let chance = || {
@@ -478,6 +504,10 @@ impl Window {
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
+        self.request_floor = match self.credit.is_local {
+            true => Duration::ZERO,
+            false => common.request_interval().min(FLOOR_ROUND_TRIPS * self.rtt()),
+        };
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }
@@ -600,6 +630,7 @@ impl Window {
                 None => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
             },
         };
+        let wait = if self.has_waiting_data() { wait } else { wait.max(self.request_floor) };
         let due = (self.flight.last_request() + wait).max(self.link_free_at());
         if due <= now {
             self.first_retry = if self.retries == 0 { now } else { self.first_retry };
@@ -631,6 +662,25 @@ mod tests {
     use crate::rng::Prng;
 
     const DATAGRAM: u64 = 1200;
+
+    #[test]
+    fn a_receiver_that_still_sends_is_silent_only_after_many_requests() {
+        let requests_until_silent = |is_active| {
+            let mut now = Instant::START;
+            let mut window = Window::new(DATAGRAM, &CommonLoss::default(), now);
+            window.on_request(0, now);
+            while !window.is_silent(now) {
+                now = now + REQUEST_INTERVAL;
+                assert!(matches!(window.poll(now), Step::Request) && window.retries < 100);
+                window.on_request(now.as_nanos(), now);
+                if is_active {
+                    window.on_activity(now);
+                }
+            }
+            window.retries
+        };
+        assert_eq!([false, true].map(requests_until_silent), [4, 14]);
+    }
 
     /// The receiver answers late, out of order or never, and reports any counts.
     #[test]

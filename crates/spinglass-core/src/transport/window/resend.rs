@@ -54,9 +54,15 @@ impl Window {
         before - self.queue.bytes()
     }
 
-    /// The packets that a request lists.
-    pub(in crate::transport) fn list(&mut self, number: u64, now: Instant) -> Vec<Run> {
-        let settled = now - (self.rtt() / REORDERING_PARTS).min(BURST_TIME);
+    /// The packets that a request lists. One that `is_attached` to the last cannot overtake it.
+    pub(in crate::transport) fn list(
+        &mut self,
+        number: u64,
+        is_attached: bool,
+        now: Instant,
+    ) -> Vec<Run> {
+        let settled =
+            if is_attached { now } else { now - (self.rtt() / REORDERING_PARTS).min(BURST_TIME) };
         if self.unconfirmed(now).is_some() {
             self.unconfirmed.list(number, settled)
         } else {

@@ -1,4 +1,4 @@
-//! Chosen histories of a data centre and one agent that is alone at a remote site.
+//! Chosen histories of a data centre and a remote site, at which one agent is usually alone.
 
 mod connections;
 mod handover;
@@ -6,6 +6,7 @@ mod idle_traffic;
 mod keepers;
 mod leader_crash;
 mod link_alarm;
+mod many_members;
 mod many_topics;
 mod narrow_link;
 mod ordered_topics;
@@ -13,6 +14,7 @@ mod requests;
 
 use std::cell::Cell;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -33,6 +35,8 @@ const SEED: usize = 1;
 struct Link {
     round_trip: Duration,
     byte_time: Duration,
+    /// Other machines at the remote site.
+    further_machines: Range<usize>,
     /// Both directions, with the headers of IPv4 and UDP.
     bytes: Rc<Cell<usize>>,
     /// Whether each direction has the rate. If not, both share it.
@@ -59,12 +63,13 @@ impl net::Network for Link {
         if self.cut_off.get().is_some_and(|it| [from.ip(), to.ip()].contains(&ip_of(it))) {
             return;
         }
-        if (from.ip() == ip_of(REMOTE)) == (to.ip() == ip_of(REMOTE)) {
+        let remote = || self.further_machines.clone().chain([REMOTE]).map(ip_of);
+        let [is_up, is_down] = [from, to].map(|it| remote().any(|ip| ip == it.ip()));
+        if is_up == is_down {
             return arrivals.push(now + LOCAL_DELAY);
         }
         self.bytes.set(self.bytes.get() + bytes + HEADER_BYTES);
-        let busy_until =
-            &mut self.busy_until[usize::from(self.is_duplex && to.ip() == ip_of(REMOTE))];
+        let busy_until = &mut self.busy_until[usize::from(self.is_duplex && is_down)];
         if self.queue.is_some_and(|limit| busy_until.saturating_sub(now) > limit) {
             return;
         }
