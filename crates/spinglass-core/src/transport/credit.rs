@@ -13,7 +13,6 @@ use core::time::Duration;
 
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
-use super::rtt::RTT_MAX;
 use super::spacer::NARROW_RATE;
 
 /// The rate at which a path regains its initial credit, in bytes per second.
@@ -266,9 +265,10 @@ impl CommonLoss {
     }
 
     /// The least time between the requests of a path. Many that lose much share one rate of them.
+    /// Each still asks before its last answer has faded from the common loss.
     pub(super) fn request_interval(&self) -> Duration {
         let paths = if self.is_high() && self.is_thinly_spread() { self.paths } else { 0 };
-        PERSIST_INTERVAL.saturating_mul(u32::try_from(paths).unwrap_or(u32::MAX)).min(RTT_MAX)
+        PERSIST_INTERVAL.saturating_mul(u32::try_from(paths).unwrap_or(u32::MAX)).min(MEMORY)
     }
 
     /// Whether there are many paths, and the narrowest link would carry all that they deliver.

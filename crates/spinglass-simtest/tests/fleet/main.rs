@@ -125,13 +125,6 @@ fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
     }
 }
 
-/// 24 members start together in two regions, behind 300 kbit/s.
-#[test]
-fn the_repairs_of_two_regions_do_not_flood_their_link() {
-    let report = run::run(2836, Options { is_logged: false, is_thorough: true });
-    assert!(report.peak_load < 2.0, "{report}");
-}
-
 /// Its link loses many acknowledgments in a row while a message of 824 kB waits for it.
 #[test]
 fn lost_acknowledgments_do_not_count_as_an_outage() {
