@@ -20,6 +20,7 @@
 //! ```
 
 mod access;
+mod discovery;
 mod error;
 mod follow;
 mod item;

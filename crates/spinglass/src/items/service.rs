@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use bytes::Bytes;
 use spinglass_core::{MESSAGE_BYTES_MAX, MemberId, Node as CoreNode, Pattern, TopicId};
 use tokio::sync::{Notify, broadcast, watch};
 
-use super::follow::{CONTROL_TOPIC, Follows, Lease, Reach, carrier};
+use super::discovery::Reach;
+use super::follow::{CONTROL_TOPIC, Follows, Lease, carrier};
 use super::item::Change;
 use super::message::{Credentials, Message, Request, encode_answer, split_answer};
 use super::replica::{Local, Now, REQUESTED_BYTES_MAX, Replica, SourceId, TICK_MS};
@@ -192,10 +194,15 @@ impl Service {
 
     async fn serve_all(&self, mut calls: Listener) -> Result<(), ItemError> {
         while let Some(Incoming { caller, request, responder }) = calls.recv().await {
-            if let Ok(Message::Request(request)) = Message::parse(&request, &self.space.limits)
-                && let Some(page) =
-                    self.with(|state, now| state.replica.serve(caller, &request, now))?
-            {
+            let request = Message::parse(&request, &self.space.limits);
+            let page = self.with(|State { replica, follows, .. }, now| match request {
+                Ok(Message::Request(request)) => replica.serve(caller, &request, now),
+                Ok(Message::Hello(pattern)) => {
+                    Some(replica.inventory(&pattern, follows.knows_sources(&pattern, now.ms), now))
+                }
+                _ => None,
+            });
+            if let Some(page) = page? {
                 if page.is_empty() {
                     self.has_output.notify_one();
                 }
@@ -205,22 +212,45 @@ impl Service {
         Ok(())
     }
 
-    /// Calls a holder for a page.
-    async fn fetch(self: Arc<Self>, request: Request) {
-        let (id, to) = ((Arc::clone(&request.topic), request.publisher), request.to);
-        let carrier = carrier(&id.0);
+    /// Calls a holder of a topic.
+    async fn call(&self, to: MemberId, topic: &str, request: &Message) -> Result<Bytes, CallError> {
         let call = connection::Request {
             to,
             service: self.service_name(),
-            answer_topic: carrier.as_str().into(),
+            answer_topic: carrier(topic).into(),
             priority: Priority::Normal,
-            body: Message::Request(request).encode().into(),
+            body: request.encode().into(),
             answer_bytes_max: ANSWER_BYTES_MAX,
         };
         let answer = Arc::clone(&self.shared.connections).fetch(call, CALL_PATIENCE);
-        let answer = env::timeout(CALL_TIME_MAX, answer).await.unwrap_or(Err(CallError::Timeout));
+        env::timeout(CALL_TIME_MAX, answer).await.unwrap_or(Err(CallError::Timeout))
+    }
+
+    async fn fetch_inventory(self: Arc<Self>, (pattern, to, topic): (Pattern, MemberId, Arc<str>)) {
+        let hello = Message::Hello(pattern.clone());
+        let answer = self.call(to, &topic, &hello).await;
+        let _ = self.with(|State { replica, follows, .. }, now| {
+            let messages = split_answer(answer.as_deref().unwrap_or_default());
+            let mut has_all_sources = false;
+            for message in messages.filter_map(|it| Message::parse(it, &self.space.limits).ok()) {
+                match &message {
+                    Message::Announce(topic, _)
+                        if pattern.matches(topic) && follows.receives(topic) =>
+                    {
+                        replica.receive(to, message, None, now);
+                    }
+                    _ => has_all_sources = message == hello,
+                }
+            }
+            follows.on_call_end(&pattern, to, answer.map(|_| has_all_sources));
+        });
+    }
+
+    async fn fetch_page(self: Arc<Self>, request: Request) {
+        let (id, to) = ((Arc::clone(&request.topic), request.publisher), request.to);
+        let answer = self.call(to, &id.0, &Message::Request(request)).await;
         for message in split_answer(answer.as_deref().unwrap_or_default()) {
-            self.receive(to, id_of(&carrier), message).await;
+            self.receive(to, id_of(&carrier(&id.0)), message).await;
         }
         let _ = self.with(|state, now| state.replica.on_call_end(&id, answer.map(drop), now));
         self.has_output.notify_one();
@@ -242,8 +272,9 @@ impl Service {
             }
         }
         let handled = self.with(|state, now| {
-            if topic.is_none() {
-                self.has_output.notify_one();
+            match &topic {
+                Some(topic) => state.follows.on_message(sender, topic, now.ms),
+                None => self.has_output.notify_one(),
             }
             if topic.is_none_or(|topic| state.follows.receives(&topic)) {
                 state.replica.receive(sender, message, author, now);
@@ -263,7 +294,7 @@ impl Service {
         let mut carriers = BTreeMap::new();
         loop {
             while let Some(request) = self.with(|state, _| state.replica.poll_call())? {
-                env::spawn(Arc::clone(self).fetch(request));
+                env::spawn(Arc::clone(self).fetch_page(request));
             }
             let message = self.with(|state, now| {
                 let hello = state.follows.poll_hello(now.ms).map(Message::Hello);
@@ -288,7 +319,7 @@ impl Service {
         }
     }
 
-    async fn keep_time(&self) -> Option<()> {
+    async fn keep_time(self: &Arc<Self>) -> Option<()> {
         let (mut refused, mut last) = (BTreeSet::new(), Instant::now());
         for tick in 1_u64.. {
             env::sleep(Duration::from_millis(TICK_MS)).await;
@@ -297,10 +328,7 @@ impl Service {
             let paths = |node: &CoreNode| (node.is_link_congested(), node.longest_rtt());
             let (is_congested, rtt) = self.shared.inspect(paths).await?;
             let is_full = self.with(|state, now| {
-                state.follows.on_round_trip(rtt, now.ms);
-                if is_congested {
-                    state.follows.restart_discovery(now.ms);
-                }
+                state.follows.on_paths(rtt, is_congested, now.ms);
                 state.follows.tick(reach, has_paused, &mut state.replica, now.ms);
                 if reach == Reach::CutOff {
                     state.replica.postpone_checkpoints(now);
@@ -309,6 +337,9 @@ impl Service {
                 state.replica.is_full(now)
             });
             self.has_output.notify_one();
+            while let Some(call) = self.with(|state, _| state.follows.poll_call()).ok()? {
+                env::spawn(Arc::clone(self).fetch_inventory(call));
+            }
             let [kind, says, advice] = self.space.full_alarm;
             if is_full.ok()? {
                 self.shared.alarms.raise(Alarm::new(kind, says, advice));

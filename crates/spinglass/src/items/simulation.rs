@@ -9,7 +9,8 @@ use std::sync::Arc;
 use spinglass_core::crypto::{PublicKey, Signature};
 use spinglass_core::{Draft, MemberId, Pattern, Prng};
 
-use super::follow::{Follows, Reach};
+use super::discovery::Reach;
+use super::follow::Follows;
 use super::message::{Credentials, Message, Request};
 use super::record::{Record, Signer};
 use super::replica::{Author, Limits, Local, Now, Replica, TICK_MS};

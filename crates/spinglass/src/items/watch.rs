@@ -10,7 +10,8 @@ use spinglass_core::table::Filter;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
-use super::follow::{Lease, Reach};
+use super::discovery::Reach;
+use super::follow::Lease;
 use super::item::{Change, ItemId};
 use super::replica::{Now, TICK_MS};
 use super::service::{Service, State};

@@ -3,6 +3,7 @@
 mod connections;
 mod handover;
 mod idle_traffic;
+mod items;
 mod keepers;
 mod leader_crash;
 mod link_alarm;

@@ -178,6 +178,8 @@ pub(super) struct Replica {
     turn: u64,
     /// When a new follower last asked for announcements.
     hello_at: u64,
+    /// The members from which messages have come lately, and when.
+    heard_at: BTreeMap<MemberId, u64>,
     rng: Prng,
     changes: Vec<Change>,
 }
@@ -203,6 +205,7 @@ impl Replica {
             control: VecDeque::new(),
             turn: rng.below(1000),
             hello_at: 0,
+            heard_at: BTreeMap::new(),
             rng,
             changes: Vec::new(),
         }

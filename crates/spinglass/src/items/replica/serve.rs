@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use spinglass_core::MemberId;
+use spinglass_core::{MemberId, Pattern};
 
 use super::fetch::REQUESTED_BYTES_MAX;
 use super::queue::Queue;
@@ -16,6 +16,8 @@ const CALLERS_MAX: usize = 2;
 const CALLERS_MS: u64 = 1_000;
 /// Open requests for one source. Further requesters ask again.
 const REQUESTERS_MAX: usize = 256;
+/// The sources in an inventory. They fit the largest answer.
+const INVENTORY_MAX: usize = 8192;
 
 impl Source {
     /// Notes a call. Returns whether too many followers have called lately.
@@ -46,6 +48,27 @@ impl Source {
 }
 
 impl Replica {
+    /// The answer to a new follower's call. It ends with the call's hello if this replica
+    /// `knows_sources` of all matching topics, and has listed them all.
+    pub(in crate::items) fn inventory(
+        &self,
+        pattern: &Pattern,
+        knows_sources: bool,
+        now: Now,
+    ) -> Vec<Message> {
+        let held = self.sources.iter().filter(|((topic, _), source)| {
+            now.wall_ms < source.records.digest.retain_ms && pattern.matches(topic)
+        });
+        let announcements = held.take(INVENTORY_MAX).map(|((topic, publisher), source)| {
+            Message::Announce(Arc::clone(topic), vec![(*publisher, source.records.digest)])
+        });
+        let mut answer: Vec<_> = announcements.collect();
+        if knows_sources && answer.len() < INVENTORY_MAX && self.is_complete(pattern, now) {
+            answer.push(Message::Hello(pattern.clone()));
+        }
+        answer
+    }
+
     /// The answer to a call. It is empty if the page goes by multicast.
     pub(in crate::items) fn serve(
         &mut self,

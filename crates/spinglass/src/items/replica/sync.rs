@@ -17,7 +17,7 @@ const EARLY_MS: u64 = 2_000;
 const ANSWER_MS: u64 = 400;
 /// A first request waits up to this long, for the same reason.
 const JITTER_MS: u64 = 200;
-/// A difference that nobody has announced for this long is forgotten: its holder is unreachable.
+/// A difference that nobody has announced for this long is forgotten if its holder is unreachable.
 const FETCH_TIMEOUT_MS: u64 = 15_000;
 /// A replica that is receiving a burst of updates counts as complete for this long.
 const BURST_MS: u64 = 500;
@@ -45,6 +45,7 @@ impl Replica {
         author: Option<Author>,
         now: Now,
     ) {
+        self.heard_at.insert(from, now.ms);
         match message {
             Message::Hello(pattern) => self.on_hello(&pattern, now),
             Message::Request(request) => self.on_request(from, request, now),
@@ -180,6 +181,7 @@ impl Replica {
             self.repaired.clear();
             self.repaired_since = now.ms;
         }
+        self.heard_at.retain(|_, at| now.ms <= *at + FETCH_TIMEOUT_MS);
         if !self.control.is_empty() {
             return;
         }
@@ -188,8 +190,12 @@ impl Replica {
         let mut announcements: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut due_topics = BTreeSet::new();
         for (id @ (topic, _), source) in &mut self.sources {
-            let is_called = || self.open_calls.contains_key(id);
-            source.fetch.take_if(|it| now.ms > it.heard_at + FETCH_TIMEOUT_MS && !is_called());
+            // A full link may lose all announcements of one source.
+            let is_reachable = |it: &Fetch| {
+                self.open_calls.contains_key(id)
+                    || self.heard_at.contains_key(&it.from) && !it.is_fruitless()
+            };
+            source.fetch.take_if(|it| now.ms > it.heard_at + FETCH_TIMEOUT_MS && !is_reachable(it));
             let is_due = source.is_announced_by(now.ms, now);
             due_topics.extend(is_due.then(|| Arc::clone(topic)));
         }

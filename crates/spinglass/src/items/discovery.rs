@@ -1,0 +1,235 @@
+//! Decides when a new follower knows all sources of its topics.
+//!
+//! No member knows who holds items, so the follower asks all for some time. The announcements that
+//! answer it may be late or lost, each on its own topic. So it also calls each holder from which
+//! one has come for its *inventory*: the digests of all matching sources.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::MemberId;
+
+use crate::connection::CallError;
+
+/// The first interval between hellos. It doubles up to this part of a discovery.
+const HELLO_INTERVAL_MS: u64 = 500;
+const HELLO_PART: u64 = 4;
+/// A congested link delays a discovery for this long at most. By then, holders have also announced
+/// their digests five times unasked.
+const CONGESTION_DELAY_MAX_MS: u64 = 30_000;
+/// The round trips in which a subscription becomes known and a hello is answered, with repairs.
+const DISCOVERY_ROUND_TRIPS: u32 = 16;
+/// Maximum number of holders that are called. The announcements of further ones must do.
+const HOLDERS_MAX: usize = 256;
+/// A holder counts as gone after so many failed calls in a row without a message from it.
+const FAILURES_MAX: u8 = 3;
+
+/// The members that a node hears.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// None, although there are others.
+    CutOff,
+    /// It is the only member.
+    Alone,
+    /// It has started a moment ago, and is still meeting others.
+    Joining,
+    Region,
+    Regions,
+}
+
+impl Reach {
+    /// The time in which a subscription becomes known, and holders announce what they have.
+    const fn discovery_ms(self) -> u64 {
+        match self {
+            Self::Alone => 0,
+            Self::Region => 2_000,
+            Self::Regions => 5_000,
+            Self::CutOff | Self::Joining => u64::MAX,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Call {
+    Due,
+    Open,
+    Done,
+}
+
+#[derive(Debug, Clone)]
+struct Holder {
+    /// A topic on which it has sent a message, and so may publish.
+    topic: Arc<str>,
+    call: Call,
+    failures: u8,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Discovery {
+    pub(super) since: u64,
+    /// The time by which congestion has moved `since`.
+    delay_ms: u64,
+    /// The time that it needs on the slowest path that was seen meanwhile.
+    path_ms: u64,
+    hello_at: u64,
+    holders: BTreeMap<MemberId, Holder>,
+    /// Whether an inventory has come from a holder that knows all sources itself.
+    has_all_sources: bool,
+}
+
+impl Discovery {
+    pub(super) fn new(now_ms: u64) -> Self {
+        Self { since: now_ms, hello_at: now_ms, ..Self::default() }
+    }
+
+    /// Continues it for some of its topics, whose follow makes its own calls.
+    pub(super) fn narrowed(&self) -> Self {
+        let mut narrowed = self.clone();
+        let open = narrowed.holders.values_mut().filter(|it| it.call == Call::Open);
+        open.for_each(|holder| holder.call = Call::Due);
+        narrowed
+    }
+
+    fn has_waited(&self, reach: Reach, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.since) >= reach.discovery_ms().max(self.path_ms)
+    }
+
+    pub(super) fn is_over(&self, reach: Reach, now_ms: u64) -> bool {
+        reach == Reach::Alone
+            || self.has_waited(reach, now_ms)
+                && self.holders.values().all(|holder| holder.call == Call::Done)
+    }
+
+    /// Extends the wait for this round trip, up to the time between regions: callers wait little
+    /// longer. On a congested link it starts again, since all answers of a holder may be lost.
+    pub(super) fn on_paths(
+        &mut self,
+        reach: Reach,
+        rtt: Duration,
+        is_congested: bool,
+        now_ms: u64,
+    ) {
+        if self.has_waited(reach, now_ms) {
+            return;
+        }
+        let needed_ms = (rtt * DISCOVERY_ROUND_TRIPS).as_millis() as u64;
+        self.path_ms = self.path_ms.max(needed_ms).min(Reach::Regions.discovery_ms());
+        if is_congested && !self.has_all_sources && self.delay_ms < CONGESTION_DELAY_MAX_MS {
+            self.delay_ms += now_ms.saturating_sub(self.since);
+            self.since = now_ms;
+        }
+    }
+
+    /// Whether the holders are to be asked for their digests now.
+    pub(super) fn poll_hello(&mut self, reach: Reach, now_ms: u64) -> bool {
+        let (Reach::Region | Reach::Regions) = reach else { return false };
+        let is_due = (self.hello_at..self.since + reach.discovery_ms()).contains(&now_ms);
+        if is_due {
+            let age = now_ms.saturating_sub(self.since);
+            let interval = age.clamp(HELLO_INTERVAL_MS, reach.discovery_ms() / HELLO_PART);
+            // They back off on a congested link.
+            self.hello_at = now_ms + interval + self.delay_ms;
+        }
+        is_due
+    }
+
+    /// Notes a message on one of its topics.
+    pub(super) fn on_message(
+        &mut self,
+        from: MemberId,
+        topic: &Arc<str>,
+        reach: Reach,
+        now_ms: u64,
+    ) {
+        if !self.has_waited(reach, now_ms)
+            && !self.has_all_sources
+            && self.holders.len() < HOLDERS_MAX
+        {
+            let new = || Holder { topic: Arc::clone(topic), call: Call::Due, failures: 0 };
+            self.holders.entry(from).or_insert_with(new);
+        }
+        self.holders.entry(from).and_modify(|holder| holder.failures = 0);
+    }
+
+    /// The next holder to call, and its topic. Each call that ends makes room for two, since the
+    /// first inventory often makes all others needless.
+    pub(super) fn poll_call(&mut self) -> Option<(MemberId, Arc<str>)> {
+        let count = |call| self.holders.values().filter(|it| it.call == call).count();
+        (count(Call::Open) <= 1 + count(Call::Done)).then_some(())?;
+        let due = self.holders.iter_mut().filter(|(_, it)| it.call == Call::Due);
+        let (id, holder) = due.min_by_key(|(_, it)| it.failures)?;
+        holder.call = Call::Open;
+        Some((*id, Arc::clone(&holder.topic)))
+    }
+
+    /// Takes the result of a call: whether its inventory has all sources.
+    pub(super) fn on_call_end(&mut self, id: MemberId, result: Result<bool, CallError>) {
+        let Some(holder) = self.holders.get_mut(&id) else { return };
+        holder.failures += 1;
+        // A released agent accepts no connection, and has no inventory.
+        let has_failed = matches!(result, Err(CallError::Timeout | CallError::Reset));
+        holder.call =
+            if has_failed && holder.failures < FAILURES_MAX { Call::Due } else { Call::Done };
+        if result == Ok(true) {
+            self.since -= std::mem::take(&mut self.delay_ms);
+            (self.has_all_sources, self.holders) = (true, BTreeMap::new());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const REACH: Reach = Reach::Region;
+
+    fn with_holders(count: u8) -> Discovery {
+        let mut discovery = Discovery::new(0);
+        (0..count).for_each(|it| discovery.on_message(MemberId([it; 16]), &"a".into(), REACH, 100));
+        discovery
+    }
+
+    #[test]
+    fn a_slow_path_extends_only_a_discovery_that_is_under_way() {
+        for (rtt_ms, seen_at, expected_ms) in
+            [(1, 500, 2_000), (250, 500, 4_000), (900, 500, 5_000), (250, 2_000, 2_000)]
+        {
+            let mut discovery = Discovery::new(0);
+            discovery.on_paths(REACH, Duration::from_millis(rtt_ms), false, seen_at);
+            assert_eq!((0..9_000).find(|ms| discovery.is_over(REACH, *ms)), Some(expected_ms));
+        }
+    }
+
+    #[test]
+    fn holders_are_called_until_one_has_all_sources_or_each_has_answered_or_is_gone() {
+        let calls = |result| {
+            let (mut discovery, mut calls) = (with_holders(5), 0);
+            while let Some((holder, _)) = discovery.poll_call() {
+                assert!(!discovery.is_over(REACH, 60_000));
+                discovery.on_call_end(holder, result);
+                calls += 1;
+            }
+            assert!(discovery.is_over(REACH, 2_000) && !discovery.is_over(REACH, 1_999));
+            calls
+        };
+        let results = [Ok(true), Ok(false), Err(CallError::Unavailable), Err(CallError::Timeout)];
+        assert_eq!(results.map(calls), [1, 5, 5, 15]);
+    }
+
+    #[test]
+    fn congestion_delays_a_discovery_unless_an_inventory_has_all_sources() {
+        let end = |has_all| {
+            let mut discovery = with_holders(1);
+            let (holder, _) = discovery.poll_call().unwrap();
+            (0..60_000).step_by(100).find(|ms| {
+                if *ms == 3_000 {
+                    discovery.on_call_end(holder, Ok(has_all));
+                }
+                discovery.on_paths(REACH, Duration::ZERO, true, *ms);
+                discovery.is_over(REACH, *ms)
+            })
+        };
+        assert_eq!([true, false].map(end), [Some(3_000), Some(32_000)]);
+    }
+}
