@@ -55,6 +55,12 @@ impl Rtt {
         self.min() <= RTT_LOCAL
     }
 
+    /// The last sample.
+    #[must_use]
+    pub fn latest(&self) -> Duration {
+        Duration::from_micros(self.latest.into())
+    }
+
     /// The moving average of the samples.
     #[must_use]
     pub fn smoothed(&self) -> Duration {

@@ -56,7 +56,8 @@ impl Backend {
         let Self::Remote(remote) = self else { return Duration::ZERO };
         let server = remote.server;
         let rtt = remote.calls.shared().inspect(move |node| node.rtt(server)).await;
-        rtt.flatten().map_or(Duration::ZERO, |rtt| rtt.smoothed())
+        // The average needs many seconds to follow a queue that has just filled.
+        rtt.flatten().map_or(Duration::ZERO, |rtt| rtt.smoothed().max(rtt.latest()))
     }
 
     /// Renews sessions. Returns those that are alive, with the lease that they may rely on.

@@ -102,6 +102,11 @@ impl Client {
         })
     }
 
+    /// Ends the calls to a server. Their outcomes are unknown.
+    pub(super) fn on_server_down(&self, server: MemberId) {
+        self.legacy.on_server_down(server);
+    }
+
     /// A connection to a run of a server's replica; run 0 for a released agent.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
         let (client, calls) = (Arc::clone(self), self.calls.for_member(server));

@@ -44,6 +44,10 @@ impl TopicCalls {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn on_server_down(&self, down: MemberId) {
+        self.waiting().retain(|_, (server, _)| *server != down);
+    }
+
     pub(super) fn register(&self, id: u64, server: MemberId) -> Pending<'_> {
         let (caller, answered) = oneshot::channel();
         self.waiting().insert(id, (server, caller));
@@ -62,7 +66,7 @@ async fn receive(calls: Weak<TopicCalls>, mut answers: Subscription) {
                     let _ = waiting.remove(&id).map(|(_, caller)| caller.send(answer));
                 }
             }
-            Event::MemberDown { id, .. } => calls.waiting().retain(|_, (server, _)| *server != id),
+            Event::MemberDown { id, .. } => calls.on_server_down(id),
             _ => (),
         }
     }

@@ -12,6 +12,7 @@ mod many_topics;
 mod narrow_link;
 mod ordered_topics;
 mod requests;
+mod server_crash;
 
 use std::cell::Cell;
 use std::net::SocketAddr;
@@ -47,6 +48,8 @@ struct Link {
     queue: Option<Duration>,
     /// The longest wait in the queue.
     longest_wait: Rc<Cell<Duration>>,
+    /// The further wait behind another program's upload from the remote site.
+    upload_delay: Rc<Cell<Duration>>,
     /// The share of datagrams that are lost at random.
     loss: f64,
     /// A machine that is cut off from all others.
@@ -76,7 +79,8 @@ impl net::Network for Link {
         }
         self.longest_wait.set(self.longest_wait.get().max(busy_until.saturating_sub(now)));
         *busy_until = now.max(*busy_until) + self.byte_time * (bytes + HEADER_BYTES) as u32;
-        arrivals.extend((!dice::chance(self.loss)).then_some(*busy_until + self.round_trip / 2));
+        let delay = self.round_trip / 2 + self.upload_delay.get() * is_up.into();
+        arrivals.extend((!dice::chance(self.loss)).then_some(*busy_until + delay));
     }
 }
 

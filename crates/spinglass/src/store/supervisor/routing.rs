@@ -37,6 +37,8 @@ pub(super) struct Router {
     client: Option<Arc<Client>>,
     remote: Option<Remote>,
     unavailable_since: Option<Instant>,
+    /// Since when the leader reports so many keepers as failing that it cannot commit.
+    stalled_since: Option<Instant>,
     rival_since: Option<Instant>,
     /// The stores that the alarm is about.
     displaced: Vec<StoreId>,
@@ -74,9 +76,15 @@ impl Supervisor {
         if is_local || is_foreign || !is_remote {
             return self.router.disconnect();
         }
+        // Only a server's own region sees its failure, but all get the leader's report.
+        let (client, failing) = (self.client(), self.failing_keepers());
+        let lost = self.reported(|leader| &leader.lost_keepers);
+        lost.iter().for_each(|server| client.on_server_down(*server));
         if let Some(remote) = &self.router.remote {
+            let has_failed = lost.contains(&remote.server)
+                || failing.contains(&remote.server) && self.link.leases.are_late();
             let beacon = self.peers.get(remote.server);
-            if remote.is_suspect() {
+            if remote.is_suspect() || has_failed {
                 self.peers.forget(remote.server);
                 self.released.forget(remote.server);
             } else if beacon.is_none_or(|it| it.stage == Stage::Serving && it.run == remote.run) {
@@ -91,7 +99,9 @@ impl Supervisor {
         if servers.is_empty() && self.known == Some(StoreId::LEGACY) {
             servers.extend(self.released.members(FRESH).map(|id| (id, 0)));
         }
-        let client = self.client();
+        let has_healthy = servers.iter().any(|(id, _)| !failing.contains(id));
+        let avoided = if has_healthy { failing } else { lost };
+        servers.retain(|(id, _)| !avoided.contains(id));
         let chosen =
             (env::random() as usize).checked_rem(servers.len()).map(|index| servers[index]);
         self.router.remote = chosen.map(|(server, run)| client.connect(server, run));
@@ -110,11 +120,12 @@ impl Supervisor {
         let member = self.member.as_ref();
         let works = env::is_within(self.live_at, WORKS_FOR);
         let is_leaderless = member.is_some_and(|it| it.is_inside && it.status.is_paused);
+        let is_stalled = self.router.stalled_since.is_some_and(|it| it.elapsed() >= ALARM_AFTER);
         let is_closed = member.is_some_and(|it| it.identity.as_ref().is_some_and(|it| !it.is_open));
         let obstacle = self.bootstrap.obstacle(&self.fleet, self.node.shared().seeds.has_others());
         match self.known {
             _ if self.handover.is_some() => Availability::Stopped,
-            _ if is_leaderless => Availability::NoQuorum,
+            _ if is_leaderless || is_stalled => Availability::NoQuorum,
             _ if member.is_some_and(Member::is_lagging) => Availability::Starting,
             Some(_) if is_serving && (works || member.is_some()) => Availability::Available,
             Some(_) if is_closed => obstacle.unwrap_or(Availability::Starting),
@@ -139,8 +150,13 @@ impl Supervisor {
     }
 
     pub(super) fn failing_keepers(&self) -> Vec<MemberId> {
-        let failing = self.current_leader().into_iter().flat_map(|it| &it.failing_keepers);
-        failing.map(|id| MemberId(id.to_le_bytes())).collect()
+        self.reported(|leader| &leader.failing_keepers)
+    }
+
+    /// The members in a list of the leader's report.
+    fn reported(&self, list: fn(&Leader) -> &[u128]) -> Vec<MemberId> {
+        let ids = self.current_leader().into_iter().flat_map(list);
+        ids.map(|id| MemberId(id.to_le_bytes())).collect()
     }
 
     fn report(&self, is_serving: bool) -> StoreReport {
@@ -187,6 +203,9 @@ impl Supervisor {
     pub(super) fn publish_route(&mut self) {
         self.update_readiness();
         self.connect();
+        let is_stalled =
+            self.current_leader().is_some_and(|it| 2 * it.silent_keepers >= it.keepers);
+        has_lasted(&mut self.router.stalled_since, is_stalled, ALARM_AFTER);
         let lease_server = self.lease_server();
         let member = self.member.as_ref();
         let replica = member.map(|member| member.replica.clone());
