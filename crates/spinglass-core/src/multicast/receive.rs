@@ -151,7 +151,11 @@ impl Multicast {
             self.note_duplicate(candidate, cx);
             return Ok(false);
         }
-        if self.position(&header.stream).is_some_and(|it| header.sequence.0 < it.next) {
+        // A packet may wait in a queue until its sender is forgotten, with its positions.
+        let is_forgotten = candidate.via == Via::Spread && self.has_ended(&header.stream);
+        if is_forgotten
+            || self.position(&header.stream).is_some_and(|it| header.sequence.0 < it.next)
+        {
             self.note_duplicate(candidate, cx);
             return Ok(false);
         }
@@ -206,12 +210,12 @@ impl Multicast {
             return Ok(());
         }
         self.revive(id, cx);
-        let mut age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
+        let age = match via {
+            _ if self.has_ended(&id) => UNKNOWN_ROUNDS,
+            Via::Repair => self.age_repaired(&id),
+            Via::Spread => 0,
+        };
         match self.streams.get(&id) {
-            None if self.has_ended(&id) => {
-                age = UNKNOWN_ROUNDS;
-                self.begin_stream(packet, age, cx);
-            }
             None => self.begin_stream(packet, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
                 self.resume(&packet.header, *via == Via::Repair, cx);

@@ -250,6 +250,12 @@ impl Node {
         if let Some(sender) = self.members.find(from) {
             self.table.report_dropped(&row, sender, &mut table_cx!(self, now.wall_ms));
         }
+        let (zone, region) = (row.zone(), self.table.region());
+        let is_beside = !zone.is_within(region) && !region.is_within(zone);
+        if is_beside && self.members.key_of(from).is_some_and(|(key, _)| key == *row.issuer()) {
+            // A newcomer shows its row to its seed, whose region it does not know.
+            return Ok(());
+        }
         self.table.on_row(row, &mut table_cx!(self, now.wall_ms))?;
         self.note_date(dated, now);
         self.heed_directives(Some(from), now);

@@ -13,6 +13,7 @@ mod narrow_link;
 mod ordered_topics;
 mod requests;
 mod server_crash;
+mod visitors;
 
 use std::cell::Cell;
 use std::net::SocketAddr;
