@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use spinglass_core::{Incarnation, Node as CoreNode};
 
@@ -18,6 +19,8 @@ pub(crate) struct Fleet {
     pub(crate) size: usize,
     /// Whether the node knows other members, but has received nothing from them for some seconds.
     pub(crate) is_cut_off: bool,
+    /// The round trip of the slowest path.
+    pub(crate) round_trip: Duration,
 }
 
 impl Fleet {
@@ -39,6 +42,7 @@ impl Shared {
             region: node.table().region().to_string(),
             size: node.member_count(),
             is_cut_off: node.hears_nobody(),
+            round_trip: node.longest_rtt(),
         })
         .await
     }

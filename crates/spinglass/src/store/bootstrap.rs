@@ -16,6 +16,8 @@ use crate::node::fleet::Fleet;
 
 /// The time in which other agents answer a candidate.
 const CAMPAIGN: Duration = Duration::from_millis(800);
+/// It is longer by so many round trips: for the subscription, the beacon, and their repairs.
+const CAMPAIGN_ROUND_TRIPS: u32 = 4;
 /// The same if most members do not answer, since they run no store or are unreachable. An agent
 /// notices within this time that it is cut off.
 const LONG_CAMPAIGN: Duration = Duration::from_secs(9);
@@ -103,8 +105,9 @@ impl Bootstrap {
     ) -> Decision {
         let now = Instant::now();
         let is_campaigning = self.campaign.is_some_and(|begun| begun < now);
+        let delay = fleet.round_trip * CAMPAIGN_ROUND_TRIPS;
         let is_outrun = peers
-            .within(CANDIDATE_HOLDS)
+            .within(CANDIDATE_HOLDS + delay)
             .any(|(id, it)| it.is_candidate && (id < self.own || !is_campaigning));
         let obstacle = if peers.within(STORE_HOLDS).any(|(_, it)| it.store.is_some()) {
             Some(Availability::Unreachable)
@@ -128,7 +131,8 @@ impl Bootstrap {
         let is_quick = is_most || sees_released || !has_seeds;
         let seen = 1 + peers.within(FRESH).filter(|(_, it)| it.traits.counts_for(own)).count();
         let has_expected = sees_released || seen >= acknowledgements(self.expect);
-        let is_over = now.since(begun) >= if is_quick { CAMPAIGN } else { LONG_CAMPAIGN };
+        let is_over = now.since(begun)
+            >= if is_quick { (CAMPAIGN + delay).min(LONG_CAMPAIGN) } else { LONG_CAMPAIGN };
         match (is_over, has_expected) {
             (true, true) => Decision::Found,
             (true, false) => {

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use spinglass::VotingRole;
 use spinglass::env::simulated::time;
 use spinglass::env::sleep;
+use spinglass::{SigningKey, Store, StoreOptions, VotingRole};
 
-use super::{Link, REMOTE, SEED, simulation_with, start, start_node};
+use super::{Link, REMOTE, SEED, builder, simulation_with, spawn, start, start_node};
 
 const S: Duration = Duration::from_secs(1);
 const MACHINES: usize = 8;
@@ -44,4 +44,35 @@ fn a_remote_keeper_is_not_replaced_for_a_lost_message() {
         });
         assert_eq!((is_keeper, views), (true, 0), "seed {seed}");
     }
+}
+
+/// Each site has a candidate, whose beacons take long to reach the other.
+#[test]
+fn two_sites_that_begin_to_write_at_once_found_one_store() {
+    let has_one_store = |seed| {
+        let link = Link { round_trip: Duration::from_millis(1_080), loss: 0.1, ..Link::default() };
+        simulation_with(seed, 2, &link).block_on(async move {
+            let writers = [REMOTE, SEED].map(|machine| {
+                spawn(machine, async move {
+                    // Either may have the lower id.
+                    let key = SigningKey::from_seed([(2 * seed as usize + machine) as u8; 32]);
+                    let node = builder(machine).signing_key(key).start().await.unwrap();
+                    let store = Store::with_options(&node, StoreOptions::default().agent());
+                    sleep(20 * S).await;
+                    store.set("key", "value", None).await.ok()?;
+                    let id = store.report().id;
+                    sleep(30 * S).await;
+                    id
+                })
+            });
+            let mut ids = Vec::new();
+            for writer in writers {
+                ids.push(writer.await.unwrap());
+            }
+            ids.iter().all(|id| id.is_some() && *id == ids[0])
+        })
+    };
+    let split: Vec<u64> =
+        spinglass_testbed::seeds(0..8).filter(|seed| !has_one_store(*seed)).collect();
+    assert!(split.is_empty(), "{split:?}");
 }

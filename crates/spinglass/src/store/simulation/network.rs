@@ -171,7 +171,13 @@ impl State {
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
                 (host.incarnation, host.region.clone(), members.len() + 1);
-            host.process.set_fleet(Fleet { incarnation, region, size, is_cut_off });
+            host.process.set_fleet(Fleet {
+                incarnation,
+                region,
+                size,
+                is_cut_off,
+                ..Fleet::default()
+            });
         }
         self.held.retain(|(at, ..)| now - *at < REPAIRED_WITHIN);
     }
@@ -213,7 +219,7 @@ impl Network {
     /// Connects an agent, and returns its number as a host.
     pub(super) fn attach(&self, host: Host, shared: Arc<Shared>, clock: Clock) -> usize {
         let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
-        process.set_fleet(Fleet { incarnation, region, size: 1, is_cut_off: false });
+        process.set_fleet(Fleet { incarnation, region, size: 1, ..Fleet::default() });
         let mut state = self.0.0.borrow_mut();
         let (sender, receiver) = mpsc::unbounded_channel();
         let datagrams = (!state.is_mixed || chance(50)).then_some(sender);
