@@ -197,6 +197,12 @@ impl Multicast {
         }
     }
 
+    /// The first packet of a stream that a parent still needs to forward.
+    pub(crate) fn needed_from(&self, id: &StreamId) -> u64 {
+        // A stream that is starting may yet go back to earlier packets.
+        self.streams.get(id).filter(|_| !self.is_starting(id)).map_or(0, Stream::next)
+    }
+
     /// Whether new packets leave a stream's repairs no room on a full path that does not resend.
     /// Windows do not see that, since the repairs come from other members.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {

@@ -112,7 +112,7 @@ impl Node {
     /// The next control message that may leave.
     fn next_control(&mut self, now: Instant) -> Option<Envelope> {
         loop {
-            let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip())?;
+            let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip(now))?;
             // A member that names a port is flooded, and loses the requests to its address. A
             // member that has left cannot wait with its last rows.
             let is_exempt = envelope.route.port.is_some()
@@ -128,9 +128,9 @@ impl Node {
     }
 
     /// The next message that has waited for its path's credit, has it now, and is still of use.
-    fn next_waiting_gossip(&mut self) -> Option<Envelope> {
+    fn next_waiting_gossip(&mut self, now: Instant) -> Option<Envelope> {
         let windows = self.path_table.windows_mut()?;
-        core::iter::from_fn(|| windows.pop_gossip()).find(|envelope| match &envelope.content {
+        core::iter::from_fn(|| windows.pop_gossip(now)).find(|envelope| match &envelope.content {
             Content::Solicit(request) => self.multicast.still_lacks(&request.solicit),
             _ => true,
         })

@@ -10,7 +10,8 @@ use super::Node;
 use crate::id::MemberId;
 use crate::multicast::{Candidate, Cx};
 use crate::node::origin::Peer;
-use crate::table::{TableRow, ZonePath};
+use crate::security::crypto::Hash;
+use crate::table::{RowKey, TableRow, ZonePath};
 use crate::time::{Instant, Now};
 use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, Subtree, cost};
 use crate::wire::frame::PacketKind;
@@ -83,7 +84,12 @@ impl Node {
         }
         let pace = &self.multicast.pace;
         let is_overloaded = pace.is_recovering() || pace.overload.is_busy();
-        self.path_table.on_round(self.multicast.has_any_part(), is_overloaded, now);
+        self.path_table.on_round(
+            self.multicast.has_any_part(),
+            is_overloaded,
+            self.members.count(),
+            now,
+        );
     }
 
     /// The copies of this member's packets that wait for a congested path, or for its
@@ -161,6 +167,8 @@ impl Node {
         let (subtree, is_busy) =
             (subtree.unwrap_or_default(), self.multicast.pace.overload.is_busy());
         let delay = request.stream.map(|(_, delay)| delay).unwrap_or_default();
+        let delayed = request.stream.filter(|(_, delay)| delay.is_long);
+        let needed_from = delayed.map_or(0, |(id, _)| self.multicast.needed_from(&id));
         let missing = request.runs.iter().map(|run| {
             let headers = pending.clone().map(|candidate| &candidate.packet.header);
             let arrived = headers
@@ -168,8 +176,14 @@ impl Node {
             let missing = self.multicast.on_forwarded_run(*run, from.id, delay, cx);
             arrived.fold(missing, |missing, it| missing & !(1 << (it.sequence.0 - run.first)))
         });
-        let ack =
-            Ack { number: request.number, received, subtree, is_busy, missing: missing.collect() };
+        let ack = Ack {
+            number: request.number,
+            received,
+            subtree,
+            is_busy,
+            needed_from,
+            missing: missing.collect(),
+        };
         cx.outbox.send(from.address, &[Frame::Ack(ack)]);
     }
 
@@ -180,6 +194,10 @@ impl Node {
             let named = windows.named_stream(from.address, number);
             if let Some(stream) = named.filter(|_| subtree != Subtree::UNKNOWN) {
                 self.members.confirm_introduction(from.address, stream.sender);
+                windows.skip(from.address, stream, ack.needed_from);
+            }
+            if named.is_some() && windows.is_congested_link(from.address, now) {
+                self.detector.on_acknowledgment(RowKey::of_hash(Hash(from.id.0)), &mut self.table);
             }
             windows.resend(from.address, number, &ack.missing, now);
         }

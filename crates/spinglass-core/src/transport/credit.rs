@@ -7,17 +7,18 @@
 //! datagram takes many round trips.
 //!
 //! The paths of a member often share a link. So the credit that they get without an acknowledgment
-//! shrinks with their number and their common loss: ensemble sharing, in the words of RFC 9040.
+//! shrinks with their number: ensemble sharing, in the words of RFC 9040.
 
 use core::time::Duration;
 
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
+use super::macroflow::Macroflow;
 use super::spacer::NARROW_RATE;
 
 /// The rate at which a path regains its initial credit, in bytes per second.
 const TRICKLE_RATE: u64 = 512;
-/// The interval at which one of a member's paths in debt may send a datagram, while little is lost.
+/// The interval at which one of a member's paths in debt may send a datagram.
 const PERSIST_INTERVAL: Duration = Duration::from_millis(300);
 /// The time constant with which spare credit and the common loss fade.
 const MEMORY: Duration = Duration::from_secs(2);
@@ -25,8 +26,6 @@ const MEMORY: Duration = Duration::from_secs(2);
 const PRIOR_BYTES: u64 = 8 << 10;
 /// The overdue bytes of one path that count as lost. They are few, since its member may be dead.
 const OVERDUE_BYTES_MAX: u64 = 1 << 10;
-/// The share of the initial credit and of the trickle that remains at any loss, in per cent.
-const FREE_PERCENT_MIN: u64 = 12;
 /// All paths of a member together get the initial credit and the trickle of this many, but each at
 /// least this share, in per cent.
 const SHARED_PATHS: u64 = 2;
@@ -106,7 +105,7 @@ impl Credit {
 
     /// Starts anew. The loss of an outage says nothing about the path's capacity.
     pub(super) fn restart(&mut self, common: &CommonLoss) {
-        let initial = |class: Class| common.shared(class.initial_credit(), class).cast_signed();
+        let initial = |class: Class| common.shared(class.initial_credit()).cast_signed();
         (self.essential, self.redundant) = (initial(Class::Essential), initial(Class::Redundant));
     }
 
@@ -146,14 +145,19 @@ impl Credit {
         self.introduced.0 += bytes;
     }
 
+    /// The bytes of those records that precede the next packet.
+    pub(super) const fn unpaid(&self) -> u64 {
+        self.introduced.0
+    }
+
     pub(super) const fn is_granted(&self) -> bool {
         self.is_granted
     }
 
     /// Adds one in so many `parts` of BBR's first window, or less if the member has many paths.
     pub(super) fn grant_window(&mut self, parts: u64, common: &CommonLoss) {
-        let (class, parts) = (Class::Essential, parts.max(common.paths / SHARED_PATHS));
-        self.add(class, common.free(WINDOW_INITIAL * self.datagram / parts, class).cast_signed());
+        let parts = parts.max(common.paths / SHARED_PATHS);
+        self.add(Class::Essential, (WINDOW_INITIAL * self.datagram / parts).cast_signed());
         self.is_granted = true;
     }
 
@@ -180,8 +184,7 @@ impl Credit {
             let lost = sent.cast_signed() - arrived.cast_signed();
             let earned = if sample.is_uncertain {
                 // Some missing bytes return their cost, so that a new path does not stall.
-                let doubtful =
-                    lost.clamp(0, common.shared(class.initial_credit(), class).cast_signed());
+                let doubtful = lost.clamp(0, common.shared(class.initial_credit()).cast_signed());
                 2 * arrived.cast_signed() + doubtful
             } else {
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
@@ -204,8 +207,7 @@ impl Credit {
     /// Lets time pass for a path whose data waits for credit. As with TCP's persist timer, it sends
     /// a datagram now and then at any debt, which lost urgent ones could otherwise renew for ever.
     pub(super) fn persist(&mut self, time: Duration, common: &CommonLoss) {
-        let micros = common.free(time.as_micros() as u64, Class::Essential) / common.starved.max(1);
-        self.persisted += Duration::from_micros(micros);
+        self.persisted += time / u32::try_from(common.starved.max(1)).unwrap_or(u32::MAX);
         if self.persisted >= PERSIST_INTERVAL {
             (self.essential, self.persisted) = (1, Duration::ZERO);
         }
@@ -217,8 +219,8 @@ impl Credit {
         let mut has_rested = true;
         for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
             let most = class.initial_credit();
-            let [initial, rate] = [most, TRICKLE_RATE].map(|bytes| common.shared(bytes, class));
-            let kept = common.free(most + window, class);
+            let [initial, rate] = [most, TRICKLE_RATE].map(|bytes| common.shared(bytes));
+            let kept = most + window;
             let account = self.account(class);
             let missing = u64::try_from(initial.cast_signed() - *account).unwrap_or(0);
             let spare = u64::try_from(*account - kept.cast_signed()).unwrap_or(0);
@@ -233,6 +235,7 @@ impl Credit {
 /// The recent loss on all paths of a member that are not local.
 #[derive(Debug, Default)]
 pub(super) struct CommonLoss {
+    pub(super) macroflow: Macroflow,
     acknowledged: u64,
     delivered: u64,
     /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
@@ -264,13 +267,6 @@ impl CommonLoss {
         self.paths += 1;
     }
 
-    /// The least time between the requests of a path. Many that lose much share one rate of them.
-    /// Each still asks before its last answer has faded from the common loss.
-    pub(super) fn request_interval(&self) -> Duration {
-        let paths = if self.is_high() && self.is_thinly_spread() { self.paths } else { 0 };
-        PERSIST_INTERVAL.saturating_mul(u32::try_from(paths).unwrap_or(u32::MAX)).min(MEMORY)
-    }
-
     /// Whether there are many paths, and the narrowest link would carry all that they deliver.
     pub(super) fn is_thinly_spread(&self) -> bool {
         self.paths > SHARED_PATHS && self.delivered <= bytes_in(MEMORY, NARROW_RATE)
@@ -298,17 +294,9 @@ impl CommonLoss {
         self.percent() > Class::Redundant.tolerated_loss() / 2
     }
 
-    /// The part of some credit that a path gets without an acknowledgment. It falls between the
-    /// tolerated loss and half as much again.
-    fn free(&self, bytes: u64, class: Class) -> u64 {
-        let tolerated = class.tolerated_loss();
-        let percent = (tolerated * 3 / 2).saturating_sub(self.percent()) * 200 / tolerated;
-        bytes * percent.clamp(FREE_PERCENT_MIN, 100) / 100
-    }
-
-    /// The same for credit that every path gets. Many paths share that of a few.
-    fn shared(&self, bytes: u64, class: Class) -> u64 {
-        let share = self.free(bytes, class) * SHARED_PATHS / self.paths.max(SHARED_PATHS);
+    /// A path's part of the credit that needs no acknowledgment. Many paths share that of a few.
+    fn shared(&self, bytes: u64) -> u64 {
+        let share = bytes * SHARED_PATHS / self.paths.max(SHARED_PATHS);
         share.max(bytes * SHARED_PERCENT_MIN / 100)
     }
 }

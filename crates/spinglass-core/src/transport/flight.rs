@@ -169,6 +169,11 @@ impl Flight {
         self.requests.front().map(|request| request.at)
     }
 
+    /// The number of unanswered requests that were sent before a time.
+    pub(super) fn requests_before(&self, time: Instant) -> usize {
+        self.requests.partition_point(|request| request.at < time)
+    }
+
     pub(super) fn has_open_request(&self) -> bool {
         !self.requests.is_empty()
     }

@@ -72,6 +72,8 @@ pub(crate) struct Ack {
     pub(crate) subtree: Subtree,
     /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
     pub(crate) is_busy: bool,
+    /// The member needs no earlier packet of the stream that the request names.
+    pub(crate) needed_from: u64,
     /// A mask of the missing packets for each run of the request. Its lowest bit is the first.
     pub(crate) missing: Vec<u64>,
 }
@@ -134,7 +136,8 @@ impl Ack {
         let (number, received) = (reader.u64()?, reader.u64()?);
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
         let (is_busy, missing) = (reader.u8()? != 0, parse_list(&mut reader, Reader::varint)?);
-        Ok(Self { number, received, subtree, is_busy, missing })
+        let needed_from = if reader.is_empty() { 0 } else { reader.varint()? };
+        Ok(Self { number, received, subtree, is_busy, needed_from, missing })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -144,6 +147,10 @@ impl Ack {
         buffer.put_u32(self.subtree.blocked);
         buffer.put_u8(u8::from(self.is_busy));
         put_list(&self.missing, |mask, buffer| buffer.put_varint(*mask), buffer);
+        if self.needed_from > 0 {
+            buffer.extend(self.missing.is_empty().then_some(0));
+            buffer.put_varint(self.needed_from);
+        }
     }
 }
 

@@ -7,6 +7,7 @@ mod direct_queue;
 mod flight;
 mod frames;
 mod gossip_queue;
+mod macroflow;
 mod path_table;
 mod queue;
 mod rtt;

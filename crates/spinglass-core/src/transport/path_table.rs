@@ -199,6 +199,11 @@ impl PathTable {
         }
     }
 
+    /// Whether a path crosses a link that its members overload.
+    pub(crate) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
+        self.windows().is_some_and(|windows| windows.is_overloaded(to, now))
+    }
+
     /// Whether a path is known to be local.
     pub(crate) fn is_local(&self, to: SocketAddr) -> bool {
         self.rtt(to).is_some_and(|rtt| rtt.is_local())
@@ -238,14 +243,20 @@ impl PathTable {
     }
 
     /// Begins a round. `is_in_use`: whether this member takes part in any topic.
-    pub(crate) fn on_round(&mut self, is_in_use: bool, is_overloaded: bool, now: Instant) {
+    pub(crate) fn on_round(
+        &mut self,
+        is_in_use: bool,
+        is_overloaded: bool,
+        members: usize,
+        now: Instant,
+    ) {
         self.0.take_if(|paths| !is_in_use && paths.records.is_empty() && paths.windows.is_none());
         if !is_in_use && self.0.is_none() {
             return;
         }
         let paths = self.0.get_or_insert_default();
         (paths.is_in_use, paths.is_overloaded) = (is_in_use, is_overloaded);
-        paths.windows.take_if(|windows| !windows.on_round(now));
+        paths.windows.take_if(|windows| !windows.on_round(members, now));
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
             paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));
@@ -266,11 +277,12 @@ impl PathTable {
 
     /// Probes a path, unless that was done just now.
     pub(crate) fn refresh(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
+        let spacing = if self.is_overloaded(to, now) { REFRESH_INTERVAL } else { PROBE_SPACING };
         let paths = self.0.get_or_insert_default();
         let used = paths.records.get(&to).and_then(|record| record.used);
         let is_fresh = used.is_some_and(|used| now.since(used) < REFRESH_INTERVAL);
         if !is_fresh && paths.spent_until < now + REFRESH_INTERVAL {
-            paths.spent_until = paths.spent_until.max(now) + PROBE_SPACING;
+            paths.spent_until = paths.spent_until.max(now) + spacing;
             paths.probe(to, now, outbox);
         }
     }
@@ -499,7 +511,7 @@ mod tests {
         let mut member = Member::new();
         (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
         assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
-        member.table.on_round(true, false, member.now);
+        member.table.on_round(true, false, 2, member.now);
         assert_eq!((member.table.expected(address(99)), member.table.longest()), (MS(70), MS(80)));
         (100..2_000).for_each(|port| _ = member.repair(port, MS(5)));
         assert_eq!(member.table.0.unwrap().records.len(), RECORDS_MAX);
@@ -509,7 +521,7 @@ mod tests {
     fn one_late_answer_does_not_make_a_path_the_longest() {
         let mut member = Member::new();
         member.repair(1, MS(300));
-        member.table.on_round(true, false, member.now);
+        member.table.on_round(true, false, 2, member.now);
         assert_eq!(member.table.longest(), Duration::ZERO);
     }
 
@@ -527,7 +539,7 @@ mod tests {
         let Member { mut table, mut outbox, now } = Member::new();
         table.on_probe_sent(address(1), 7, now);
         table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));
-        table.on_round(false, false, now);
+        table.on_round(false, false, 2, now);
         assert!(table.0.is_none());
     }
 }

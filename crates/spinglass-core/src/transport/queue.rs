@@ -255,17 +255,32 @@ impl FairQueue {
             .or_else(|| first_from(Bound::Included(id(StreamId::default()))))
     }
 
-    /// Removes a flow's first packets, which ends its turn.
-    pub(super) fn pop(&mut self, id: FlowId, count: usize, mut sent: impl FnMut(Queued)) {
-        let Some(flow) = self.flows.get_mut(&id).filter(|_| count > 0) else { return };
+    fn remove(&mut self, id: FlowId, count: usize, mut removed: impl FnMut(Queued)) {
+        let Some(flow) = self.flows.get_mut(&id) else { return };
         for queued in flow.packets.drain(..count) {
             let bytes = cost(queued.packet.len());
             (flow.bytes, self.bytes) = (flow.bytes - bytes, self.bytes - bytes);
-            sent(queued);
+            removed(queued);
         }
         if flow.packets.is_empty() {
             self.flows.remove(&id);
         }
+    }
+
+    /// Removes a stream's forwarded packets below a number.
+    pub(super) fn skip(&mut self, stream: StreamId, until: u64) {
+        let id = FlowId::new(stream, PacketKind::Spread);
+        if let Some(Ok(count) | Err(count)) = self.flow(&id).map(|flow| flow.position(until)) {
+            self.remove(id, count, drop);
+        }
+    }
+
+    /// Removes a flow's first packets, which ends its turn.
+    pub(super) fn pop(&mut self, id: FlowId, count: usize, sent: impl FnMut(Queued)) {
+        if count == 0 || !self.flows.contains_key(&id) {
+            return;
+        }
+        self.remove(id, count, sent);
         if let Some(position) = self.expedited.iter().position(|it| *it == id) {
             self.expedited.remove(position);
         } else {

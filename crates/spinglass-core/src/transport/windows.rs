@@ -11,6 +11,7 @@ use core::time::Duration;
 use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
+use super::macroflow::Kind;
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::spacer::Spacer;
 use super::window::{ABSENCE, CONGESTION_TTL, PATH_TTL, Publisher, Sent, Step, Window};
@@ -32,6 +33,8 @@ const LATE_PATHS_MIN: usize = 3;
 const RECENT_ANSWER: Duration = Duration::from_millis(200);
 /// Gossip announces packets within this time, also if they still wait for a path.
 const LONG_WAIT: Duration = Duration::from_millis(250);
+/// The bytes that a request without data counts for, with its answer.
+const REQUEST_BYTES: u64 = 200;
 
 #[derive(Debug)]
 pub(crate) struct Windows {
@@ -42,6 +45,8 @@ pub(crate) struct Windows {
     common: CommonLoss,
     pub(crate) spacer: Spacer,
     narrow_until: Instant,
+    /// The paths of the macroflow whose data and gossip have left last.
+    turns: [Option<SocketAddr>; 2],
     last_round: Option<Instant>,
     /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
     received: BTreeMap<MemberId, (u64, Instant)>,
@@ -94,6 +99,7 @@ impl Windows {
             common: CommonLoss::default(),
             spacer: Spacer::default(),
             narrow_until: Instant::START,
+            turns: [None; 2],
             last_round: None,
             received: BTreeMap::new(),
             requests: 0,
@@ -147,11 +153,16 @@ impl Windows {
     }
 
     /// Drops what has waited for too long. Returns whether any state is left.
-    pub(super) fn on_round(&mut self, now: Instant) -> bool {
+    pub(super) fn on_round(&mut self, members: usize, now: Instant) -> bool {
         let time = now.since(self.last_round.replace(now).unwrap_or(now));
         let remote = self.windows.values().filter(|it| it.shares_link(now));
         self.common.on_round(time, remote.clone().map(|window| window.overdue(now)));
         let starved = remote.clone().filter(|it| it.is_starved()).count();
+        self.common.macroflow.on_round(
+            time,
+            remote.clone().filter(|it| it.is_in_macroflow()).count(),
+            members,
+        );
         self.common.set_paths(remote.count() as u64, starved as u64);
         if !self.common.is_thinly_spread() {
             self.narrow_until = now;
@@ -162,7 +173,7 @@ impl Windows {
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
             self.queued += window.queue.bytes();
-            let is_needed = window.on_round(time, &self.common, now);
+            let is_needed = window.on_round(time, &mut self.common, now);
             self.busy.extend(window.unconfirmed(now).map(|_| *to));
             is_needed || self.busy.contains(to)
         });
@@ -184,8 +195,9 @@ impl Windows {
         envelope: Envelope,
         now: Instant,
     ) -> Option<Envelope> {
-        let (window, _) = self.path(to, now);
-        if window.admits_gossip(class) {
+        let (window, common) = self.path(to, now);
+        let is_closed = common.macroflow.closed_until(Kind::Gossip(class), now).is_some();
+        if window.admits_gossip(class) && !(is_closed && window.is_in_macroflow()) {
             return Some(envelope);
         }
         let is_added = window.gossip.push(class, envelope, now);
@@ -195,8 +207,36 @@ impl Windows {
     }
 
     /// The next waiting message whose path has credit again.
-    pub(crate) fn pop_gossip(&mut self) -> Option<Envelope> {
-        self.busy.iter().find_map(|to| self.windows.get_mut(to)?.pop_gossip())
+    pub(crate) fn pop_gossip(&mut self, now: Instant) -> Option<Envelope> {
+        let is_open =
+            |class| self.common.macroflow.closed_until(Kind::Gossip(class), now).is_none();
+        in_turn(&self.busy, self.turns[1]).find_map(|to| {
+            let window = self.windows.get_mut(to)?;
+            let is_free = !window.is_in_macroflow();
+            let classes = [Class::Essential, Class::Redundant].into_iter();
+            classes.filter(|it| is_free || is_open(*it)).find_map(|it| window.pop_gossip(it))
+        })
+    }
+
+    /// Counts bytes for the macroflow, if their path belongs to it.
+    fn count(&mut self, to: SocketAddr, kind: Kind, bytes: u64, now: Instant) {
+        if self.get(to).is_some_and(Window::is_in_macroflow) {
+            self.common.macroflow.on_sent(kind, bytes, now);
+            let [data, gossip] = &mut self.turns;
+            *(if matches!(kind, Kind::Data) { data } else { gossip }) =
+                self.common.macroflow.is_limiting().then_some(to);
+        }
+    }
+
+    /// Whether a path's probes are to be sparse: it waits for the macroflow, and that is not only
+    /// because members have failed.
+    pub(super) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| self.is_limited(window))
+            && self.windows.values().any(|window| window.answers_with_loss(now))
+    }
+
+    fn is_limited(&self, window: &Window) -> bool {
+        self.common.macroflow.is_limiting() && window.is_in_macroflow()
     }
 
     /// Drops the table's waiting gossip. It must not add to the bytes of the table's next round.
@@ -212,6 +252,7 @@ impl Windows {
         bytes: u64,
         now: Instant,
     ) -> bool {
+        self.count(to, Kind::Gossip(class), bytes, now);
         self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(class, bytes, now))
     }
 
@@ -237,8 +278,10 @@ impl Windows {
 
     /// Whether a datagram may leave at once, after `bytes_before` that go with it.
     pub(crate) fn admits(&mut self, to: SocketAddr, bytes_before: u64, now: Instant) -> bool {
+        let is_limiting = self.common.macroflow.is_limiting();
         let window = self.window(to, now);
-        !window.has_waiting_data() && window.allowance(now) > bytes_before
+        !(window.has_waiting_data() || is_limiting && window.is_in_macroflow())
+            && window.allowance(now) > bytes_before
     }
 
     /// Bytes that may leave now. The last datagram may exceed them.
@@ -248,6 +291,8 @@ impl Windows {
 
     /// Counts data. Returns whether a request for an acknowledgment must follow it.
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
+        let introduced = self.get(to).map_or(0, |window| window.credit.unpaid());
+        self.count(to, Kind::Data, sent.bytes + introduced, now);
         self.window(to, now).on_sent(sent, now)
     }
 
@@ -328,6 +373,7 @@ impl Windows {
                 other.port == own.port && first.eq(others)
             };
             window.next_flow() == Some(flow)
+                && !self.is_limited(window)
                 && window.allowance(now) * 2 > bytes.min(total)
                 && window.queue.flow(&flow).is_some_and(is_same)
         };
@@ -355,6 +401,11 @@ impl Windows {
         self.busy.extend(window.unconfirmed(now).map(|_| to));
     }
 
+    /// Removes a stream's waiting packets below a number. Their receiver has got them from others.
+    pub(crate) fn skip(&mut self, to: SocketAddr, stream: StreamId, until: u64) {
+        self.windows.entry(to).and_modify(|window| window.queue.skip(stream, until));
+    }
+
     /// Resends the packets that the answer to a request misses.
     pub(crate) fn resend(&mut self, to: SocketAddr, number: u64, missing: &[u64], now: Instant) {
         let Some(window) = self.windows.get_mut(&to) else { return };
@@ -366,8 +417,21 @@ impl Windows {
         let windows = &mut self.windows;
         self.busy.retain(|to| windows.get(to).is_some_and(|window| !window.is_clear(now)));
         let mut next: Option<Instant> = None;
-        for to in &self.busy {
-            match windows.get_mut(to).map(|window| window.poll(now)) {
+        let macroflow = &self.common.macroflow;
+        let poll = |window: &mut Box<Window>| {
+            if !macroflow.is_limiting() || !window.is_in_macroflow() {
+                return window.poll(now);
+            }
+            match macroflow
+                .closed_until(Kind::Data, now)
+                .map_or_else(|| window.poll(now), Step::Wait)
+            {
+                Step::Send(flow, _) => Step::Send(flow, 1),
+                step => step,
+            }
+        };
+        for to in in_turn(&self.busy, self.turns[0]) {
+            match windows.get_mut(to).map(poll) {
                 Some(Step::Send(flow, bytes)) => return Due::Send(*to, flow, bytes),
                 Some(Step::SendDirect) => return Due::SendDirect(*to),
                 Some(Step::Request) => return Due::Request(*to),
@@ -385,6 +449,9 @@ impl Windows {
         now: Instant,
     ) -> Request {
         self.requests += 1;
+        if !is_attached {
+            self.count(to, Kind::Data, REQUEST_BYTES, now);
+        }
         let number = mix(u128::from(self.requests) << 64, now.as_nanos());
         let (window, _) = self.path(to, now);
         let stream = window.on_request(number, now);
@@ -524,6 +591,15 @@ impl Windows {
         *asked = now;
         *total
     }
+}
+
+/// All paths, beginning after the one whose turn was last.
+fn in_turn(
+    paths: &BTreeSet<SocketAddr>,
+    last: Option<SocketAddr>,
+) -> impl Iterator<Item = &SocketAddr> {
+    let has_had_turn = move |to: &&SocketAddr| Some(**to) <= last;
+    paths.iter().skip_while(has_had_turn).chain(paths.iter().take_while(has_had_turn))
 }
 
 #[cfg(test)]

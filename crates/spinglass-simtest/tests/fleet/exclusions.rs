@@ -2,8 +2,6 @@
 //!
 //! Seeds in such a region still run, and all its other promises are checked.
 
-use std::time::Duration;
-
 use crate::findings::Promise::{self, *};
 use crate::plan::Plan;
 
@@ -61,14 +59,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.idle_utilization() > if plan.has_regions { 3.0 } else { 0.8 },
         promises: PROGRESS,
-        failing_seed: Some(2812),
-    },
-    Exclusion {
-        name: "long bursts",
-        issue: 68,
-        contains: |plan| plan.longest_burst() > Duration::from_secs(2),
-        promises: &[NoGap],
-        failing_seed: Some(523),
+        failing_seed: Some(3013),
     },
     Exclusion {
         name: "many members behind a narrow link",

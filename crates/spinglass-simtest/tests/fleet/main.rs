@@ -97,12 +97,30 @@ fn every_promise_holds_over_long_paths() {
 #[test]
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
-    // Seeds 25 and 47 peak while dozens of paths are new, and spend their initial credit.
-    let cases = [(9, 2.0), (15, 2.0), (23, 2.0), (25, 3.0), (47, 3.0), (66, 2.0)];
-    let reports = for_each(cases.map(|(seed, _)| seed).into_iter(), |seed| run::run(seed, options));
+    let seeds = [9, 15, 23, 25, 47, 66].into_iter();
+    let reports = for_each(seeds, |seed| run::run(seed, options));
     reports.iter().for_each(|report| println!("{report}"));
-    for (report, (_, limit)) in reports.iter().zip(cases) {
-        assert!(report.peak_load < limit, "{report}");
+    reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
+}
+
+/// Their 10 to 31 members join together. Without a common rate for each member's paths, their links
+/// are offered 2.4 times their rates or more.
+#[test]
+fn members_that_join_together_do_not_flood_a_narrow_link() {
+    assert_transport_holds([2788, 2866, 3129]);
+}
+
+/// Their paths share a link and drift apart. They get gaps if the slower ones still forward what
+/// others have repaired, or if members that acknowledge data are accused for lost probes.
+#[test]
+fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
+    assert_transport_holds([523, 1185]);
+}
+
+fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
+    let options = Options { is_logged: false, is_thorough: true };
+    for report in for_each(seeds.into_iter(), |seed| run::run(seed, options)) {
+        assert!(report.broken_for_issue(68).is_empty(), "{report}");
     }
 }
 
@@ -128,8 +146,7 @@ fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
 /// Its link loses many acknowledgments in a row while a message of 824 kB waits for it.
 #[test]
 fn lost_acknowledgments_do_not_count_as_an_outage() {
-    let report = run::run(662, Options { is_logged: false, is_thorough: true });
-    assert!(report.broken_for_issue(68).is_empty(), "{report}");
+    assert_transport_holds([662]);
 }
 
 /// Both members of an ordered topic leave it at the same time, and one publishes again.

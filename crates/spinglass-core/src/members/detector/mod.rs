@@ -62,6 +62,8 @@ use survey::Survey;
 
 /// Half rounds between two regular probes.
 const REGULAR_TICKS: u32 = 2;
+/// Half rounds between two probes of a suspect behind an overloaded link.
+const OVERLOADED_TICKS: u32 = 4;
 /// Half rounds for which a late answer still counts for its subject.
 const LATE_TICKS: u32 = 20;
 /// Minimum number of half rounds for which a subject is watched: its score needs some to settle.
@@ -114,6 +116,12 @@ pub(crate) struct DetectorCx<'a> {
 }
 
 impl DetectorCx<'_> {
+    /// Whether a suspect is not probed in a half round. On an overloaded link all agents have many,
+    /// and their probes would add to the loss (as with local health in Lifeguard).
+    fn skips(&self, to: SocketAddr, tick: u32) -> bool {
+        !tick.is_multiple_of(OVERLOADED_TICKS) && self.paths.is_overloaded(to, self.now)
+    }
+
     /// Half rounds, beyond its own, for which a probe to an address is awaited: with the path's
     /// usual queues, and without them.
     fn extra_ticks(&self, to: SocketAddr) -> (u32, u32) {
@@ -482,6 +490,9 @@ impl Detector {
             let Some(to) = cx.table.address_of(target) else { continue };
             let number = self.rng.next_u64();
             let under_suspicion = self.is_under_suspicion(target);
+            if under_suspicion && cx.skips(to, self.tick.wrapping_add(target.0 as u32)) {
+                continue;
+            }
             let (awaited, prompt) = cx.extra_ticks(to);
             self.probes.push_back(Probe {
                 number,
@@ -506,6 +517,17 @@ impl Detector {
             return Vec::new();
         }
         self.other_observers(self.own, table)
+    }
+
+    /// Takes a suspect's acknowledgment of data in place of its answer to an open probe. A link
+    /// that the data fills may lose many probes in a row.
+    pub(crate) fn on_acknowledgment(&mut self, from: RowKey, table: &mut Table) {
+        let is_open = |it: &&Probe| {
+            it.to == from && it.under_suspicion && !it.answered && it.tick >= self.tick
+        };
+        if let Some(probe) = self.probes.iter().find(is_open) {
+            self.on_answer(probe.number, from, table);
+        }
     }
 
     /// An agent's answer to a probe. Returns whether it was expected. A probe of a dead agent may

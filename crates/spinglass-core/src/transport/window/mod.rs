@@ -2,6 +2,7 @@
 //! acknowledgment.
 
 mod backpressure;
+mod macroflow;
 mod resend;
 
 use alloc::vec::Vec;
@@ -13,6 +14,7 @@ use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
+use super::macroflow::Loss;
 use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX};
 use super::unconfirmed::Unconfirmed;
@@ -32,8 +34,6 @@ const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_MIN: Duration = Duration::from_millis(5);
 /// Beyond a local network, it is also the time that a datagram takes, up to this one.
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
-/// Paths that share a rate of requests wait for so many round trips at most.
-const FLOOR_ROUND_TRIPS: u32 = 32;
 /// A path counts as congested for this time after packets have waited for it.
 pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// Its packets are listed in a request within this time, or within a quarter of a round trip.
@@ -124,6 +124,7 @@ pub(super) struct Window {
     bbr: Bbr,
     pub(super) flight: Flight,
     pub(super) credit: Credit,
+    loss: Loss,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
@@ -135,8 +136,6 @@ pub(super) struct Window {
     is_turn_of_gossip: bool,
     /// Whether this member's paths lost much, as of the last round.
     is_loss_common: bool,
-    /// The least time before a request that no data needs.
-    request_floor: Duration,
     /// The round trip of the last acknowledgment.
     latest_rtt: Option<Duration>,
     /// The time up to which the pacing rate is spent.
@@ -148,6 +147,10 @@ pub(super) struct Window {
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
     retries: u32,
     first_retry: Instant,
+    /// The open requests that have timed out, as of the last round, unless its member is absent.
+    timeouts: usize,
+    /// Whether data waited for its link at the last acknowledgment.
+    was_full: bool,
     /// The share of recent requests that got no answer, apart from silences.
     unanswered_ppm: u64,
     /// Whether the receiver knows the request. Released agents answer only the probe beside it.
@@ -165,6 +168,7 @@ impl Window {
             bbr: Bbr::new(datagram, now),
             flight: Flight::new(now),
             credit: Credit::new(datagram, common),
+            loss: Loss::default(),
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
@@ -173,12 +177,13 @@ impl Window {
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
-            request_floor: Duration::ZERO,
             latest_rtt: None,
             paced_until: Instant::START,
             awaits_pacer: false,
             owes_request: false,
             retries: 0,
+            timeouts: 0,
+            was_full: false,
             first_retry: now,
             unanswered_ppm: 0,
             has_acks: false,
@@ -256,9 +261,8 @@ impl Window {
     }
 
     /// The next waiting gossip that may leave.
-    pub(super) fn pop_gossip(&mut self) -> Option<Envelope> {
-        let mut classes = [Class::Essential, Class::Redundant].into_iter();
-        classes.find_map(|class| self.admits_gossip(class).then(|| self.gossip.pop(class))?)
+    pub(super) fn pop_gossip(&mut self, class: Class) -> Option<Envelope> {
+        self.admits_gossip(class).then(|| self.gossip.pop(class))?
     }
 
     /// Counts gossip. Returns whether a request for an acknowledgment must go with it.
@@ -269,9 +273,13 @@ impl Window {
         self.is_request_due(class, REQUESTS_PER_WINDOW_MIN, now)
     }
 
+    fn ack_timeout(&self) -> Duration {
+        2 * self.latest_rtt.unwrap_or(RTT_INITIAL) + RETRY_MIN
+    }
+
     /// The bytes in flight, if their acknowledgment is overdue on a path that is not local.
     pub(super) fn overdue(&self, now: Instant) -> u64 {
-        let timeout = 2 * self.latest_rtt.unwrap_or(RTT_INITIAL) + RETRY_MIN;
+        let timeout = self.ack_timeout();
         let is_overdue = self.flight.waiting_since().is_some_and(|it| now.since(it) > timeout);
         if is_overdue && !self.credit.is_local { self.flight.bytes() } else { 0 }
     }
@@ -340,8 +348,7 @@ impl Window {
 
     pub(super) fn wants_request(&self, now: Instant) -> bool {
         let is_list_due = !self.has_waiting_data()
-            && now.since(self.flight.last_request())
-                >= self.list_interval().max(self.request_floor)
+            && now.since(self.flight.last_request()) >= self.list_interval()
             && self.unconfirmed(now).is_some_and(Unconfirmed::has_unlisted);
         self.owes_request || is_list_due
     }
@@ -364,9 +371,7 @@ impl Window {
     fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        let is_early =
-            now.since(self.flight.last_request()) < self.list_interval().min(self.request_floor);
-        unrequested >= self.credit.available(class) && !is_early
+        unrequested >= self.credit.available(class)
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -408,6 +413,7 @@ impl Window {
         }
         self.latest_rtt = Some(sample.rtt);
         self.credit.is_local |= sample.rtt <= RTT_LOCAL;
+        self.was_full = !self.credit.is_local && self.has_waiting_data();
         if was_silent {
             self.credit.restart(common);
         } else if self.credit.is_local || is_busy {
@@ -418,7 +424,9 @@ impl Window {
             if self.has_acks {
                 common.on_ack(&sample);
             }
+            self.report_loss(&sample, &mut common.macroflow.loss);
         }
+        self.timeouts = 0;
         if !was_silent {
             let outcomes = core::iter::repeat_n(MILLION, sample.unanswered).chain([0]);
             self.unanswered_ppm =
@@ -461,14 +469,14 @@ impl Window {
     }
 
     pub(super) fn is_silent(&self, now: Instant) -> bool {
-        // The chance that loss alone has cost all these answers.
+        // The chance that loss alone has cost all these answers. A full link loses them in runs.
         let chance = || {
             (0..=self.retries.min(RETRIES_CERTAIN))
                 .fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION)
         };
         self.retries > 0
             && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
-            && (self.retries >= RETRIES_CERTAIN || chance() < SILENCE_CHANCE_PPM)
+            && (self.retries >= RETRIES_CERTAIN || !self.was_full && chance() < SILENCE_CHANCE_PPM)
     }
 
     /// Adds a packet to the queue. Returns how many are dropped.
@@ -496,7 +504,13 @@ impl Window {
     }
 
     /// Begins a round, so much `time` after the last. Returns whether its state is still needed.
-    pub(super) fn on_round(&mut self, time: Duration, common: &CommonLoss, now: Instant) -> bool {
+    pub(super) fn on_round(
+        &mut self,
+        time: Duration,
+        common: &mut CommonLoss,
+        now: Instant,
+    ) -> bool {
+        self.report_timeouts(&mut common.macroflow.loss, now);
         let window = if self.has_data { self.bbr.window() } else { 0 };
         if self.is_starved() && self.shares_link(now) {
             self.credit.persist(time, common);
@@ -504,10 +518,6 @@ impl Window {
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
-        self.request_floor = match self.credit.is_local {
-            true => Duration::ZERO,
-            false => common.request_interval().min(FLOOR_ROUND_TRIPS * self.rtt()),
-        };
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }
@@ -515,7 +525,7 @@ impl Window {
         !self.gossip.is_empty()
             || match self.has_data {
                 true => now.since(self.last_sent()) < PATH_TTL,
-                false => !has_rested || self.is_measuring(now),
+                false => !has_rested || self.is_measuring(now) || self.answers_with_loss(now),
             }
     }
 
@@ -523,6 +533,10 @@ impl Window {
     pub(super) fn expire(&mut self, now: Instant) -> u64 {
         let repairs = now - (REPAIR_TIME + self.rtt());
         let (forwarded, directs) = match self.is_silent(now) {
+            // A backlog may be older than that, however short the silence is.
+            true if !self.credit.is_local && now.since(self.first_retry) < SILENT_QUEUE_TIME => {
+                (Instant::START, repairs)
+            }
             true => (now - SILENT_QUEUE_TIME, repairs),
             false => (Instant::START, repairs - QUEUE_TIME),
         };
@@ -630,7 +644,6 @@ impl Window {
                 None => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
             },
         };
-        let wait = if self.has_waiting_data() { wait } else { wait.max(self.request_floor) };
         let due = (self.flight.last_request() + wait).max(self.link_free_at());
         if due <= now {
             self.first_retry = if self.retries == 0 { now } else { self.first_retry };
@@ -680,6 +693,28 @@ mod tests {
             window.retries
         };
         assert_eq!([false, true].map(requests_until_silent), [4, 14]);
+    }
+
+    #[test]
+    fn a_full_link_keeps_its_old_packets_while_a_few_answers_are_lost() {
+        let (mut now, mut common) = (Instant::START, CommonLoss::default());
+        let mut window = Window::new(DATAGRAM, &common, now);
+        let flow = FlowId::new(StreamId::default(), PacketKind::Spread);
+        let packet = Queued::new(0, crate::multicast::Held::filled(0, 1_000), now);
+        window.push(flow, None, packet, Publisher { rtt: Duration::ZERO, is_reliable: false });
+        now = now + 2 * SILENT_QUEUE_TIME;
+        window.on_request(0, now - LIST_INTERVAL);
+        window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
+        window.on_sent(Sent { bytes: 100 * DATAGRAM, stream: None, has_waited: true }, now);
+        let mut states = Vec::new();
+        for number in 1..=13 {
+            now = now + REQUEST_INTERVAL;
+            assert!(matches!(window.poll(now), Step::Request));
+            window.on_request(number, now);
+            states.push((window.is_silent(now), window.expire(now)));
+        }
+        assert_eq!(states.pop(), Some((true, 1)));
+        assert_eq!(states, [(false, 0); 12]);
     }
 
     /// The receiver answers late, out of order or never, and reports any counts.

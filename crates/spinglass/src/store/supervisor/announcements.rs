@@ -64,12 +64,21 @@ impl Supervisor {
         self.announcer.is_due |= match beacon.query {
             Query::None => return,
             Query::All if self.is_needless_poll(beacon) => return,
+            Query::All if self.is_bystander() && !beacon.is_candidate && self.known.is_none() => {
+                return;
+            }
             Query::Keepers => is_keeper,
             Query::All => is_keeper || self.copy.is_some() || is_sampled(),
         };
         self.announcer.is_urgent |=
             beacon.is_leaving || beacon.is_candidate && self.known.is_some();
         self.announcer.asked_at = Some(Instant::now());
+    }
+
+    /// Whether this is a program that never votes. Those come and go, and each beacon reaches the
+    /// whole fleet, so they send one only if they need the store, or it needs their answer.
+    fn is_bystander(&self) -> bool {
+        !self.options.is_agent && self.options.role == VotingRole::Client
     }
 
     /// Whether a beacon polls for volunteers, and this agent can't be one. A serving leader polls
@@ -95,13 +104,11 @@ impl Supervisor {
     fn query(&mut self) -> Query {
         let leadership = self.member.as_ref().and_then(|it| it.leadership.as_ref());
         let is_urgent = self.is_candidate || self.inquiry.is_some() || self.handover.is_some();
-        // Programs come and go, and each answer reaches the whole fleet.
-        let is_bystander = !self.options.is_agent && self.options.role == VotingRole::Client;
-        let query = if is_urgent || self.is_probing() && !is_bystander {
+        let query = if is_urgent || self.is_probing() && !self.is_bystander() {
             Query::All
         } else if let Some(leadership) = leadership {
             leadership.query
-        } else if self.is_searching() || self.is_probing() {
+        } else if self.is_searching() {
             Query::Keepers
         } else {
             Query::None
