@@ -18,6 +18,8 @@ const HELLO_PART: u64 = 4;
 /// A congested link delays a discovery for this long at most. By then, holders have also announced
 /// their digests five times unasked.
 const CONGESTION_DELAY_MAX_MS: u64 = 30_000;
+/// The same if the calls for inventories fail.
+const CALLS_MAX_MS: u64 = 120_000;
 /// The round trips in which a subscription becomes known and a hello is answered, with repairs.
 const DISCOVERY_ROUND_TRIPS: u32 = 16;
 /// Maximum number of holders that are called. The announcements of further ones must do.
@@ -55,6 +57,8 @@ enum Call {
     Due,
     Open,
     Done,
+    /// Its holder may be gone, or a released agent, which accepts no connection.
+    Failed,
 }
 
 #[derive(Debug, Clone)]
@@ -73,6 +77,8 @@ pub(super) struct Discovery {
     /// The time that it needs on the slowest path that was seen meanwhile.
     path_ms: u64,
     hello_at: u64,
+    /// Until this time, congestion may be the reason why a call has failed.
+    retry_until: u64,
     holders: BTreeMap<MemberId, Holder>,
     /// Whether an inventory has come from a holder that knows all sources itself.
     has_all_sources: bool,
@@ -96,9 +102,11 @@ impl Discovery {
     }
 
     pub(super) fn is_over(&self, reach: Reach, now_ms: u64) -> bool {
+        let is_settled = |it: &Holder| {
+            it.call == Call::Done || it.call == Call::Failed && now_ms >= self.retry_until
+        };
         reach == Reach::Alone
-            || self.has_waited(reach, now_ms)
-                && self.holders.values().all(|holder| holder.call == Call::Done)
+            || self.has_waited(reach, now_ms) && self.holders.values().all(is_settled)
     }
 
     /// Extends the wait for this round trip, up to the time between regions: callers wait little
@@ -110,6 +118,16 @@ impl Discovery {
         is_congested: bool,
         now_ms: u64,
     ) {
+        if self.is_over(reach, now_ms) {
+            return;
+        }
+        // A congested link also loses handshakes.
+        let age_ms = now_ms.saturating_sub(self.since) + self.delay_ms;
+        if is_congested && age_ms < CALLS_MAX_MS {
+            let failed = self.holders.values_mut().filter(|it| it.call == Call::Failed);
+            failed.for_each(|holder| holder.call = Call::Due);
+            self.retry_until = now_ms + Reach::Regions.discovery_ms();
+        }
         if self.has_waited(reach, now_ms) {
             return;
         }
@@ -156,7 +174,7 @@ impl Discovery {
     /// first inventory often makes all others needless.
     pub(super) fn poll_call(&mut self) -> Option<(MemberId, Arc<str>)> {
         let count = |call| self.holders.values().filter(|it| it.call == call).count();
-        (count(Call::Open) <= 1 + count(Call::Done)).then_some(())?;
+        (count(Call::Open) <= 1 + count(Call::Done) + count(Call::Failed)).then_some(())?;
         let due = self.holders.iter_mut().filter(|(_, it)| it.call == Call::Due);
         let (id, holder) = due.min_by_key(|(_, it)| it.failures)?;
         holder.call = Call::Open;
@@ -166,11 +184,14 @@ impl Discovery {
     /// Takes the result of a call: whether its inventory has all sources.
     pub(super) fn on_call_end(&mut self, id: MemberId, result: Result<bool, CallError>) {
         let Some(holder) = self.holders.get_mut(&id) else { return };
-        holder.failures += 1;
-        // A released agent accepts no connection, and has no inventory.
-        let has_failed = matches!(result, Err(CallError::Timeout | CallError::Reset));
-        holder.call =
-            if has_failed && holder.failures < FAILURES_MAX { Call::Due } else { Call::Done };
+        holder.failures = holder.failures.saturating_add(1);
+        holder.call = match result {
+            Ok(_) => Call::Done,
+            Err(CallError::Timeout | CallError::Reset) if holder.failures < FAILURES_MAX => {
+                Call::Due
+            }
+            Err(_) => Call::Failed,
+        };
         if result == Ok(true) {
             self.since -= std::mem::take(&mut self.delay_ms);
             (self.has_all_sources, self.holders) = (true, BTreeMap::new());
