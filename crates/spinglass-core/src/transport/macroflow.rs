@@ -77,6 +77,12 @@ impl Loss {
         u64::try_from(self.bytes_ppm.max(self.requests_ppm) / 10_000).unwrap_or(0)
     }
 
+    /// As many requests must be lost as bytes: a burst that its request overtakes only looks lost.
+    fn shows_overload(self) -> bool {
+        self.percent() > ONSET_LOSS
+            && self.requests_ppm * 100 > UNANSWERED_PPM * ONSET_LOSS.cast_signed()
+    }
+
     pub(super) fn is_notable(self) -> bool {
         self.percent() >= TARGET_LOSS / 4
     }
@@ -145,7 +151,9 @@ impl Macroflow {
         }
         let step = |rate: u64| rate * loss.abs_diff(TARGET_LOSS) * time / (TARGET_LOSS * response);
         let rate = match self.rate {
-            None => (paths > 1 && loss > ONSET_LOSS && used < RATE_MAX).then_some(used / 2),
+            None => {
+                (paths > 1 && self.loss.shows_overload() && used < RATE_MAX).then_some(used / 2)
+            }
             Some(rate) if loss > TARGET_LOSS => Some(rate.min(2 * used)).map(|it| it - step(it)),
             Some(rate) => {
                 self.loss.is_notable().then(|| rate + 2 * step(rate + least.max(INCREASE)))

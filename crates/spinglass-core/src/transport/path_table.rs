@@ -257,6 +257,7 @@ impl PathTable {
         let paths = self.0.get_or_insert_default();
         (paths.is_in_use, paths.is_overloaded) = (is_in_use, is_overloaded);
         paths.windows.take_if(|windows| !windows.on_round(members, now));
+        paths.windows.iter_mut().filter(|_| is_overloaded).for_each(|it| it.on_overload());
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
             paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));

@@ -11,7 +11,7 @@ use core::time::Duration;
 use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
-use super::macroflow::Kind;
+use super::macroflow::{Kind, Macroflow};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::spacer::Spacer;
 use super::window::{ABSENCE, CONGESTION_TTL, PATH_TTL, Publisher, Sent, Step, Window};
@@ -179,6 +179,12 @@ impl Windows {
         });
         self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
         !self.windows.is_empty() || !self.received.is_empty() || self.spacer.due().is_some()
+    }
+
+    /// Notes that this member does not keep up. Acknowledgments then time out in its own sockets,
+    /// which says nothing about a link.
+    pub(super) fn on_overload(&mut self) {
+        self.common.macroflow = Macroflow::default();
     }
 
     /// The packets that were dropped since the last call.
