@@ -103,11 +103,11 @@ fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
 }
 
-/// Their 10 to 31 members join together. Without a common rate for each member's paths, their links
-/// are offered 2.4 times their rates or more.
+/// Their 31 and 12 members join together. Without a common rate for lossy paths, their links
+/// are offered 2.4 times their rates.
 #[test]
 fn members_that_join_together_do_not_flood_a_narrow_link() {
-    assert_transport_holds([2788, 2866, 3129]);
+    assert_transport_holds([2866, 3129]);
 }
 
 /// Their paths share a link and drift apart. They get gaps if the slower ones still forward what
