@@ -45,3 +45,4 @@ mod table;
 mod table_swarm;
 mod traces;
 mod trees;
+mod wide_paths;

@@ -218,7 +218,8 @@ impl Multicast {
     /// The report to a child on a stream. A queue between regions delays the whole region, so its
     /// report is passed on. Within a region, others may have what a slow parent lacks.
     pub(crate) fn delay(&self, id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> Delay {
-        if let Some(windows) = cx.paths.windows()
+        // The backlog of a member that was paused says nothing about its child's link.
+        if let Some(windows) = cx.paths.windows().filter(|_| !self.has_just_slept())
             && let Some(drops) = windows.delays(to, id)
         {
             return Delay {
@@ -363,7 +364,8 @@ impl Multicast {
             let is_late = round < upstream.late_until && !upstream.has_dropped(round);
             // The representatives' requests to another region back off by now.
             let is_overdue = |hole: &Hole| round.saturating_sub(hole.since_round) > overdue_rounds;
-            let is_delegated = stream.holes().values().next().is_some_and(is_overdue)
+            let is_delegated = self.config.solicit_on_arrival
+                && stream.holes().values().next().is_some_and(is_overdue)
                 && is_beyond_link(stream.id.sender, cx)
                 && !cx.members.is_representative();
             if is_queued || is_late || is_delegated || upstream.delays(round) || stream.backs_off()

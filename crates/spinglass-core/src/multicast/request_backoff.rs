@@ -83,6 +83,15 @@ pub(super) fn is_local(to: SocketAddr, cx: &Cx<'_>) -> bool {
     cx.paths.rtt(to).map_or_else(|| cx.members.is_near_at(to), |rtt| rtt.is_local())
 }
 
+/// The time for which a member's repair is expected, before another member is asked.
+pub(super) fn expected_answer(from: SocketAddr, cx: &Cx<'_>) -> Duration {
+    if cx.members.is_near_at(from) {
+        cx.paths.hedged(from, cx.now)
+    } else {
+        cx.paths.expected(from)
+    }
+}
+
 impl Multicast {
     /// Whether this member may ask a stream's sender now. A packet that a link has lost is missing
     /// in the whole region, which shares what one member fetches. So beside its representatives,
@@ -116,8 +125,10 @@ impl Multicast {
     ) -> Vec<u64> {
         let is_near = cx.members.is_near_at(to);
         let rtt = cx.paths.rtt(to);
-        let is_local = is_local(to, cx) || self.pace.is_recovering();
-        let Some(stream) = self.streams.peek_mut(&id).filter(|_| !is_local) else {
+        let is_exempt = is_local(to, cx)
+            || is_near && cx.paths.has_no_queue(to, cx.now)
+            || self.pace.is_recovering();
+        let Some(stream) = self.streams.peek_mut(&id).filter(|_| !is_exempt) else {
             return falling.into();
         };
         // Packets that others only claim need no credit, or a liar could use it up.
@@ -125,7 +136,7 @@ impl Multicast {
         if needs_credit && !stream.request_credit.has_any(self.round) {
             return Vec::new();
         }
-        let timeout = rtt.map_or_else(|| cx.paths.longest(), |rtt| rtt.expected()) / 4 * 5;
+        let timeout = rtt.map_or_else(|| cx.paths.longest(), |_| expected_answer(to, cx)) / 4 * 5;
         // A packet that a link has lost is missing in the whole region, whose head fetches it.
         let defers = !is_near && {
             let newest = stream.key(stream.high().saturating_sub(1));

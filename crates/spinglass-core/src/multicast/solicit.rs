@@ -8,7 +8,7 @@ use core::time::Duration;
 
 use super::digest::{Solicit, ranges_of};
 use super::peers::rounds_later;
-use super::request_backoff::is_local;
+use super::request_backoff::{expected_answer, is_local};
 use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
@@ -67,7 +67,7 @@ impl Multicast {
             false => self.pace.is_recovering().into(),
         };
         let queued = self.config.round * rounds;
-        (cx.paths.expected(address) / 4 * 5 + queued).max(self.config.solicit_retry)
+        (expected_answer(address, cx) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 
     /// How long an answer is waited for before another member is asked: a little more each time,

@@ -16,7 +16,7 @@
 use core::time::Duration;
 
 use super::flight::Sample;
-use super::rtt::GRANULARITY;
+use super::rtt::{GRANULARITY, RTT_WITHOUT_QUEUE};
 use crate::time::Instant;
 
 /// The first window and the smallest one, in datagrams.
@@ -109,7 +109,7 @@ pub(super) struct Bbr {
     rates: [u64; 2],
     /// The estimate when it last grew during the startup, or when the last probe began.
     rate_before: u64,
-    /// Probes in a row that have found more capacity, and neither a queue nor loss.
+    /// Probes in a row that have found more capacity, and no sign of congestion.
     clear_probes: u8,
     min_rtt: Option<Duration>,
     min_rtt_seen: Instant,
@@ -119,6 +119,8 @@ pub(super) struct Bbr {
     /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
+    /// Whether a test over more datagrams than one round has finds the loss to be random.
+    pub(super) is_loss_random: bool,
     had_long_queue: bool,
     /// Whether the startup has ended because the path was full, and not only for a measurement.
     has_filled_path: bool,
@@ -144,6 +146,7 @@ impl Bbr {
             window: WINDOW_INITIAL * datagram,
             loss_sample: (0, 0),
             loss_ppm: None,
+            is_loss_random: false,
             had_long_queue: false,
             has_filled_path: false,
             limited: now,
@@ -250,8 +253,16 @@ impl Bbr {
         }
         self.follow_flight(sample, now);
         let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
-        let target = self.light_window(sample.rtt, is_path_limited).max(self.estimated_window());
+        let target = self.estimated_window() + self.headroom();
+        let target = self.light_window(sample.rtt, is_path_limited).max(target);
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
+    }
+
+    /// A further datagram for a full window that loses nothing. Beside paths that overestimate
+    /// their round trips, a small window would otherwise lose ever more of its share.
+    fn headroom(&self) -> u64 {
+        let has_loss = self.round.has_loss || self.has_much_loss();
+        if self.round.is_window_full && !has_loss { self.datagram } else { 0 }
     }
 
     fn note_rtt(&mut self, rtt: Duration, now: Instant) {
@@ -310,13 +321,16 @@ impl Bbr {
             }
             Phase::Startup => self.on_startup_round(round, now),
             _ if now.since(self.limited) > RESTART_AFTER => self.enter(Phase::Startup, now),
+            // Few samples span the one round of a probe, and their acknowledgments may be lost.
+            Phase::Up
+                if self.ignores_loss() && self.has_much_loss() && self.rounds_in_phase == 1 => {}
             Phase::Up => self.enter(Phase::Down, now),
             Phase::Down if self.rounds_in_phase >= DOWN_ROUNDS_MAX => self.enter(Phase::Up, now),
             Phase::Down => (),
             Phase::Cruise => {
                 let has_grown = self.bandwidth() > self.rate_before + self.rate_before / 8;
                 if has_grown || self.rounds_in_phase >= CRUISE_ROUNDS {
-                    let is_clear = has_grown && !self.seems_full(round);
+                    let is_clear = has_grown && (self.ignores_loss() || !self.seems_full(round));
                     self.clear_probes = if is_clear { self.clear_probes + 1 } else { 0 };
                     if self.clear_probes >= PLATEAU_ROUNDS {
                         self.clear_probes = 0;
@@ -366,14 +380,21 @@ impl Bbr {
         rtt < 2 * ACK_ALLOWANCE && !self.has_much_loss()
     }
 
+    /// Whether loss says nothing about capacity. A path that has been full must also have no queue.
+    fn ignores_loss(&self) -> bool {
+        let queue = self.smoothed_rtt.saturating_sub(self.min_rtt.unwrap_or_default());
+        self.is_loss_random && (self.phase == Phase::Startup || queue <= RTT_WITHOUT_QUEUE)
+    }
+
     fn has_much_loss(&self) -> bool {
         self.loss_ppm.is_some_and(|ppm| ppm >= LITTLE_LOSS_PPM)
     }
 
     /// Whether more was lost than chance explains.
-    const fn has_congestion_loss(&self) -> bool {
+    fn has_congestion_loss(&self) -> bool {
         let (acknowledged, lost) = self.loss_sample;
-        lost > acknowledged / RANDOM_LOSS_ONE_IN + LOSS_MARGIN * self.datagram
+        !self.ignores_loss()
+            && lost > acknowledged / RANDOM_LOSS_ONE_IN + LOSS_MARGIN * self.datagram
     }
 
     /// Updates the loss rate, if the sample is large enough.

@@ -14,6 +14,7 @@ use core::time::Duration;
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
 use super::macroflow::Macroflow;
+use super::overload::LinkOverload;
 use super::spacer::NARROW_RATE;
 
 /// The rate at which a path regains its initial credit, in bytes per second.
@@ -161,12 +162,21 @@ impl Credit {
         self.is_granted = true;
     }
 
+    pub(super) const fn min_rtt(&self) -> Duration {
+        self.min_rtt
+    }
+
+    /// Whether an acknowledgment with this round trip has waited in a long queue.
+    pub(super) fn is_queued(&self, rtt: Duration) -> bool {
+        rtt.saturating_sub(self.min_rtt) > self.min_rtt / 4 + QUEUE_DELAY_MAX
+    }
+
     /// Takes an acknowledgment, whose loss the classes share by their bytes. Unless `is_exact`, it
     /// includes the loss of the way back, and twice as much is tolerated.
     pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
         self.min_rtt = self.min_rtt.min(sample.rtt);
-        let is_queued = sample.rtt > self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX;
+        let is_queued = self.is_queued(sample.rtt);
         let share = |bytes: u64, (part, whole)| bytes.saturating_mul(part) / u64::max(whole, 1);
         // A surplus makes up for bytes that the last sample with a loss has missed.
         let surplus = delivered.saturating_sub(acknowledged);
@@ -236,6 +246,7 @@ impl Credit {
 #[derive(Debug, Default)]
 pub(super) struct CommonLoss {
     pub(super) macroflow: Macroflow,
+    pub(super) overload: LinkOverload,
     acknowledged: u64,
     delivered: u64,
     /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
@@ -256,6 +267,7 @@ impl CommonLoss {
     pub(super) fn on_round(&mut self, time: Duration, overdue: impl Iterator<Item = u64>) {
         self.acknowledged -= faded(self.acknowledged, time);
         self.delivered -= faded(self.delivered, time);
+        self.overload.on_round(time);
         self.overdue = overdue.map(|bytes| bytes.min(OVERDUE_BYTES_MAX)).sum();
     }
 
@@ -302,7 +314,7 @@ impl CommonLoss {
 }
 
 /// The part of some bytes that fades in this time.
-fn faded(bytes: u64, time: Duration) -> u64 {
+pub(super) fn faded(bytes: u64, time: Duration) -> u64 {
     let [time, memory] = [time.min(MEMORY), MEMORY].map(|it| it.as_millis() as u64);
     bytes.saturating_mul(time).div_ceil(memory)
 }

@@ -123,6 +123,10 @@ impl Macroflow {
         self.rate.is_some()
     }
 
+    pub(super) const fn end_limit(&mut self) {
+        self.rate = None;
+    }
+
     /// The time until which a kind must wait, if it must.
     pub(super) fn closed_until(&self, kind: Kind, now: Instant) -> Option<Instant> {
         self.spent_until.get(kind.part().0).copied().filter(|it| self.is_limiting() && *it > now)

@@ -8,6 +8,7 @@ mod flight;
 mod frames;
 mod gossip_queue;
 mod macroflow;
+mod overload;
 mod path_table;
 mod queue;
 mod rtt;

@@ -17,7 +17,7 @@ use core::time::Duration;
 use super::credit::Class;
 use super::direct_queue::Traffic;
 use super::frames::Answer;
-use super::rtt::{RTT_MAX, Rtt};
+use super::rtt::{RTT_MAX, RTT_WITHOUT_QUEUE, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
@@ -38,6 +38,8 @@ const SETTLED_SAMPLES: u8 = 8;
 /// A queue that delays answers by more than this is long. It counts for so long after a sample.
 const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
+/// If so many paths are measured and none has a queue, the unmeasured ones probably have none.
+const REPRESENTATIVE_PATHS: usize = 4;
 /// The probes over which their loss is averaged.
 const LOSS_PROBES: u32 = 32;
 /// Round trips differ by this much because of the scheduler alone.
@@ -57,6 +59,7 @@ struct Paths {
     spent_until: Instant,
     /// Whether this member's own sockets overflow. Delay and loss are then not those of its paths.
     is_overloaded: bool,
+    median: Option<Duration>,
     usual: Duration,
     longest: Duration,
     has_long_queue: bool,
@@ -138,6 +141,23 @@ impl PathTable {
     /// The time that an answer probably takes, or else the [usual](Self::usual) one.
     pub(crate) fn expected(&self, to: SocketAddr) -> Duration {
         self.rtt(to).map_or_else(|| self.usual(), |rtt| rtt.expected())
+    }
+
+    /// The same for a request that other members nearby can answer too: at most twice the median,
+    /// so that a slow member delays nobody. An overloaded member or link takes no further request.
+    pub(crate) fn hedged(&self, to: SocketAddr, now: Instant) -> Duration {
+        let paths =
+            self.0.as_ref().filter(|it| !it.is_overloaded && !self.has_overloaded_link(now));
+        self.expected(to).min(paths.and_then(|it| it.median).map_or(RTT_MAX, |median| 2 * median))
+    }
+
+    /// Whether a path answers too soon for a queue to have caused its loss.
+    pub(crate) fn has_no_queue(&self, to: SocketAddr, now: Instant) -> bool {
+        self.rtt(to).is_some_and(|rtt| rtt.has_no_queue()) && !self.has_overloaded_link(now)
+    }
+
+    fn has_overloaded_link(&self, now: Instant) -> bool {
+        self.windows().is_some_and(|windows| windows.has_overloaded_link(now))
     }
 
     /// The round trip of all but the slowest eighth of the paths, as of the last round.
@@ -266,6 +286,10 @@ impl PathTable {
         let known = paths.records.values().filter_map(|record| record.rtt);
         let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
         all.sort_unstable();
+        paths.median = all.get(all.len() / 2).copied();
+        if all.len() >= REPRESENTATIVE_PATHS && all.last() <= Some(&RTT_WITHOUT_QUEUE) {
+            paths.windows.iter_mut().for_each(|windows| windows.on_no_queues());
+        }
         paths.usual = all.get(all.len().saturating_sub(1) * 7 / 8).copied().unwrap_or_default();
         let is_recent = |it: &&Record| it.used.is_some_and(|used| now.since(used) < QUEUE_TTL);
         let recent = paths.records.values().filter(is_recent).filter_map(|record| record.rtt);

@@ -10,6 +10,8 @@ pub(crate) const RTT_INITIAL: Duration = Duration::from_millis(333);
 /// A path is local if it has answered within this time. A request and its answer take longer on
 /// any link that gossip could fill, so loss on it is random, or that of a socket.
 pub(super) const RTT_LOCAL: Duration = Duration::from_millis(1);
+/// An answer within this time has met no full queue: those of routers hold 10 ms or more.
+pub(super) const RTT_WITHOUT_QUEUE: Duration = Duration::from_millis(5);
 /// The precision of timers.
 pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
 
@@ -53,6 +55,11 @@ impl Rtt {
     /// Whether the path has answered within [`RTT_LOCAL`].
     pub(crate) fn is_local(&self) -> bool {
         self.min() <= RTT_LOCAL
+    }
+
+    /// Whether the path answers within [`RTT_WITHOUT_QUEUE`] at present.
+    pub(super) fn has_no_queue(&self) -> bool {
+        self.expected() <= RTT_WITHOUT_QUEUE
     }
 
     /// The last sample.

@@ -163,8 +163,14 @@ impl Windows {
             remote.clone().filter(|it| it.is_in_macroflow()).count(),
             members,
         );
+        // A link that lets next to no acknowledgment pass yields no other evidence.
+        let are_most_stalled =
+            2 * remote.clone().filter(|it| it.is_stalled()).count() > remote.clone().count();
+        if !self.common.overload.is_suspected(now) && !are_most_stalled {
+            self.common.macroflow.end_limit();
+        }
         self.common.set_paths(remote.count() as u64, starved as u64);
-        if !self.common.is_thinly_spread() {
+        if !self.common.is_thinly_spread() || !self.common.overload.is_suspected(now) {
             self.narrow_until = now;
         } else if self.common.is_of_link() {
             self.narrow_until = now + CONGESTION_TTL;
@@ -185,6 +191,17 @@ impl Windows {
     /// which says nothing about a link.
     pub(super) fn on_overload(&mut self) {
         self.common.macroflow = Macroflow::default();
+    }
+
+    /// Notes that several paths are measured, and that none has a queue.
+    pub(super) fn on_no_queues(&mut self) {
+        self.common.overload.clear();
+        self.common.macroflow.end_limit();
+    }
+
+    /// Whether both loss and a queue have lately shown a link to be overloaded.
+    pub(super) fn has_overloaded_link(&self, now: Instant) -> bool {
+        self.common.overload.is_confirmed(now)
     }
 
     /// The packets that were dropped since the last call.
@@ -552,7 +569,8 @@ impl Windows {
 
     /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
     pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
-        let (queue, flow) = (&self.get(to)?.queue, FlowId::new(stream, PacketKind::Spread));
+        let window = self.get(to).filter(|window| !window.awaits_lost_acks())?;
+        let (queue, flow) = (&window.queue, FlowId::new(stream, PacketKind::Spread));
         queue.flow(&flow).or_else(|| queue.flow(&flow.resent())).map(|_| queue.is_dropping(&flow))
     }
 

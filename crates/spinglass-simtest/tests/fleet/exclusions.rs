@@ -59,7 +59,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.idle_utilization() > if plan.has_regions { 3.0 } else { 0.8 },
         promises: PROGRESS,
-        failing_seed: Some(2788),
+        failing_seed: Some(2875),
     },
     Exclusion {
         name: "many members behind a narrow link",

@@ -10,6 +10,11 @@ impl Window {
         !self.credit.is_local && (self.timeouts > 0 || self.loss.is_notable())
     }
 
+    /// Whether several requests in a row have timed out.
+    pub(in crate::transport) const fn is_stalled(&self) -> bool {
+        self.timeouts > 1
+    }
+
     /// Whether it has lost much, and still answers.
     pub(in crate::transport) fn answers_with_loss(&self, now: Instant) -> bool {
         self.loss.is_notable() && now.since(self.last_ack()) < ABSENCE

@@ -3,6 +3,7 @@
 
 mod backpressure;
 mod macroflow;
+mod overload;
 mod resend;
 
 use alloc::vec::Vec;
@@ -15,6 +16,7 @@ use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
 use super::macroflow::Loss;
+use super::overload::PathOverload;
 use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX};
 use super::unconfirmed::Unconfirmed;
@@ -125,6 +127,9 @@ pub(super) struct Window {
     pub(super) flight: Flight,
     pub(super) credit: Credit,
     loss: Loss,
+    overload: PathOverload,
+    /// Whether nothing points to an overload, as of the last round or acknowledgment.
+    is_loss_random: bool,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
@@ -169,6 +174,8 @@ impl Window {
             flight: Flight::new(now),
             credit: Credit::new(datagram, common),
             loss: Loss::default(),
+            overload: PathOverload::new(),
+            is_loss_random: !PathOverload::new().is_likely(Some(&common.overload), now),
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
@@ -239,7 +246,7 @@ impl Window {
 
     /// Bytes that the window and the credit admit. A few urgent datagrams need no credit.
     fn room(&self) -> u64 {
-        let credit = match self.credit.available(Class::Essential) {
+        let credit = match self.available(Class::Essential) {
             0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
                 (self.queue.next().is_some_and(is_urgent) || self.directs.is_urgent()).into()
             }
@@ -257,7 +264,7 @@ impl Window {
     pub(super) fn admits_gossip(&self, class: Class) -> bool {
         let is_turn_of_data =
             class == Class::Essential && self.has_waiting_data() && !self.is_turn_of_gossip;
-        self.credit.available(class) > if is_turn_of_data { self.datagram } else { 0 }
+        self.available(class) > if is_turn_of_data { self.datagram } else { 0 }
     }
 
     /// The next waiting gossip that may leave.
@@ -268,6 +275,7 @@ impl Window {
     /// Counts gossip. Returns whether a request for an acknowledgment must go with it.
     pub(super) fn on_gossip(&mut self, class: Class, bytes: u64, now: Instant) -> bool {
         self.flight.on_gossip(bytes, class);
+        self.overload.on_sent(bytes, self.datagram);
         self.credit.spend(class, bytes);
         self.is_turn_of_gossip &= class == Class::Redundant;
         self.is_request_due(class, REQUESTS_PER_WINDOW_MIN, now)
@@ -335,11 +343,16 @@ impl Window {
         }
         self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
         self.stream = stream.or(self.stream);
+        self.overload.on_sent(bytes, self.datagram);
         self.credit.spend(Class::Essential, bytes);
         self.is_turn_of_gossip = true;
         self.awaits_pacer &= self.has_waiting_data();
         // A path that keeps up needs fewer samples.
-        let parts = if has_waited { REQUESTS_PER_WINDOW } else { REQUESTS_PER_WINDOW_MIN };
+        let parts = if has_waited || self.loses_acks() {
+            REQUESTS_PER_WINDOW
+        } else {
+            REQUESTS_PER_WINDOW_MIN
+        };
         let is_due = self.is_request_due(Class::Essential, parts, now)
             || self.unconfirmed(now).is_some_and(Unconfirmed::fill_request);
         self.owes_request = is_due && self.link_free_at() > now + STEP_TIME && has_waited;
@@ -371,7 +384,7 @@ impl Window {
     fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= self.credit.available(class)
+        unrequested >= self.available(class)
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -428,12 +441,14 @@ impl Window {
         }
         self.timeouts = 0;
         if !was_silent {
+            self.test_overload(&sample, is_busy, &mut common.overload, now);
             let outcomes = core::iter::repeat_n(MILLION, sample.unanswered).chain([0]);
             self.unanswered_ppm =
                 outcomes.fold(self.unanswered_ppm, |mean, it| (15 * mean + it) / 16);
             // Gossip alone would only spoil the estimates for the next data.
             let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
             if self.has_data && (is_recent || self.has_waiting_data()) {
+                self.bbr.is_loss_random = self.is_loss_random;
                 self.bbr.on_sample(&sample, is_busy, now);
             }
             return Some((sample, 0));
@@ -510,6 +525,8 @@ impl Window {
         common: &mut CommonLoss,
         now: Instant,
     ) -> bool {
+        self.overload.on_round(time);
+        self.classify_loss(&common.overload, now);
         self.report_timeouts(&mut common.macroflow.loss, now);
         let window = if self.has_data { self.bbr.window() } else { 0 };
         if self.is_starved() && self.shares_link(now) {
@@ -572,7 +589,7 @@ impl Window {
 
     /// Whether data waits for credit.
     pub(super) fn is_starved(&self) -> bool {
-        self.has_waiting_data() && self.credit.available(Class::Essential) == 0
+        self.has_waiting_data() && self.available(Class::Essential) == 0
     }
 
     /// The least time between requests without data, so that they take little of a narrow link.
@@ -631,7 +648,7 @@ impl Window {
             (true, ..) => {
                 let rtt = self.bbr.smoothed_rtt().or(self.latest_rtt);
                 let first = rtt.map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
-                let backoff = first.max(RETRY_MIN) * (1 << self.retries.min(8));
+                let backoff = first.max(RETRY_MIN) * (1 << self.doublings(now));
                 backoff.clamp(self.request_gap(), REQUEST_INTERVAL)
             }
             // The window is full, or the last request may have overtaken the data.

@@ -1,0 +1,59 @@
+//! Whether a path's loss is random, and what the path may do while it is.
+
+use super::Window;
+use crate::time::Instant;
+use crate::transport::credit::Class;
+use crate::transport::flight::Sample;
+use crate::transport::overload::LinkOverload;
+
+/// The share of unanswered requests from which lost acknowledgments often leave a window full.
+const UNANSWERED_NOTABLE_PPM: u64 = 50_000;
+/// How often the wait for an acknowledgment doubles: at most, and while random loss explains it.
+const DOUBLINGS_MAX: u32 = 8;
+const DOUBLINGS_UNDER_LOSS: u32 = 1;
+
+impl Window {
+    /// Takes an acknowledgment as evidence. The loss of a host that `is_busy` is none.
+    pub(super) fn test_overload(
+        &mut self,
+        sample: &Sample,
+        is_busy: bool,
+        link: &mut LinkOverload,
+        now: Instant,
+    ) {
+        let sample = if is_busy { &Sample { lost: 0, unanswered: 0, ..*sample } } else { sample };
+        let crossed = Some(&mut *link).filter(|_| !self.credit.is_local);
+        self.overload.on_ack(sample, self.credit.min_rtt(), crossed, now);
+        self.classify_loss(link, now);
+    }
+
+    pub(super) fn classify_loss(&mut self, link: &LinkOverload, now: Instant) {
+        let crossed = Some(link).filter(|_| !self.credit.is_local);
+        self.is_loss_random = !self.overload.is_likely(crossed, now)
+            && !self.latest_rtt.is_some_and(|rtt| self.credit.is_queued(rtt));
+    }
+
+    /// Bytes that may leave: the credit, or an advance while the loss is random.
+    pub(super) fn available(&self, class: Class) -> u64 {
+        let has_advance = self.is_loss_random && class == Class::Essential;
+        let advance = if has_advance { self.overload.advance() } else { 0 };
+        self.credit.available(class).max(advance.saturating_sub(self.flight.essential_bytes()))
+    }
+
+    /// The backoff of a repeated request. Under random loss it would only stall the path.
+    pub(super) fn doublings(&self, now: Instant) -> u32 {
+        let is_explained = self.loses_acks() && !self.is_silent(now);
+        self.retries.min(if is_explained { DOUBLINGS_UNDER_LOSS } else { DOUBLINGS_MAX })
+    }
+
+    /// Whether acknowledgments are lost at random.
+    pub(super) const fn loses_acks(&self) -> bool {
+        self.is_loss_random && self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
+    }
+
+    /// Whether its packets wait for those, and not for the link. Other members can then repair
+    /// them without harm.
+    pub(in crate::transport) fn awaits_lost_acks(&self) -> bool {
+        self.loses_acks() && !self.bbr.is_limiting(self.last_ack())
+    }
+}

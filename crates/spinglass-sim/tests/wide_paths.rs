@@ -1,0 +1,109 @@
+//! A steady stream to many members on a network without any bottleneck. Random loss and paused
+//! members must not be taken for congestion there.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
+
+use std::time::Duration;
+
+use spinglass_core::{Config, Event, Instant, Start};
+use spinglass_sim::{Network, Observer, Setup, World};
+
+use crate::seeds;
+
+const MEMBERS: usize = 32;
+const SECONDS: u32 = 4;
+const MESSAGE_BYTES: usize = 1024;
+
+#[derive(Debug, Clone, Copy)]
+struct Case {
+    rtt_ms: f64,
+    jitter_percent: f64,
+    loss_percent: u32,
+    per_second: u32,
+    /// The last members, which are paused 80 % of the time.
+    sleepers: usize,
+}
+
+const BUSY: Case =
+    Case { rtt_ms: 20.0, jitter_percent: 6.0, loss_percent: 0, per_second: 300, sleepers: 0 };
+
+/// The delays at the healthy members. A message begins with the time at which it was published.
+struct Delays {
+    healthy: usize,
+    millis: Vec<u64>,
+}
+
+impl Observer for Delays {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
+        if let Event::Message(message) = event
+            && member < self.healthy
+        {
+            let published = u64::from_le_bytes(*message.payload.first_chunk().unwrap());
+            self.millis.push((at.as_nanos() - published) / 1_000_000);
+        }
+    }
+}
+
+/// Asserts that the healthy members get all messages, and returns the p99 of their delay in ms.
+fn p99(case: Case, seed: u64) -> u64 {
+    let [delay_min, delay_max] = [-case.jitter_percent, case.jitter_percent]
+        .map(|jitter| Duration::from_secs_f64(case.rtt_ms / 2e3 * (1.0 + jitter / 100.0)));
+    let loss_ppm = case.loss_percent * 10_000;
+    let network = Network { delay_min, delay_max, loss_ppm, ..Network::default() };
+    let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), network);
+    let topic = world.topic("loss");
+    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    let mut delays = Delays { healthy: MEMBERS - case.sleepers, millis: Vec::new() };
+    world.run(Duration::from_secs(2), &mut delays);
+    (delays.healthy..MEMBERS).for_each(|member| world.set_sleep(member, 800_000));
+    for _ in 0..case.per_second * SECONDS {
+        let mut payload = world.now().monotonic.as_nanos().to_le_bytes().to_vec();
+        payload.resize(MESSAGE_BYTES, 0);
+        world.publish(0, topic, payload, &mut delays).unwrap();
+        world.run(Duration::from_secs(1) / case.per_second, &mut delays);
+    }
+    world.run(Duration::from_secs(10), &mut delays);
+    let expected = (case.per_second * SECONDS) as usize * (delays.healthy - 1);
+    assert_eq!(delays.millis.len(), expected, "{case:?}, seed {seed}");
+    *delays.millis.select_nth_unstable(expected * 99 / 100).1
+}
+
+fn assert_p99_within(limit_ms: u64, case: Case) {
+    seeds::each(1..3, |seed| {
+        let p99 = p99(case, seed);
+        println!("{case:?}, seed {seed}: p99 {p99} ms");
+        assert!(p99 <= limit_ms, "{case:?}, seed {seed}: p99 {p99} ms");
+    });
+}
+
+#[test]
+fn little_loss_costs_a_few_round_trips() {
+    assert_p99_within(25, BUSY);
+    assert_p99_within(50, Case { rtt_ms: 2.0, loss_percent: 2, ..BUSY });
+    assert_p99_within(120, Case { loss_percent: 2, ..BUSY });
+}
+
+#[test]
+fn a_loss_of_a_fifth_does_not_stall_a_stream() {
+    assert_p99_within(250, Case { rtt_ms: 2.0, loss_percent: 20, ..BUSY });
+    assert_p99_within(700, Case { loss_percent: 20, ..BUSY });
+    assert_p99_within(700, Case { loss_percent: 20, per_second: 30, ..BUSY });
+    assert_p99_within(2_000, Case { rtt_ms: 80.0, loss_percent: 20, ..BUSY });
+}
+
+#[test]
+fn jitter_does_not_make_random_loss_look_like_a_full_queue() {
+    assert_p99_within(500, Case { jitter_percent: 50.0, loss_percent: 10, ..BUSY });
+}
+
+#[test]
+fn a_local_network_that_loses_half_of_its_datagrams_delivers_all_messages() {
+    assert_p99_within(4_000, Case { rtt_ms: 0.3, loss_percent: 50, ..BUSY });
+}
+
+#[test]
+fn requests_to_paused_members_do_not_delay_repairs() {
+    // With this seed, no healthy member has a paused parent, which would delay it by itself.
+    let p99 = p99(Case { rtt_ms: 0.3, loss_percent: 2, sleepers: 8, ..BUSY }, 1);
+    assert!(p99 <= 50, "{p99} ms");
+}
