@@ -119,7 +119,7 @@ pub(super) struct Bbr {
     /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
-    /// Whether a test over more datagrams than one round has finds the loss to be random.
+    /// Whether the overload test, which covers many rounds, finds the loss to be random.
     pub(super) is_loss_random: bool,
     had_long_queue: bool,
     /// Whether the startup has ended because the path was full, and not only for a measurement.
@@ -383,7 +383,9 @@ impl Bbr {
     /// Whether loss says nothing about capacity. A path that has been full must also have no queue.
     fn ignores_loss(&self) -> bool {
         let queue = self.smoothed_rtt.saturating_sub(self.min_rtt.unwrap_or_default());
-        self.is_loss_random && (self.phase == Phase::Startup || queue <= RTT_WITHOUT_QUEUE)
+        // The test tolerates twice the loss on a short path, which would hide a policer.
+        let is_clear = queue <= RTT_WITHOUT_QUEUE && self.latest_rtt > RTT_WITHOUT_QUEUE;
+        self.is_loss_random && (self.phase == Phase::Startup || is_clear)
     }
 
     fn has_much_loss(&self) -> bool {
