@@ -69,8 +69,12 @@ impl Engine {
     pub(super) fn want_payloads(&mut self, now: Duration, sender: Life, packets: Packets) {
         let (protocol, missing) = (self.member.protocol(), &mut self.missing);
         let (own, latest) = (protocol.own(), protocol.latest());
-        let others = holders(latest).map(|member| (member.life, 0));
-        let mut others: Vec<(Life, u8)> = others.filter(|(it, _)| *it != own).collect();
+        // Only its former keepers may have what precedes a view that is not committed.
+        let outgoing = latest.outgoing.iter().filter(|_| latest.since > protocol.committed());
+        let outgoing = outgoing.copied().filter(|life| holders(latest).all(|it| it.life != *life));
+        let others = outgoing.chain(holders(latest).map(|member| member.life));
+        let mut others: Vec<(Life, u8)> =
+            others.filter(|it| *it != own).map(|it| (it, 0)).collect();
         // Keepers have them for certain, so they are asked first. Some may be down.
         others.sort_by_key(|(it, _)| (latest.is_keeper(*it), Some(it.member) == missing.supplier));
         let (asked, first, deadline) = (None, packets.from, now);

@@ -364,3 +364,25 @@ fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
         assert_eq!(keys(&cluster, 0, "key/").await, ["key/kept"]);
     });
 }
+
+/// The leader alone has a write and the view that removes it. It cannot lead again, and votes only
+/// for a member that has both.
+#[test]
+fn the_store_resumes_after_its_leader_left_while_the_other_keeper_was_down() {
+    check(seeds(0..20), || async {
+        let mut cluster = fleet(2, true).await;
+        set(&cluster, 0, "key/kept").await;
+        expect_keepers(&cluster, &[0, 1], 0).await;
+        let (leaver, others) = leader(&cluster);
+        cluster.crash(&others).await;
+        drop(cluster.begin_at(leaver, |it| async move { it.store.set("late", "", None).await }));
+        sleep(between(1, 100)).await;
+        cluster.stop_as(&[leaver], chance(50)).await;
+        for machine in shuffled(vec![0, 1]) {
+            cluster.start(machine, true);
+            sleep(between(0, 5_000)).await;
+        }
+        cluster.expect_service(&others, SERVICE_WITHIN).await;
+        assert_eq!(keys(&cluster, others[0], "key/").await, ["key/kept"]);
+    });
+}
