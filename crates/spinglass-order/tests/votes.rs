@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use spinglass_order::message::{Body, Message, To};
-use spinglass_order::{Input, Outbox, Protocol, Settings, Signature, Timer};
+use spinglass_order::{Input, Notice, Outbox, Packets, Protocol, Settings, Signature, Timer};
 
 use crate::world::World;
 
@@ -159,4 +159,25 @@ fn a_member_that_returned_to_an_earlier_term_does_not_vote_twice() {
             }
         }
     }
+}
+
+/// Without a leader, no log message makes it ask again. But the keeper that has the packets votes
+/// only for a member that has them too.
+#[test]
+fn a_candidate_asks_again_for_packets_that_it_could_not_fetch() {
+    let mut group = Group::promoting();
+    let (sender, packets) = (group.members[A].own(), Packets { from: 0, until: 1 });
+    group.input(A, Input::Arrived { sender, until: packets.until });
+    group.fire(A, Timer::Pace);
+    group.fire(A, Timer::Beat);
+    group.deliver(A, B);
+    let mut asks_after = |input| {
+        let mut out = Outbox::default();
+        group.members[B].handle(input, &mut out).unwrap();
+        out.notices.contains(&Notice::PacketsWanted { sender, packets })
+    };
+    assert!(asks_after(Input::Lost { sender, packets }));
+    assert!(!asks_after(Input::Unfetched { sender, packets }));
+    asks_after(Input::Timer(Timer::Trust));
+    assert!(asks_after(Input::Timer(Timer::Claim)));
 }

@@ -88,6 +88,8 @@ impl Protocol {
             // It can't win before its disk has its vote, and would draw the others' votes again.
             out.set_about(Timer::Claim, self.timeouts.claim_wait, self.timeouts.claim_spread);
         } else if self.may_campaign() {
+            // It may lack packets that a voter has, and no leader's message makes it ask again.
+            self.note_ready(out);
             self.campaign(Intent::Ask, out);
             self.announce_founder(out);
         } else if self.is_inside() && !self.has_leader && !self.is_sequencer() {
