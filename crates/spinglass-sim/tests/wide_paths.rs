@@ -1,12 +1,12 @@
-//! A steady stream to many members on a network without any bottleneck. Random loss and paused
-//! members must not be taken for congestion there.
+//! A steady stream to many members on wide paths. Random loss, reordering and slow members
+//! must not be taken for congestion there.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
 use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Start};
-use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_sim::{Network, Observer, Pipe, Setup, Thin, World};
 
 use crate::seeds;
 
@@ -22,10 +22,18 @@ struct Case {
     per_second: u32,
     /// The last members, which are paused 80 % of the time.
     sleepers: usize,
+    /// The members before those, which have links of 256 kbit/s.
+    narrow: usize,
 }
 
-const BUSY: Case =
-    Case { rtt_ms: 20.0, jitter_percent: 6.0, loss_percent: 0, per_second: 300, sleepers: 0 };
+const BUSY: Case = Case {
+    rtt_ms: 20.0,
+    jitter_percent: 6.0,
+    loss_percent: 0,
+    per_second: 300,
+    sleepers: 0,
+    narrow: 0,
+};
 
 /// The delays at the healthy members. A message begins with the time at which it was published.
 struct Delays {
@@ -49,13 +57,16 @@ fn p99(case: Case, seed: u64) -> u64 {
     let [delay_min, delay_max] = [-case.jitter_percent, case.jitter_percent]
         .map(|jitter| Duration::from_secs_f64(case.rtt_ms / 2e3 * (1.0 + jitter / 100.0)));
     let loss_ppm = case.loss_percent * 10_000;
-    let network = Network { delay_min, delay_max, loss_ppm, ..Network::default() };
+    let (awake, pipe) = (MEMBERS - case.sleepers, || Some(Pipe::new(32_000, 6_400)));
+    let healthy = awake - case.narrow;
+    let thin = (healthy..awake).map(|member| (member, Thin { from: pipe(), to: pipe() })).collect();
+    let network = Network { delay_min, delay_max, loss_ppm, thin, ..Network::default() };
     let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), network);
     let topic = world.topic("loss");
     (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
-    let mut delays = Delays { healthy: MEMBERS - case.sleepers, millis: Vec::new() };
+    let mut delays = Delays { healthy, millis: Vec::new() };
     world.run(Duration::from_secs(2), &mut delays);
-    (delays.healthy..MEMBERS).for_each(|member| world.set_sleep(member, 800_000));
+    (awake..MEMBERS).for_each(|member| world.set_sleep(member, 800_000));
     for _ in 0..case.per_second * SECONDS {
         let mut payload = world.now().monotonic.as_nanos().to_le_bytes().to_vec();
         payload.resize(MESSAGE_BYTES, 0);
@@ -97,8 +108,30 @@ fn jitter_does_not_make_random_loss_look_like_a_full_queue() {
 }
 
 #[test]
+fn reordering_is_not_taken_for_loss() {
+    assert_p99_within(700, Case { rtt_ms: 40.0, jitter_percent: 80.0, loss_percent: 10, ..BUSY });
+    let fast = Case { rtt_ms: 100.0, per_second: 1_000, ..BUSY };
+    assert_p99_within(1_300, Case { jitter_percent: 30.0, loss_percent: 2, ..fast });
+}
+
+#[test]
+fn a_lost_acknowledgment_does_not_stop_a_path_for_a_second() {
+    assert_p99_within(1_000, Case { rtt_ms: 2.0, loss_percent: 40, ..BUSY });
+}
+
+#[test]
+fn a_stream_waits_for_the_startup_of_a_long_path() {
+    assert_p99_within(2_000, Case { rtt_ms: 300.0, ..BUSY });
+}
+
+#[test]
+fn members_behind_narrow_links_do_not_stall_the_others() {
+    assert_p99_within(300, Case { loss_percent: 10, narrow: 2, ..BUSY });
+}
+
+#[test]
 fn a_local_network_that_loses_half_of_its_datagrams_delivers_all_messages() {
-    assert_p99_within(4_000, Case { rtt_ms: 0.3, loss_percent: 50, ..BUSY });
+    assert_p99_within(1_500, Case { rtt_ms: 0.3, loss_percent: 50, ..BUSY });
 }
 
 #[test]

@@ -323,12 +323,12 @@ impl Multicast {
     }
 
     /// Whether packets of a sender wait on their way here, and others have come lately.
-    pub(crate) fn is_arriving(&self, topic: TopicId, sender: MemberId) -> bool {
+    pub(crate) fn is_arriving(&self, topic: TopicId, sender: MemberId, now: Instant) -> bool {
         let ids =
             self.streams.of_topic(topic).filter(|id| (id.topic, id.sender) == (topic, sender));
         ids.filter_map(|id| self.streams.get(&id)).any(|stream| {
             stream.upstream.delays(self.round)
-                && stream.newest.quiet_rounds(self.round) <= TAIL_ROUNDS
+                && now.since(stream.arrived) <= self.config.round * TAIL_ROUNDS
         })
     }
 

@@ -659,13 +659,14 @@ impl Stream {
 
     /// Gives up the packets that an outage has cost, once they have been asked for briefly; returns
     /// how many. A packet that was old when its loss was noticed shows such an outage. A few
-    /// other packets get `rounds`, since outages inflate the loss from which more are computed.
+    /// other packets get `rounds`, since outages inflate the loss from which more are computed,
+    /// unless they are still on their way.
     pub(super) fn give_up_stale(&mut self, round: u32, rounds: u32) -> u64 {
         let is_due = |hole: &Hole| round.saturating_sub(hole.since_round) >= STALE_ROUNDS;
         let is_outage = self.holes.values().take_while(|it| is_due(it)).any(|it| it.is_kept);
         if is_outage {
             self.give_up_while(is_due)
-        } else if self.holes.len() <= FEW_HOLES {
+        } else if self.holes.len() <= FEW_HOLES && self.upstream.awaited_round != round {
             self.give_up(round, rounds, rounds)
         } else {
             0

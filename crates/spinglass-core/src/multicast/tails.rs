@@ -19,6 +19,7 @@ use core::time::Duration;
 
 use super::digest::ENTRY_BYTES_MAX;
 use super::idle::is_over;
+use super::request_backoff::is_local;
 use super::stream::Stream;
 use super::{Cx, Multicast, PLAN_ROUNDS};
 use crate::config::Dissemination;
@@ -113,6 +114,11 @@ fn pop_due(queue: &mut BTreeSet<(Instant, StreamId)>, now: Instant) -> Option<(I
     queue.pop_first()
 }
 
+/// Whether packets of a stream wait for a path. Its turns begin again when the last of them leaves.
+fn waits_for_path(id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> bool {
+    cx.paths.windows().is_some_and(|windows| windows.delays(to, id).is_some())
+}
+
 impl Multicast {
     /// Streams that fit a digest while no packets are missing.
     fn digest_streams(&self) -> usize {
@@ -162,6 +168,10 @@ impl Multicast {
     /// pause of a light stream would cost more than its packets.
     fn quiet_after(&self, stream: &Stream) -> Duration {
         let (wait, round) = (self.config.tail_wait, self.config.round);
+        if stream.upstream.delays(self.round) {
+            // Its next packets wait for a link, which may need longer than `wait` for each.
+            return wait.max(round);
+        }
         let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
         let is_regular = is_light && stream.pause <= round / 2 && self.loss.is_little();
         if is_regular { wait.max(stream.pause / 2 * 3) } else { wait }
@@ -245,9 +255,10 @@ impl Multicast {
             (stream.key(stream.high().saturating_sub(1)), self.config.tree_shape());
         let near = cx.members.rotation(&newest, turn.into(), shape);
         let all = near.into_iter().chain(cx.members.far_rotation(&newest, turn.into(), shape));
-        // The turns begin again when the last waiting packet leaves.
-        let is_waiting = |to| cx.paths.windows().is_some_and(|it| it.delays(to, id).is_some());
-        Some(all.filter(|to| !is_waiting(*to)).collect())
+        // The sender lacks nothing, and only answers if it has more. Late turns suffice for that.
+        let sender = cx.members.address_of(id.sender);
+        let spared = sender.filter(|to| turn < QUICK_TURNS && !is_local(*to, cx));
+        Some(all.filter(|to| Some(*to) != spared && !waits_for_path(id, *to, cx)).collect())
     }
 
     fn end_turn(&mut self, id: StreamId, cx: &mut Cx<'_>) {
@@ -341,7 +352,7 @@ impl Multicast {
 
     /// Announces one stream at once, if this round's budget allows.
     pub(super) fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
-        if self.tails.singles_left > 0 {
+        if self.tails.singles_left > 0 && !waits_for_path(stream, to, cx) {
             self.tails.singles_left -= 1;
             cx.outbox.later(to, Content::Tail(stream));
         }

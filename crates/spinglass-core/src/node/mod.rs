@@ -526,7 +526,7 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        let mut is_gossip = false;
+        let (mut is_gossip, mut acknowledged) = (false, None);
         loop {
             let read = frames.len() - reader.rest().len();
             let frame = Frame::next(&mut reader).transpose()?;
@@ -538,6 +538,12 @@ impl Node {
                 windows.on_received(member, cost(read));
             }
             let Some(frame) = frame else { break };
+            match &frame {
+                Frame::AckRequest(request) => acknowledged = Some(request.number),
+                // It is for released agents. An answer could make this member look like one.
+                Frame::Probe(number) if acknowledged == Some(*number) => continue,
+                _ => (),
+            }
             is_gossip |= frame.is_gossip();
             self.on_frame(frame, &mut origin, candidates, now)?;
         }

@@ -137,8 +137,8 @@ impl Node {
     /// Whether a member's packets on a topic are coming in over a full path, so that more of them
     /// are on their way. Messages for all subscribers have a topic of their own.
     #[must_use]
-    pub fn is_arriving(&self, topic: TopicId, sender: MemberId) -> bool {
-        self.multicast.is_arriving(topic, sender)
+    pub fn is_arriving(&self, topic: TopicId, sender: MemberId, now: Instant) -> bool {
+        self.multicast.is_arriving(topic, sender, now)
     }
 
     /// The next packet of a stream to be delivered, if the stream is known. A replay sets it back.

@@ -16,6 +16,8 @@ use crate::time::Instant;
 
 /// Maximum number of unanswered requests. When full, the second oldest is forgotten.
 const REQUESTS_MAX: usize = LISTS_MAX + 64;
+/// The same for those whose late answers still count. When full, the oldest is forgotten.
+const OVERTAKEN_MAX: usize = 32;
 
 /// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
 const SAMPLE_TIME: Duration = Duration::from_millis(10);
@@ -41,7 +43,7 @@ pub(super) struct Sample {
     pub(super) is_uncertain: bool,
     /// Bytes that are now known to be lost.
     pub(super) lost: u64,
-    /// Earlier requests that have got no answer.
+    /// Earlier requests that have got no answer, less those whose answers have since come late.
     pub(super) unanswered: usize,
     pub(super) in_flight: u64,
     /// Whether data has waited for the path during the whole sample.
@@ -82,6 +84,32 @@ struct Request {
     is_path_limited: bool,
 }
 
+/// Requests that counted as unanswered because a later one was answered first. A late answer undoes
+/// that, as in RFC 3708: else jitter would look like loss.
+#[derive(Debug)]
+struct Overtaken {
+    numbers: VecDeque<u64>,
+    /// Late answers that have not been set against further such requests yet.
+    answered: usize,
+}
+
+impl Overtaken {
+    /// Returns how many of these requests count as unanswered.
+    fn add(&mut self, numbers: impl ExactSizeIterator<Item = u64>) -> usize {
+        let (count, undone) = (numbers.len(), numbers.len().min(self.answered));
+        self.numbers.extend(numbers);
+        self.numbers.drain(..self.numbers.len().saturating_sub(OVERTAKEN_MAX));
+        self.answered -= undone;
+        count - undone
+    }
+
+    fn on_answer(&mut self, number: u64) {
+        let before = self.numbers.len();
+        self.numbers.retain(|it| *it != number);
+        self.answered += before - self.numbers.len();
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Flight {
     /// Totals of bytes: sent, sent before the last request, and before the last answered one.
@@ -100,6 +128,7 @@ pub(super) struct Flight {
     /// A later acknowledgment, which becomes the base once it is old enough.
     next_base: Option<Delivery>,
     requests: VecDeque<Request>,
+    overtaken: Overtaken,
     last_sent: Instant,
     last_request: Instant,
     last_ack: Instant,
@@ -121,6 +150,7 @@ impl Flight {
             base: Base::Pause(now, 0),
             next_base: None,
             requests: VecDeque::new(),
+            overtaken: Overtaken { numbers: VecDeque::new(), answered: 0 },
             last_sent: now,
             last_request: now,
             last_ack: now,
@@ -240,7 +270,9 @@ impl Flight {
         received: Option<u64>,
         now: Instant,
     ) -> Option<Sample> {
+        self.overtaken.on_answer(number);
         let position = self.requests.iter().position(|request| request.number == number)?;
+        let skipped = self.overtaken.add(self.requests.range(..position).map(|it| it.number));
         let previous_ack = core::mem::replace(&mut self.last_ack, now);
         let unanswered = self.requests.drain(..position).next_back();
         let Request { stream, at, sent, redundant, base, is_path_limited, .. } =
@@ -287,7 +319,7 @@ impl Flight {
             delivered,
             is_uncertain: self.acks <= 2,
             lost,
-            unanswered: position,
+            unanswered: skipped,
             in_flight: self.essential_bytes(),
             is_path_limited,
             stall: now.since(at.max(previous_ack)),
@@ -304,5 +336,28 @@ impl Flight {
             Some(next) => (self.base, self.next_base) = (Base::Delivery(next), Some(latest)),
             None => self.next_base = Some(latest),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The unanswered requests in ten rounds of three, whose answers come in this order.
+    fn unanswered(order: &[u64]) -> usize {
+        let (mut flight, now) = (Flight::new(Instant::START), Instant::START);
+        let round = |first: u64| {
+            (first..first + 3).for_each(|number| flight.on_request(number, None, now));
+            let samples = order.iter().filter_map(|it| flight.on_ack(first + it, Some(0), now));
+            samples.map(|sample| sample.unanswered).sum::<usize>()
+        };
+        (0..30).step_by(3).map(round).sum()
+    }
+
+    #[test]
+    fn late_answers_undo_a_loss_and_duplicates_do_not() {
+        assert_eq!(unanswered(&[2]), 20);
+        assert_eq!(unanswered(&[2, 1, 0]), 2);
+        assert_eq!(unanswered(&[2, 2, 1, 1]), 11);
     }
 }

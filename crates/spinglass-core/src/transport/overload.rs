@@ -191,7 +191,9 @@ impl PathOverload {
 
     /// Whether the path is probably overloaded, or the `link` that it crosses.
     pub(super) fn is_likely(&self, link: Option<&LinkOverload>, now: Instant) -> bool {
+        // After a loss behind any queue, a path must first show that it does not cross that.
         self.test.is_positive
+            || self.test.sum >= 0 && link.is_some_and(|link| now < link.queue_until)
             || self.test.sum >= -HEALTHY_RESERVE && link.is_some_and(|link| link.is_likely(now))
     }
 

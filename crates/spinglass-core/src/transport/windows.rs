@@ -569,9 +569,11 @@ impl Windows {
 
     /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
     pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
-        let window = self.get(to).filter(|window| !window.awaits_lost_acks())?;
+        let window = self.get(to)?;
         let (queue, flow) = (&window.queue, FlowId::new(stream, PacketKind::Spread));
-        queue.flow(&flow).or_else(|| queue.flow(&flow.resent())).map(|_| queue.is_dropping(&flow))
+        queue.flow(&flow).or_else(|| queue.flow(&flow.resent()))?;
+        let others_lose_acks = || self.windows.values().any(|other| other.loses_acks());
+        (!window.awaits_lost_acks(others_lose_acks)).then(|| queue.is_dropping(&flow))
     }
 
     pub(crate) fn has_long_wait(&self, to: SocketAddr, now: Instant) -> bool {

@@ -69,7 +69,7 @@ impl RoundTripMeter {
         let read = move |driver: &mut Driver, now| {
             let (round_trips, is_complete) = peers.measure(driver, now, probes);
             let node = driver.node();
-            members.retain(|member| node.is_arriving(messages, *member));
+            members.retain(|member| node.is_arriving(messages, *member, now.monotonic));
             (
                 Reading { round_trips, arriving: members, is_stalled: node.is_stalled(messages) },
                 is_complete,

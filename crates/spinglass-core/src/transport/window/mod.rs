@@ -509,8 +509,11 @@ impl Window {
         }
         let rate = self.bbr.bandwidth();
         let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
+        // During a startup without signs of overload, the rate is far below the path's capacity.
+        let is_starting = self.is_loss_random && !self.bbr.is_limiting(queued.since);
+        let waits = is_reliable || is_starting && !self.credit.is_local;
         let bytes =
-            bytes.max(if is_reliable { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
+            bytes.max(if waits { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
         let burst_time = if self.credit.is_local { Duration::ZERO } else { BURST_TIME_MAX };
         if is_reliable && id.kind() == PacketKind::Spread {
             self.queue.expedite(id);
@@ -639,7 +642,7 @@ impl Window {
             }
             // On a full link, requests must not take the place of what waits.
             _ if lacks_credit
-                && (self.is_lossy()
+                && (self.is_lossy() && !self.is_loss_random
                     || !self.has_waiting_data()
                     || self.flight.is_only_redundant()) =>
             {

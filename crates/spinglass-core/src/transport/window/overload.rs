@@ -47,13 +47,18 @@ impl Window {
     }
 
     /// Whether acknowledgments are lost at random.
-    pub(super) const fn loses_acks(&self) -> bool {
+    pub(in crate::transport) const fn loses_acks(&self) -> bool {
         self.is_loss_random && self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
     }
 
     /// Whether its packets wait for those, and not for the link. Other members can then repair
-    /// them without harm.
-    pub(in crate::transport) fn awaits_lost_acks(&self) -> bool {
-        self.loses_acks() && !self.bbr.is_limiting(self.last_ack())
+    /// them without harm. A path that has had few answers goes by whether `others_lose_acks`.
+    pub(in crate::transport) fn awaits_lost_acks(
+        &self,
+        others_lose_acks: impl Fn() -> bool,
+    ) -> bool {
+        let is_overdue = self.retries > 0 || self.latest_rtt.is_none();
+        !self.bbr.is_limiting(self.last_ack())
+            && (self.loses_acks() || self.is_loss_random && is_overdue && others_lose_acks())
     }
 }

@@ -75,7 +75,7 @@ fn run(
                 (result, ()) = async { tokio::join!(remote, send(node, store)) } => result.unwrap(),
                 () = write => unreachable!(),
             };
-            let time = took.div_duration_f64(BYTE_TIME * bytes as u32);
+            let time = took.div_duration_f64(link.byte_time * bytes as u32);
             Outcome { time, bytes: carried as f64 / bytes as f64, slowest_local_write }
         });
         local.await.unwrap()
@@ -116,6 +116,17 @@ fn a_remote_keeper_catches_up_over_a_lossy_link() {
     let times =
         cases.map(|(count, bytes)| write_and_read(link(), VotingRole::Auto, count, bytes).time);
     assert!(times.iter().all(|time| *time < 2.0), "{times:?}");
+}
+
+/// A datagram takes the link longer than the pause after which a stream's tail is announced.
+#[test]
+fn a_remote_keeper_catches_up_over_the_narrowest_link() {
+    let link = Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
+    let outcomes = [(10, 100_000), (1, MEGABYTE), (100, 10_000)].map(|(count, bytes)| {
+        let link = Link { byte_time: 4 * BYTE_TIME, ..link.clone() };
+        write_and_read(link, VotingRole::Auto, count, bytes)
+    });
+    assert!(outcomes.iter().all(|it| it.time < 2.0 && it.bytes < 2.5), "{outcomes:?}");
 }
 
 #[test]

@@ -153,7 +153,7 @@ impl Engine {
         let Missing { lacking: Some(lacking), calls, .. } = &mut self.missing else { return };
         let (sender, packets) = (lacking.sender, lacking.packets);
         // Only some of them fit into one response.
-        let rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
+        let mut rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
         if rest.from > packets.from {
             // The protocol merges gaps when there are many, and so may want payloads that are here.
             let packets = Packets { until: rest.from, ..packets };
@@ -164,12 +164,14 @@ impl Engine {
             return;
         }
         (lacking.first, lacking.deadline) = (rest.from, deadline);
-        // A copy would only take the link from the original, unless a later message shows its loss.
-        let later = Packets { from: rest.from, until: u64::MAX };
-        let is_on_its_way = self.paths.arriving.contains(&core_id(sender))
-            && self.payloads.some(sender, later).next().is_none();
+        // Copies would only take the link from the originals. Only a later message shows a loss.
+        if self.paths.arriving.contains(&core_id(sender)) {
+            let later = self.payloads.some(sender, Packets { until: u64::MAX, ..rest }).next();
+            let Some((later, _)) = later else { return };
+            rest.until = rest.until.min(later);
+        }
         let is_called = calls.contains(&(sender, rest.from)) || calls.len() > SUPERSEDED_MAX;
-        if is_on_its_way || is_called || self.responses.is_announced(now, (sender, rest.from)) {
+        if is_called || self.responses.is_announced(now, (sender, rest.from)) {
             return;
         }
         let silent = lacking.asked.take().filter(|(_, times)| *times < QUESTIONS_MAX);

@@ -909,6 +909,18 @@ mod tests {
         assert!(asker.poll_fetch().is_none());
     }
 
+    #[test]
+    fn payloads_that_are_still_arriving_are_not_fetched_with_a_lost_one() {
+        let ([mut asker, holder], now) = cut_pair();
+        let sender = holder.own;
+        asker.paths.arriving = vec![crate::ordered::snapshot_transfer::core_id(sender)];
+        asker.on_payloads(now, [Run { sender, first: 1, messages: vec![Bytes::from("later")] }]);
+        let packets = Packets { from: 0, until: 30 };
+        asker.on_notice(now, Notice::PacketsWanted { sender, packets });
+        let request = asker.poll_fetch().unwrap().request;
+        assert!(matches!(request, ControlMessage::Lacks(_, Packets { from: 0, until: 1 })));
+    }
+
     /// It may wait a long time to commit.
     #[test]
     fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
