@@ -913,7 +913,7 @@ mod tests {
     fn payloads_that_are_still_arriving_are_not_fetched_with_a_lost_one() {
         let ([mut asker, holder], now) = cut_pair();
         let sender = holder.own;
-        asker.paths.arriving = vec![crate::ordered::snapshot_transfer::core_id(sender)];
+        asker.paths.arriving = vec![core_id(sender)];
         asker.on_payloads(now, [Run { sender, first: 1, messages: vec![Bytes::from("later")] }]);
         let packets = Packets { from: 0, until: 30 };
         asker.on_notice(now, Notice::PacketsWanted { sender, packets });
