@@ -14,6 +14,7 @@ mod detector;
 mod directives;
 mod discovery;
 mod equivocation;
+mod fast_streams;
 mod flood;
 mod insiders;
 mod joining;

@@ -14,11 +14,12 @@
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::MemberRecord;
 use super::subscribers::{Cut, Subscribers};
 use super::view::View;
+use super::{MemberRecord, Members};
 use crate::config::TreeShape;
 use crate::event::DESTINATIONS_MAX;
+use crate::interest::rating::PacketKey;
 use crate::table::TableRow;
 
 /// The sender of packets, and their cut.
@@ -35,6 +36,8 @@ pub(crate) struct Tree {
     sizes: Vec<u32>,
     /// Depths of the tables in which this agent is the head of its child zone.
     pub(super) headed: Vec<usize>,
+    /// The position of the region's head.
+    root: usize,
     /// Whether this agent is the head of its region.
     pub(crate) is_region_head: bool,
     /// Agents that hand packets to this one.
@@ -197,7 +200,41 @@ fn fewest(nodes: usize, arity: usize) -> usize {
     nodes.div_ceil(below_each).max(FIRST_MIN.min(nodes))
 }
 
+impl Members {
+    /// The agents of this region to which another one forwards a packet.
+    pub(crate) fn children_of(
+        &mut self,
+        parent: SocketAddr,
+        packet: &PacketKey,
+        shape: TreeShape,
+    ) -> Vec<SocketAddr> {
+        let heap = self.region_heap(packet, shape);
+        self.view.others_below(&heap, self.view.position_at(parent))
+    }
+
+    /// The other children of this agent's parent in the region.
+    pub(crate) fn siblings(&mut self, packet: &PacketKey, shape: TreeShape) -> Vec<SocketAddr> {
+        let heap = self.region_heap(packet, shape);
+        self.view.others_below(&heap, heap.above(self.view.own()))
+    }
+
+    fn region_heap(&mut self, packet: &PacketKey, shape: TreeShape) -> Heap {
+        let (root, subscribers) = (self.tree(packet, shape).root, self.subscribers_of(packet));
+        let cut = subscribers.cut(packet, shape.arity).map(|cut| (&*subscribers, cut));
+        self.view.heap(root, cut.as_ref(), shape)
+    }
+}
+
 impl View {
+    fn heap(&self, root: usize, cut: Option<&(&Subscribers, Cut)>, shape: TreeShape) -> Heap {
+        Heap::new(root, self.near_subscribers(cut), shape.arity, cut.map(|(_, cut)| cut))
+    }
+
+    fn others_below(&self, heap: &Heap, parent: Option<usize>) -> Vec<SocketAddr> {
+        let children = parent.into_iter().flat_map(|parent| heap.below(parent));
+        children.filter(|node| *node != self.own()).filter_map(|node| self.at(node)).collect()
+    }
+
     pub(super) fn make_tree(&self, whose: Whose<'_>, shape: TreeShape) -> Tree {
         let (sender, cut) = whose;
         let mut tree = Tree::default();
@@ -210,9 +247,8 @@ impl View {
             None => self.position(sender.key()).filter(|_| self.is_near(sender)),
         };
         let root = node.unwrap_or_else(|| self.own());
-        tree.is_region_head = root == self.own();
-        let subscribers = self.near_subscribers(cut.as_ref());
-        let heap = Heap::new(root, subscribers, shape.arity, cut.as_ref().map(|(_, cut)| cut));
+        (tree.root, tree.is_region_head) = (root, root == self.own());
+        let heap = self.heap(root, cut.as_ref(), shape);
         let above = heap.above(self.own());
         tree.parents.extend(above.and_then(|node| self.at(node)));
         let below = heap.subtrees(self.own(), |_| 1).into_iter();

@@ -235,7 +235,7 @@ impl View {
     }
 
     /// The position of the agent at an address.
-    fn position_at(&self, address: SocketAddr) -> Option<usize> {
+    pub(super) fn position_at(&self, address: SocketAddr) -> Option<usize> {
         let by_address = self.by_address.get_or_init(|| {
             let mut positions: Vec<_> = (0..)
                 .zip(&self.agents)

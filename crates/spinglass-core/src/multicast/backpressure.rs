@@ -4,8 +4,8 @@
 //! Each member counts the blocked subscribers below it in a stream's tree, from its own queues and
 //! its children's acknowledgments. A child counts for no more members than its subtree has.
 //!
-//! In the other direction, a member tells its children that a stream's packets wait for them. They
-//! then do not request what is on its way.
+//! In the other direction, a member reports to its children that a stream's packets wait for them.
+//! They then do not request what is on its way.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -116,11 +116,35 @@ impl RequestLimit {
 }
 
 impl Multicast {
+    /// The paths on which this member forwards a packet, each with the subscribers behind it.
+    fn subtrees(&self, packet: &PacketKey, cx: &mut Cx<'_>) -> Vec<(SocketAddr, Subtree)> {
+        let mut subtrees = Vec::new();
+        for (child, most) in cx.members.tree(packet, self.config.tree_shape()).subtrees() {
+            let substitute = (most > 1).then(|| self.substitute(child, packet, cx)).flatten();
+            let Some(windows) = cx.paths.windows() else {
+                subtrees.push((child, Subtree { subscribers: most, blocked: 0 }));
+                continue;
+            };
+            // Reports are about the tree without detours.
+            let unreported = |(to, subscribers): (SocketAddr, u32)| {
+                let blocked = subscribers * u32::from(windows.is_full(to, packet.stream, cx.now));
+                (to, Subtree { subscribers, blocked })
+            };
+            match substitute {
+                Some(other) => subtrees.extend([(other, most - 1), (child, 1)].map(unreported)),
+                None => subtrees.push((child, windows.subtree(child, packet.stream, most, cx.now))),
+            }
+        }
+        subtrees
+    }
+
     fn count_below(&self, packet: &PacketKey, cx: &mut Cx<'_>) -> Subtree {
-        let Some(windows) = cx.paths.windows() else { return Subtree::default() };
-        let tree = cx.members.tree(packet, self.config.tree_shape());
-        let children =
-            tree.subtrees().map(|(to, most)| windows.subtree(to, packet.stream, most, cx.now));
+        // A lag is over before a report of it would reach the publisher.
+        let is_own = packet.stream.sender == self.own;
+        let children = self.subtrees(packet, cx).into_iter().map(|(to, subtree)| {
+            let lags = is_own && cx.paths.windows().is_some_and(|it| it.lags(to, cx.now));
+            Subtree { blocked: if lags { subtree.subscribers } else { subtree.blocked }, ..subtree }
+        });
         children.fold(Subtree::default(), |sum, child| Subtree {
             subscribers: sum.subscribers.saturating_add(child.subscribers),
             blocked: sum.blocked.saturating_add(child.blocked),
@@ -161,17 +185,12 @@ impl Multicast {
             return usize::MAX;
         }
         let packet = self.key(&self.own_id(topic), self.next_own(topic));
-        let tree = cx.members.tree(&packet, self.config.tree_shape());
+        let subtrees = self.subtrees(&packet, cx).into_iter();
         let initial = WINDOW_INITIAL * cost(self.packet_bytes);
         let window =
             |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to, packet.stream));
-        let subscribers = |to, most| {
-            cx.paths
-                .windows()
-                .map_or(most, |it| it.subtree(to, packet.stream, most, cx.now).subscribers)
-        };
-        let size = |(to, most)| (window(to).unwrap_or(initial), u64::from(subscribers(to, most)));
-        let mut sizes: Vec<(u64, u64)> = tree.subtrees().map(size).collect();
+        let sizes = subtrees.map(|(to, it)| (window(to).unwrap_or(initial), it.subscribers.into()));
+        let mut sizes: Vec<(u64, u64)> = sizes.collect();
         sizes.sort_unstable();
         let (all, mut slower) = (sizes.iter().map(|(_, count)| count).sum::<u64>(), 0);
         let median = sizes.iter().find(|(_, count)| {
@@ -317,7 +336,8 @@ impl Multicast {
 
     /// Until when a stream's next packets are expected from a queue, if they are.
     pub(super) fn expected_until(&self, id: &StreamId, cx: &Cx<'_>) -> Option<Instant> {
-        let stream = self.streams.get(id).filter(|it| it.upstream.delays(self.round))?;
+        let is_queued = |it: &&Stream| it.upstream.delays(self.round) || self.is_flowing(it);
+        let stream = self.streams.get(id).filter(is_queued)?;
         let pause = (2 * stream.pause).max(self.config.tail_wait);
         Some(stream.arrived + pause + round_trip_to(id.sender, cx)).filter(|until| *until > cx.now)
     }

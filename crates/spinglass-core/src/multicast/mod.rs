@@ -30,6 +30,7 @@ mod catch_up;
 mod claims;
 mod deliver;
 pub(crate) mod delivery;
+mod detour;
 mod digest;
 pub(crate) mod draft;
 mod equivocation;

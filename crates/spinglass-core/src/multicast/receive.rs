@@ -21,6 +21,7 @@ use crate::id::{MemberId, StreamId};
 use crate::interest::rating::Rating;
 use crate::security::crypto::Hash;
 use crate::trace::Seen;
+use crate::wire::frame::Role;
 use crate::wire::outbox::Way;
 
 /// How a packet arrived.
@@ -35,6 +36,7 @@ pub(crate) enum Via {
 pub(crate) struct Candidate<'a> {
     pub(crate) packet: PacketRef<'a>,
     pub(crate) via: Via,
+    pub(crate) role: Role,
     /// The member that sealed its datagram.
     pub(crate) from: MemberId,
     /// The address that the datagram came from.
@@ -46,7 +48,7 @@ impl Candidate<'_> {
     pub(crate) fn precedes(&self, next: &Self) -> bool {
         next.packet.follows(&self.packet)
             && (self.via, next.via) == (Via::Spread, Via::Spread)
-            && (self.from, self.source) == (next.from, next.source)
+            && (self.from, self.source, self.role) == (next.from, next.source, next.role)
             && self.packet.bytes.len() < UNSHARED_BYTES
     }
 
@@ -261,7 +263,7 @@ impl Multicast {
             self.repaired(candidate, is_kept, cx);
         }
         if *via == Via::Spread {
-            self.forward(&packet.header, 1, cx);
+            self.forward(candidate, 1, cx);
         }
         if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.holes().is_empty()) {
             self.watch_holes(accepted.advance, hole.id, cx);
@@ -321,28 +323,30 @@ impl Multicast {
     /// Forwards consecutive packets, as many at once as are known to take the same way.
     fn forward_run(&self, run: &[Candidate<'_>], cx: &mut Cx<'_>) {
         for run in run.chunk_by(|a, b| a.packet.header.load == b.packet.header.load) {
-            let Some(first) = run.first().map(|it| &it.packet.header) else { continue };
+            let Some(first) = run.first() else { continue };
+            let PacketHeader { stream, load, .. } = first.packet.header;
             if self.config.dissemination == Dissemination::Trees
-                || cx.members.have_one_rating(first.stream.topic, first.load)
+                || cx.members.have_one_rating(stream.topic, load)
             {
                 self.forward(first, run.len() as u64, cx);
             } else {
-                run.iter().for_each(|candidate| self.forward(&candidate.packet.header, 1, cx));
+                run.iter().for_each(|candidate| self.forward(candidate, 1, cx));
             }
         }
     }
 
     /// Forwards packets along their sender's tree, before they are delivered here.
-    fn forward(&self, first: &PacketHeader, packets: u64, cx: &mut Cx<'_>) {
+    fn forward(&self, first: &Candidate<'_>, packets: u64, cx: &mut Cx<'_>) {
         if self.pace.sheds() {
             return;
         }
-        let (key, shape) = (first.key(), self.config.tree_shape());
+        let (key, shape) = (first.packet.header.key(), self.config.tree_shape());
         let mut send =
             |way| cx.outbox.packets(key.stream, way, key.sequence, key.sequence + packets);
         match self.config.dissemination {
             Dissemination::Gossip => (),
-            Dissemination::Trees => send(Way::Tree { zones_only: false }),
+            Dissemination::Trees if first.role == Role::Substitute => send(Way::Substitute),
+            Dissemination::Trees => send(Way::Tree { zones_only: first.role == Role::Leaf }),
             Dissemination::Both
                 if !cx.members.is_near(key.stream.sender)
                     && cx.members.tree(&key, shape).is_region_head =>

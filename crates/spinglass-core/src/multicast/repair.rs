@@ -384,7 +384,13 @@ impl Multicast {
             let Some(capacity) = left.checked_sub(ENTRY_BYTES_MAX) else {
                 return (entries, Some(stream.id));
             };
-            let mut missing = ranges_of(stream.missing_falling());
+            // Each receiver of this digest would push the missing packets, beyond any budget of
+            // this member. Then only the newest of them matters, however many there are.
+            let hides_missing = self.pace.is_recovering()
+                || stream.upstream.delays(self.round)
+                || stream.backs_off();
+            let examined = if hides_missing { 1 } else { usize::MAX };
+            let mut missing = ranges_of(stream.missing_falling().take(examined));
             missing.truncate(capacity / 6);
             // Missing packets below the last range are left out, so nothing is offered there.
             let announced =
@@ -392,10 +398,7 @@ impl Multicast {
             let mut low = stream
                 .low(stream.id.sender == self.own)
                 .max(announced.map_or(0, |range| range.end));
-            if self.pace.is_recovering() || stream.upstream.delays(self.round) || stream.backs_off()
-            {
-                // Each receiver of this digest would push the missing packets, beyond any budget of
-                // this member.
+            if hides_missing {
                 low = missing.drain(..).fold(low, |low, range| low.max(range.end));
             }
             let sample = self.sample(stream, crypto);

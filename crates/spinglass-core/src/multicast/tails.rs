@@ -163,6 +163,15 @@ impl Multicast {
         }
     }
 
+    /// Whether a stream's packets flow through a tree without long pauses or loss. They wait in its
+    /// forwarders' sockets, so announcements and repairs would overtake them.
+    pub(super) fn is_flowing(&self, stream: &Stream) -> bool {
+        self.config.dissemination == Dissemination::Trees
+            && stream.load().bytes_per_second() > LIGHT_RATE
+            && stream.pause <= self.config.round
+            && self.loss.is_little()
+    }
+
     /// The time without a packet after which a stream is quiet. If the next one usually comes
     /// within half a round, it shows a loss by itself: while that is rare, announcements in each
     /// pause of a light stream would cost more than its packets.
@@ -174,7 +183,7 @@ impl Multicast {
         }
         let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
         let is_regular = is_light && stream.pause <= round / 2 && self.loss.is_little();
-        if is_regular { wait.max(stream.pause / 2 * 3) } else { wait }
+        if is_regular || self.is_flowing(stream) { wait.max(stream.pause / 2 * 3) } else { wait }
     }
 
     /// When a turn of a stream is due; `None` after the last.

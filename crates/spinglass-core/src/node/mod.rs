@@ -44,6 +44,7 @@ use crate::trace::{Sighting, Tracer};
 use crate::transport::{PathTable, cost};
 use crate::wire::Reader;
 use crate::wire::frame;
+use crate::wire::frame::Role;
 use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::JumboPaths;
 use crate::wire::link::{Boot, Link, Opened, Sealer};
@@ -356,9 +357,10 @@ impl Node {
             }
             let bytes = bytes.get(open.frames.clone()).unwrap_or(&[]);
             let result = if let Sealer::Known(member) = open.sealer
-                && let Some(packet) = frame::sole_packet(bytes)
+                && let Some((packet, role)) = frame::sole_packet(bytes)
             {
-                let candidate = Candidate { packet, via: Via::Spread, from: member, source: *from };
+                let candidate =
+                    Candidate { packet, via: Via::Spread, role, from: member, source: *from };
                 if checked == Some(member) {
                     candidates.push(candidate);
                     continue;
@@ -568,13 +570,13 @@ impl Node {
         now: Now,
     ) -> Result<(), Reject> {
         let Origin { member: from, source, epoch, .. } = *origin;
+        let mut push =
+            |packet, via, role| candidates.push(Candidate { packet, via, role, from, source });
         match frame {
-            Frame::Spread(packet) => {
-                candidates.push(Candidate { packet, via: Via::Spread, from, source });
-            }
-            Frame::Repair(packet) => {
-                candidates.push(Candidate { packet, via: Via::Repair, from, source });
-            }
+            Frame::Spread(packet) => push(packet, Via::Spread, Role::Forwarder),
+            Frame::SpreadToLeaf(packet) => push(packet, Via::Spread, Role::Leaf),
+            Frame::SpreadToSubstitute(packet) => push(packet, Via::Spread, Role::Substitute),
+            Frame::Repair(packet) => push(packet, Via::Repair, Role::Leaf),
             Frame::Record(record) => {
                 self.on_record(record, origin, now)?;
                 // It may be the sender's own, with another address.
@@ -661,6 +663,8 @@ impl Node {
             }
             // `on_frame` handles these, whether the sender is known or not.
             Frame::Spread(_)
+            | Frame::SpreadToLeaf(_)
+            | Frame::SpreadToSubstitute(_)
             | Frame::Repair(_)
             | Frame::Record(_)
             | Frame::Certificate(_)

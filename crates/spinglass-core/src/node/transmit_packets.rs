@@ -21,7 +21,7 @@ use crate::security::crypto::Crypto;
 use crate::time::Instant;
 use crate::transport::{FlowId, Publisher, Queued, Sent, cost};
 use crate::wire::frame::types::Frame;
-use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort};
+use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort, Role};
 use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
 use crate::wire::link::{Link, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Route, Run, Way};
@@ -37,8 +37,15 @@ struct Batch {
     port: Option<ReplyPort>,
     /// Whether they go down a tree.
     is_forwarded: bool,
+    role: Role,
     source: Source,
     segments_max: usize,
+}
+
+impl Batch {
+    const fn frame_kind(self) -> (PacketKind, Role) {
+        (self.flow.kind(), self.role)
+    }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -98,19 +105,25 @@ impl Node {
         }
         let (mut open, mut full) = (Vec::new(), Vec::new());
         if let Destinations::Members(members) = &mut to {
+            if matches!(run.way, Way::Tree { zones_only: false } | Way::Substitute) {
+                full = self.multicast.take_detours(members, &first, &mut cx!(self, now));
+            }
             let (windows, before) = (windows!(self), (packets - 1) * packet_bytes);
             if kind == PacketKind::Spread {
-                members.iter().for_each(|to| windows.grant_window(*to, now));
+                let all = members.iter().chain(full.iter().map(|(to, _)| to));
+                all.for_each(|to| windows.grant_window(*to, now));
             }
-            full.extend(members.extract_if(.., |to| !windows.admits(*to, before, now)));
+            let closed = members.extract_if(.., |to| !windows.admits(*to, before, now));
+            full.extend(closed.map(|to| (to, Role::Forwarder)));
             open.clone_from(members);
         }
         let (flow, port) = (FlowId::new(run.stream, kind), run.port);
         let mut transmit = None;
         if !open.is_empty() || full.is_empty() {
-            let is_forwarded = matches!(run.way, Way::Tree { .. } | Way::Crown);
+            let is_forwarded = matches!(run.way, Way::Tree { .. } | Way::Substitute | Way::Crown);
             let source = Source::Stream(from, run.until);
-            let batch = Batch { flow, port, is_forwarded, source, segments_max };
+            let batch =
+                Batch { flow, port, is_forwarded, role: Role::Forwarder, source, segments_max };
             let taken;
             (transmit, taken) = self.write_batch(batch, to, now, buffer);
             packets = taken.packets;
@@ -141,7 +154,7 @@ impl Node {
 
     fn enqueue(
         &mut self,
-        paths: &[SocketAddr],
+        paths: &[(SocketAddr, Role)],
         flow: FlowId,
         port: Option<ReplyPort>,
         sequences: Range<u64>,
@@ -151,8 +164,9 @@ impl Node {
         let rtt = if is_own { core::time::Duration::ZERO } else { self.path_table.longest() };
         let publisher =
             Publisher { rtt, is_reliable: self.multicast.skips_stale(flow.stream.topic) };
-        for to in paths {
+        for (to, role) in paths {
             let packets = queued(&self.multicast, flow.stream, sequences.clone(), now);
+            let packets = packets.map(|packet| packet.with_role(*role));
             windows!(self).enqueue((*to, port), flow, packets, publisher, now);
         }
     }
@@ -169,7 +183,8 @@ impl Node {
         let port = windows!(self).flow(to, &flow)?.port;
         let bytes = bytes.clamp(1, RUN_BYTES_MAX as u64);
         let (is_forwarded, source) = (flow.kind() == PacketKind::Spread, Source::Queue(to, bytes));
-        let batch = Batch { flow, port, is_forwarded, source, segments_max };
+        let role = windows!(self).role(to, &flow);
+        let batch = Batch { flow, port, is_forwarded, role, source, segments_max };
         let paths = windows!(self).in_step_with((to, flow, bytes), now);
         let destinations = Destinations::Members(paths.clone());
         let (transmit, taken) = self.write_batch(batch, destinations, now, buffer);
@@ -236,7 +251,7 @@ impl Node {
                 self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
             let packet = self.first_packet(batch);
             if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
-                let (packet, kind) = (packet.to_vec(), flow.kind());
+                let (packet, kind) = (packet.to_vec(), batch.frame_kind());
                 let transmit = self.write_introduction(to, sender, Some((kind, &packet)), buffer);
                 return (Some(transmit), Taken::one(packet.len()));
             }
@@ -251,7 +266,7 @@ impl Node {
         };
         let begun = self.link.begin(false, buffer);
         Frame::Topic(&text).encode(buffer);
-        frame::put_packet_parts(flow.kind(), packet.parts(), buffer);
+        frame::put_packet_parts(batch.frame_kind(), packet.parts(), buffer);
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.count_packets(flow.kind(), sender == self.own.id(), 1, buffer.len() as u64, &to);
         let taken = Taken::one(packet.len());
@@ -277,7 +292,7 @@ impl Node {
             return None;
         }
         let (mut frames, is_own) = (Vec::new(), sender == self.own.id());
-        frame::put_packet_parts(batch.flow.kind(), packet.parts(), &mut frames);
+        frame::put_packet_parts(batch.frame_kind(), packet.parts(), &mut frames);
         let (taken, bytes) = (Taken::one(packet.len()), (OVERHEAD_BYTES + frames.len()) as u64);
         self.count_packets(batch.flow.kind(), is_own, 1, bytes, to);
         Some(Taken { unsealed: Some(frames), ..taken })
@@ -307,7 +322,7 @@ impl Node {
     /// Writes datagrams of equal size with the first packets of a batch.
     fn write_packets(
         &mut self,
-        Batch { flow, source, segments_max, .. }: Batch,
+        Batch { flow, role, source, segments_max, .. }: Batch,
         to: Destinations,
         buffer: &mut Vec<u8>,
     ) -> (Option<Transmit>, Taken) {
@@ -316,7 +331,7 @@ impl Node {
         let bundle_bytes =
             if is_spread && self.jumbo_reaches(&to) { JUMBO_DATAGRAM_BYTES } else { 0 };
         let (link, crypto) = (&mut self.link, &mut *self.crypto);
-        let mut sealer = Sealer { link, crypto, kind, bundle_bytes, segments_max };
+        let mut sealer = Sealer { link, crypto, kind: (kind, role), bundle_bytes, segments_max };
         let ((segment_bytes, taken), waiting) = match source {
             Source::Stream(from, until) => {
                 let packets = (from..until).map_while(self.multicast.packets(&flow.stream));
@@ -342,7 +357,7 @@ impl Node {
         &mut self,
         to: Destinations,
         sender: MemberId,
-        packet: Option<(PacketKind, &[u8])>,
+        packet: Option<((PacketKind, Role), &[u8])>,
         buffer: &mut Vec<u8>,
     ) -> Transmit {
         let begun = self.link.begin(true, buffer);
@@ -357,11 +372,11 @@ impl Node {
             members.iter().for_each(|to| windows.on_introduction(*to, buffer.len() as u64));
         }
         if let Some((kind, packet)) = packet {
-            frame::put_packet(kind, packet, buffer);
+            frame::put_packet_parts(kind, [packet], buffer);
         }
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.stats.introductions += 1;
-        if let Some((kind, _)) = packet {
+        if let Some(((kind, _), _)) = packet {
             let is_own = sender == own.id();
             self.count_packets(kind, is_own, 1, buffer.len() as u64, &to);
         }
@@ -422,6 +437,10 @@ impl Node {
             Way::Multicast => spread(members.tree(packet, shape).children(false)),
             Way::RepairMulticast => Some((Destinations::Multicast, PacketKind::Repair)),
             Way::Crown => spread(members.tree(packet, shape).crown.clone()),
+            Way::Substitute => spread(
+                [members.siblings(packet, shape), members.tree(packet, shape).children(false)]
+                    .concat(),
+            ),
             Way::Repair(to) => Some((Destinations::Members(alloc::vec![to]), PacketKind::Repair)),
             Way::Tree { zones_only } => spread(members.tree(packet, shape).children(zones_only)),
         }
@@ -432,7 +451,7 @@ impl Node {
 struct Sealer<'a> {
     link: &'a mut Link,
     crypto: &'a mut dyn Crypto,
-    kind: PacketKind,
+    kind: (PacketKind, Role),
     /// The size up to which a datagram takes further packets.
     bundle_bytes: usize,
     segments_max: usize,

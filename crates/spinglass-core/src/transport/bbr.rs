@@ -169,6 +169,11 @@ impl Bbr {
         self.phase != Phase::Startup && now.since(self.limited) <= RESTART_AFTER
     }
 
+    /// The round trip without queues; zero before the first sample.
+    pub(super) fn min_rtt(&self) -> Duration {
+        self.min_rtt.unwrap_or_default()
+    }
+
     pub(super) fn smoothed_rtt(&self) -> Option<Duration> {
         self.min_rtt.map(|_| self.smoothed_rtt)
     }

@@ -13,7 +13,7 @@ use core::time::Duration;
 use crate::id::StreamId;
 use crate::multicast::{ENVELOPE_BYTES, Held};
 use crate::time::Instant;
-use crate::wire::frame::{PacketKind, ReplyPort};
+use crate::wire::frame::{PacketKind, ReplyPort, Role};
 
 /// Maximum bytes and flows of one path. Further data is dropped.
 const BYTES_MAX: u64 = 8 << 20;
@@ -58,6 +58,7 @@ impl FlowId {
 pub(crate) struct Queued {
     pub(crate) sequence: u64,
     pub(crate) packet: Held,
+    pub(crate) role: Role,
     /// When it began to wait: for the path, or for an acknowledgment.
     pub(super) since: Instant,
     resends: u8,
@@ -65,7 +66,11 @@ pub(crate) struct Queued {
 
 impl Queued {
     pub(crate) const fn new(sequence: u64, packet: Held, now: Instant) -> Self {
-        Self { sequence, packet, since: now, resends: 0 }
+        Self { sequence, packet, role: Role::Forwarder, since: now, resends: 0 }
+    }
+
+    pub(crate) fn with_role(self, role: Role) -> Self {
+        Self { role, ..self }
     }
 }
 
@@ -94,13 +99,18 @@ impl Flow {
         self.bytes
     }
 
-    /// The first packets, up to the one that reaches so many bytes.
+    /// The receiver's role for the first packet.
+    pub(super) fn role(&self) -> Role {
+        self.packets.front().map(|queued| queued.role).unwrap_or_default()
+    }
+
+    /// The first packets with that role, up to the one that reaches so many bytes.
     pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> {
-        let mut total = 0;
+        let (mut total, role) = (0, self.role());
         self.packets.iter().take_while(move |queued| {
             let before = total;
             total += cost(queued.packet.len());
-            before < bytes
+            before < bytes && queued.role == role
         })
     }
 

@@ -19,7 +19,7 @@ use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
 use crate::time::Instant;
-use crate::wire::frame::{PacketKind, ReplyPort};
+use crate::wire::frame::{PacketKind, ReplyPort, Role};
 use crate::wire::outbox::Envelope;
 
 /// Maximum number of windows, and of members whose bytes are counted. When full, the one that was
@@ -316,7 +316,10 @@ impl Windows {
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
         let introduced = self.get(to).map_or(0, |window| window.credit.unpaid());
         self.count(to, Kind::Data, sent.bytes + introduced, now);
-        self.window(to, now).on_sent(sent, now)
+        let window = self.window(to, now);
+        let (is_due, is_far_ahead) = (window.on_sent(sent, now), window.is_far_ahead());
+        self.busy.extend(is_far_ahead.then_some(to));
+        is_due
     }
 
     /// Counts the records that precede data.
@@ -393,7 +396,9 @@ impl Windows {
         let is_in_step = |window: &Window| {
             let is_same = |other: &Flow| {
                 let [first, others] = [own, other].map(|it| it.first(bytes).map(|it| it.sequence));
-                other.port == own.port && first.eq(others)
+                [own.role(), other.role()] == [Role::Forwarder; 2]
+                    && other.port == own.port
+                    && first.eq(others)
             };
             window.next_flow() == Some(flow)
                 && !self.is_limited(window)
@@ -567,6 +572,15 @@ impl Windows {
         self.get(child).map_or(unknown, |window| window.subtree(stream, most, now))
     }
 
+    pub(crate) fn is_full(&self, to: SocketAddr, stream: StreamId, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.is_full(stream, now))
+    }
+
+    /// Whether a queue stands at a path's receiver.
+    pub(crate) fn lags(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.lags(now))
+    }
+
     /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
     pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
         let window = self.get(to)?;
@@ -591,6 +605,39 @@ impl Windows {
     pub(crate) fn unconfirmed_streams(&self) -> impl Iterator<Item = StreamId> {
         let unconfirmed = |to: &SocketAddr| self.get(*to)?.unconfirmed(self.last_round?);
         self.busy.iter().filter_map(unconfirmed).flat_map(|it| it.streams())
+    }
+
+    // --- detours
+
+    /// Whether a forwarder has stalled or was slow lately, unless it is a released agent. That
+    /// would still forward, and its children would get each packet twice.
+    pub(crate) fn needs_substitute(&self, to: SocketAddr, now: Instant) -> bool {
+        let window = self.get(to).filter(|it| it.has_acks || !it.has_answered());
+        window.is_some_and(|it| it.was_slow(now) || self.has_stalled(it, now))
+    }
+
+    /// Whether a member can be a substitute. It may be slow: any is at first, while its windows
+    /// grow, and each change of the substitute needs repairs.
+    pub(crate) fn may_substitute(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|it| it.has_acks && !self.has_stalled(it, now))
+    }
+
+    fn has_stalled(&self, window: &Window, now: Instant) -> bool {
+        let most_miss_answers = || {
+            let measured = self.windows.values().filter(|it| it.has_data() && it.has_answered());
+            2 * measured.clone().filter(|it| it.misses_answers()).count() > measured.count()
+        };
+        window.has_stalled(most_miss_answers, now)
+    }
+
+    pub(crate) fn is_unasked(&self, to: SocketAddr) -> bool {
+        self.get(to).is_none_or(|window| !window.has_answered() && !window.awaits_ack())
+    }
+
+    /// The role that a flow's next packets give their receiver. Released agents know only one.
+    pub(crate) fn role(&self, to: SocketAddr, flow: &FlowId) -> Role {
+        let window = self.get(to).filter(|window| window.has_acks);
+        window.and_then(|it| it.queue.flow(flow)).map(Flow::role).unwrap_or_default()
     }
 
     // --- receiving

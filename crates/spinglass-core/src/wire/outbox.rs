@@ -175,6 +175,8 @@ pub(crate) enum Way {
     Multicast,
     /// Down the sender's tree. `zones_only`: IP multicast serves the regions.
     Tree { zones_only: bool },
+    /// The same, and to this member's siblings in place of their parent.
+    Substitute,
     /// To the top of the region's tree, whose head has missed them.
     Crown,
     /// To one member, as a repair.

@@ -172,6 +172,13 @@ fn jumbo_datagrams_follow_the_path_and_starve_nobody() {
         for mtu in [1472, 8972, 8207, 8208] {
             stream.group.mtu[2] = mtu;
             stream.bursts(if mtu < 8208 { 20 } else { 150 }, 64);
+            // Forwarded packets arrive again by now. While their backlog lasts, the other receiver
+            // is served alone, and may get jumbo datagrams.
+            let forwarded = |stats: Stats| stats.packets_received - stats.repairs_received;
+            let before = forwarded(stream.stats(2));
+            stream.bursts(5, 64);
+            assert!(forwarded(stream.stats(2)) > before + 64, "at {mtu}, seed {seed}");
+            stream.bursts(15, 64);
             let packets = stream.packets_per_datagram();
             assert!(
                 if mtu < 8208 { packets == 1 } else { packets >= 4 },

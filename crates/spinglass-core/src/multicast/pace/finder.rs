@@ -168,6 +168,11 @@ impl Finder {
         !self.is_held && self.controller.is_calm_for(CALM_ROUNDS, round)
     }
 
+    /// The mean of the bytes that have really left in a round.
+    pub(super) const fn bytes_per_round(&self) -> u64 {
+        self.lately / 10
+    }
+
     /// Counts bytes published.
     pub(super) const fn publish(&mut self, bytes: usize) {
         self.published += bytes as u64;

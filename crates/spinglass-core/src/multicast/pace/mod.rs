@@ -47,6 +47,7 @@ use super::{BACKLOG_BURST_BYTES, BURST_PACKETS_MAX, Cx, Multicast};
 use crate::config::Dissemination;
 use crate::id::MemberId;
 use crate::interest::rating::PacketKey;
+use crate::members::sampling::Feeder;
 use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::time::Instant;
@@ -59,6 +60,8 @@ const REPORTS_PER_ROUND: u32 = 64;
 /// How long published messages may wait at the present rate. The wait is a part of their latency,
 /// but a busy host needs some milliseconds to wake up the application for more.
 const QUEUE_TIME: Duration = Duration::from_millis(4);
+/// A sender that its paths hold back may have this part of a round's bytes waiting.
+const BACKLOG_PART: u64 = 3;
 /// Bytes that may wait at any rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
 /// While the pace holds nothing back, two packets may wait if they leave within this time: one
@@ -213,6 +216,11 @@ impl Multicast {
             soon = soon.max(self.burst_bytes);
         } else {
             soon = soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.packet_bytes));
+        }
+        if finder.was_blocked() {
+            // An acknowledgment may admit two bursts at once, and both should be full.
+            let drained = usize::try_from(finder.bytes_per_round() / BACKLOG_PART);
+            soon = soon.max(drained.unwrap_or(usize::MAX).min(2 * self.burst_bytes));
         }
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
@@ -393,7 +401,12 @@ impl Multicast {
         let feeders =
             self.draw_packet(&mut finder.feedback.rng).filter(|_| finder.is_busy()).map(|packet| {
                 let by_multicast = self.config.dissemination == Dissemination::Multicast;
-                cx.members.feeders(&packet, self.config.tree_shape(), by_multicast)
+                let mut feeders =
+                    cx.members.feeders(&packet, self.config.tree_shape(), by_multicast);
+                for Feeder { address, .. } in &mut feeders {
+                    *address = self.substitute(*address, &packet, cx).unwrap_or(*address);
+                }
+                feeders
             });
         finder.feedback.note_feeders(feeders.unwrap_or_default());
         drawn.extend((0..asks / 2).filter_map(|_| finder.feedback.draw_feeder()));

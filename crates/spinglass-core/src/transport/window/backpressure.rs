@@ -16,7 +16,7 @@ impl Window {
     }
 
     /// Whether a stream's packets wait here for long enough to keep the path busy.
-    fn is_full(&self, stream: StreamId, now: Instant) -> bool {
+    pub(in crate::transport) fn is_full(&self, stream: StreamId, now: Instant) -> bool {
         let backlog = self.queue.backlog(&FlowId::new(stream, PacketKind::Spread));
         let is_crowded = self.queue.flows().len() >= FLOWS_FULL && !stream.topic.is_for_all();
         (backlog > bytes_in(FULL_TIME, self.bbr.bandwidth()) || is_crowded) && !self.is_silent(now)
@@ -44,11 +44,12 @@ impl Window {
     ) -> Subtree {
         let is_similar =
             |it: &&Report| it.stream.sender == stream.sender && !stream.topic.is_for_all();
-        let own =
-            self.reports.iter().find(|it| it.stream == stream && now.since(it.at) < POLL_TIME);
+        let is_waiting = self.queue.flow(&FlowId::new(stream, PacketKind::Spread)).is_some();
+        // While other paths hold the stream back, this one carries nothing that renews its count.
+        let own = self.reports.iter().find(|it| it.stream == stream);
+        let own = own.filter(|it| !is_waiting || now.since(it.at) < POLL_TIME);
         let fresh = self.fresh_reports(now).find(|it| it.stream == stream);
         let fresh = fresh.or_else(|| self.fresh_reports(now).rfind(is_similar));
-        let is_waiting = self.queue.flow(&FlowId::new(stream, PacketKind::Spread)).is_some();
         let counted = own.or_else(|| fresh.filter(|_| !is_waiting && most > 1));
         let subscribers = counted.map_or(most, |it| it.subtree.subscribers.min(most));
         let blocked = match self.is_full(stream, now) {

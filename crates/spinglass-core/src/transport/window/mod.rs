@@ -2,6 +2,7 @@
 //! acknowledgment.
 
 mod backpressure;
+mod lag;
 mod macroflow;
 mod overload;
 mod resend;
@@ -135,6 +136,8 @@ pub(super) struct Window {
     pub(super) directs: DirectQueue,
     unconfirmed: Unconfirmed,
     congested_until: Instant,
+    stalled_until: Instant,
+    slow_until: Instant,
     /// Whether it has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
@@ -181,6 +184,8 @@ impl Window {
             directs: DirectQueue::default(),
             unconfirmed: Unconfirmed::new(datagram),
             congested_until: Instant::START,
+            stalled_until: Instant::START,
+            slow_until: Instant::START,
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
@@ -248,11 +253,15 @@ impl Window {
     fn room(&self) -> u64 {
         let credit = match self.available(Class::Essential) {
             0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
-                (self.queue.next().is_some_and(is_urgent) || self.directs.is_urgent()).into()
+                self.has_urgent_data().into()
             }
             credit => credit,
         };
         self.bbr.window().saturating_sub(self.flight.essential_bytes()).min(credit)
+    }
+
+    fn has_urgent_data(&self) -> bool {
+        self.queue.next().is_some_and(is_urgent) || self.directs.is_urgent()
     }
 
     /// The flow that is sent next, unless a direct datagram is.
@@ -384,7 +393,7 @@ impl Window {
     fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= self.available(class)
+        unrequested >= self.available(class).min(lag::REQUEST_BYTES_MAX)
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -415,6 +424,7 @@ impl Window {
         let Answer { number, counts, is_busy } = answer;
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
+        self.note_stall(&sample, is_busy, now);
         (self.retries, self.has_acks) = (0, counts.is_some());
         self.unconfirmed.relist(|number| self.flight.is_open(number));
         if let (Some(stream), Some((_, subtree))) = (sample.stream, counts) {
@@ -463,9 +473,13 @@ impl Window {
         Some((sample, if was_outage { self.queue.expire(now, now) } else { 0 }))
     }
 
+    pub(super) const fn has_answered(&self) -> bool {
+        self.latest_rtt.is_some()
+    }
+
     /// Whether its receiver has answered, and is not silent.
     pub(super) fn answers(&self, now: Instant) -> bool {
-        self.latest_rtt.is_some() && !self.is_silent(now)
+        self.has_answered() && !self.is_silent(now)
     }
 
     pub(super) fn is_congested(&self, now: Instant) -> bool {
@@ -484,14 +498,16 @@ impl Window {
     }
 
     pub(super) fn is_silent(&self, now: Instant) -> bool {
-        // The chance that loss alone has cost all these answers. A full link loses them in runs.
-        let chance = || {
-            (0..=self.retries.min(RETRIES_CERTAIN))
-                .fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION)
-        };
         self.retries > 0
             && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
-            && (self.retries >= RETRIES_CERTAIN || !self.was_full && chance() < SILENCE_CHANCE_PPM)
+            && !self.does_loss_explain_retries()
+    }
+
+    /// Whether loss alone may have cost all the missing answers. A full link loses them in runs.
+    fn does_loss_explain_retries(&self) -> bool {
+        let chance =
+            || (0..=self.retries).fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION);
+        self.retries < RETRIES_CERTAIN && (self.was_full || chance() >= SILENCE_CHANCE_PPM)
     }
 
     /// Adds a packet to the queue. Returns how many are dropped.
@@ -573,6 +589,7 @@ impl Window {
     pub(super) fn is_clear(&self, now: Instant) -> bool {
         !self.has_waiting_data()
             && !self.owes_request
+            && (!self.is_far_ahead() || self.is_silent(now))
             && self.unconfirmed(now).is_none()
             && self.gossip.is_empty()
             && self.blocked_reports(now).next().is_none()
@@ -720,8 +737,7 @@ mod tests {
         let (mut now, mut common) = (Instant::START, CommonLoss::default());
         let mut window = Window::new(DATAGRAM, &common, now);
         let flow = FlowId::new(StreamId::default(), PacketKind::Spread);
-        let packet = Queued::new(0, crate::multicast::Held::filled(0, 1_000), now);
-        window.push(flow, None, packet, Publisher { rtt: Duration::ZERO, is_reliable: false });
+        window.push(flow, None, packet(now), Publisher { rtt: Duration::ZERO, is_reliable: false });
         now = now + 2 * SILENT_QUEUE_TIME;
         window.on_request(0, now - LIST_INTERVAL);
         window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
@@ -735,6 +751,52 @@ mod tests {
         }
         assert_eq!(states.pop(), Some((true, 1)));
         assert_eq!(states, [(false, 0); 12]);
+    }
+
+    fn packet(now: Instant) -> Queued {
+        Queued::new(0, crate::multicast::Held::filled(0, 1_000), now)
+    }
+
+    /// The receiver's own data fills the way back, which loses all acknowledgments for two seconds.
+    #[test]
+    fn requests_for_urgent_data_do_not_back_off_while_the_receiver_sends() {
+        let requests = |is_active| {
+            let (mut now, mut common) = (Instant::START, CommonLoss::default());
+            let mut window = Window::new(DATAGRAM, &common, now);
+            window.on_request(0, now);
+            now = now + ACK_ALLOWANCE;
+            window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
+            window.on_sent(Sent { bytes: 12 * DATAGRAM, stream: None, has_waited: true }, now);
+            (0..2).for_each(|_| window.credit.grant_window(1, &common));
+            let stream =
+                StreamId { topic: crate::TopicId::default().for_all(), ..StreamId::default() };
+            let publisher = Publisher { rtt: Duration::ZERO, is_reliable: true };
+            window.push(FlowId::new(stream, PacketKind::Spread), None, packet(now), publisher);
+            for number in 1..=200 {
+                now = now + BURST_TIME;
+                if is_active {
+                    window.on_activity(now);
+                }
+                if matches!(window.poll(now), Step::Request) {
+                    window.on_request(number, now);
+                }
+            }
+            window.retries
+        };
+        assert_eq!([false, true].map(requests), [4, 7]);
+    }
+
+    #[test]
+    fn an_idle_path_keeps_its_count_of_subscribers() {
+        let (now, mut common, stream) =
+            (Instant::START, CommonLoss::default(), StreamId::default());
+        let mut window = Window::new(DATAGRAM, &common, now);
+        window.on_sent(Sent { bytes: DATAGRAM, stream: Some(stream), has_waited: false }, now);
+        window.on_request(0, now);
+        let subtree = Subtree { subscribers: 1, blocked: 0 };
+        let answer = Answer { number: 0, counts: Some((DATAGRAM, subtree)), is_busy: false };
+        window.on_ack(answer, &mut common, now);
+        assert_eq!(window.subtree(stream, 5, now + 2 * POLL_TIME).subscribers, 1);
     }
 
     /// The receiver answers late, out of order or never, and reports any counts.

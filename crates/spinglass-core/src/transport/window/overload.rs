@@ -42,13 +42,26 @@ impl Window {
 
     /// The backoff of a repeated request. Under random loss it would only stall the path.
     pub(super) fn doublings(&self, now: Instant) -> u32 {
-        let is_explained = self.loses_acks() && !self.is_silent(now);
+        let is_explained = (self.loses_acks() || self.is_way_back_full()) && !self.is_silent(now);
         self.retries.min(if is_explained { DOUBLINGS_UNDER_LOSS } else { DOUBLINGS_MAX })
+    }
+
+    /// Whether urgent data waits only because acknowledgments are lost on their way back. Its
+    /// credit shows that the path delivers, and its receiver has sent since the last request.
+    fn is_way_back_full(&self) -> bool {
+        self.has_urgent_data()
+            && self.credit.available(Class::Essential) > self.bbr.window()
+            && self.first_retry > self.flight.last_request()
     }
 
     /// Whether acknowledgments are lost at random.
     pub(in crate::transport) const fn loses_acks(&self) -> bool {
-        self.is_loss_random && self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
+        self.is_loss_random && self.misses_answers()
+    }
+
+    /// Whether they are lost for any reason.
+    pub(in crate::transport) const fn misses_answers(&self) -> bool {
+        self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
     }
 
     /// Whether its packets wait for those, and not for the link. Other members can then repair

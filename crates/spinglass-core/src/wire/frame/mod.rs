@@ -9,7 +9,10 @@ pub(crate) mod types;
 use alloc::vec::Vec;
 use core::num::NonZeroU16;
 
-use self::types::{CERTIFICATE, DIGEST, EXHIBIT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD, TAIL};
+use self::types::{
+    CERTIFICATE, DIGEST, EXHIBIT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD, SPREAD_TO_LEAF,
+    SPREAD_TO_SUBSTITUTE, TAIL,
+};
 pub use crate::compat::Frame;
 pub use crate::compat::put_frame::*;
 use crate::members::RECORDS_PER_DATAGRAM;
@@ -35,27 +38,48 @@ pub enum PacketKind {
     Repair,
 }
 
+/// The members of its region to which the receiver of a new packet forwards it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// Its children in the packet's tree.
+    #[default]
+    Forwarder,
+    /// None, since it has a substitute.
+    Leaf,
+    /// Its children and its siblings, in place of their parent.
+    Substitute,
+}
+
 /// Appends a packet frame.
 pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
-    put_packet_parts(kind, [packet], buffer);
+    put_packet_parts((kind, Role::Forwarder), [packet], buffer);
 }
 
 /// The packet of a datagram that has no other frame, unless it is a repair.
-pub(crate) fn sole_packet(frames: &[u8]) -> Option<PacketRef<'_>> {
+pub(crate) fn sole_packet(frames: &[u8]) -> Option<(PacketRef<'_>, Role)> {
     let mut reader = Reader::new(frames);
     let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
-    if kind == SPREAD && body.len() == length.into() { PacketRef::parse(body).ok() } else { None }
+    let role = match kind {
+        _ if body.len() != length.into() => return None,
+        SPREAD => Role::Forwarder,
+        SPREAD_TO_LEAF => Role::Leaf,
+        SPREAD_TO_SUBSTITUTE => Role::Substitute,
+        _ => return None,
+    };
+    Some((PacketRef::parse(body).ok()?, role))
 }
 
 /// Appends the frame of a packet that is stored in parts.
 pub(crate) fn put_packet_parts<const N: usize>(
-    kind: PacketKind,
+    kind: (PacketKind, Role),
     parts: [&[u8]; N],
     buffer: &mut Vec<u8>,
 ) {
     let kind = match kind {
-        PacketKind::Spread => SPREAD,
-        PacketKind::Repair => REPAIR,
+        (PacketKind::Spread, Role::Forwarder) => SPREAD,
+        (PacketKind::Spread, Role::Leaf) => SPREAD_TO_LEAF,
+        (PacketKind::Spread, Role::Substitute) => SPREAD_TO_SUBSTITUTE,
+        (PacketKind::Repair, _) => REPAIR,
     };
     put(kind, buffer, |buffer| parts.into_iter().for_each(|part| buffer.put(part)));
 }

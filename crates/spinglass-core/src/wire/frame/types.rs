@@ -143,6 +143,10 @@ frames! {
         ACK = 53: Ack(Ack),
         /// Bytes of the host for one other member, which the host authenticates.
         UNSIGNED = 54: Unsigned(&'a [u8]),
+        /// A new packet, which its receiver does not forward within its region.
+        SPREAD_TO_LEAF = 55: SpreadToLeaf(PacketRef<'a>),
+        /// A new packet, which its receiver also forwards to its siblings.
+        SPREAD_TO_SUBSTITUTE = 56: SpreadToSubstitute(PacketRef<'a>),
         /// A message of the host about paths, unverified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
     }

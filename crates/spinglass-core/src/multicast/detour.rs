@@ -1,0 +1,72 @@
+//! Routes a stream around a forwarder that has stalled.
+//!
+//! ```text
+//!  parent ──▶ forwarder ──▶ a, b, c        parent ──▶ forwarder        as a leaf
+//!                                                 └─▶ a ──▶ b, c       as its substitute
+//! ```
+//!
+//! The parent alone decides, and the frame of each packet names its receiver's [`Role`]. So members
+//! need not agree on anything, and the parent sends only one more copy.
+
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::{Cx, Multicast};
+use crate::interest::rating::PacketKey;
+use crate::wire::frame::Role;
+use crate::wire::outbox::Content;
+
+impl Multicast {
+    /// The members that could forward a packet in place of a child, if that has stalled.
+    fn candidates(
+        &self,
+        child: SocketAddr,
+        packet: &PacketKey,
+        cx: &mut Cx<'_>,
+    ) -> Vec<SocketAddr> {
+        match cx.paths.windows().is_some_and(|windows| windows.needs_substitute(child, cx.now)) {
+            true => cx.members.children_of(child, packet, self.config.tree_shape()),
+            false => Vec::new(),
+        }
+    }
+
+    /// The one of them that does.
+    pub(super) fn substitute(
+        &self,
+        child: SocketAddr,
+        packet: &PacketKey,
+        cx: &mut Cx<'_>,
+    ) -> Option<SocketAddr> {
+        let (candidates, windows) = (self.candidates(child, packet, cx), cx.paths.windows()?);
+        candidates.into_iter().find(|it| windows.may_substitute(*it, cx.now))
+    }
+
+    /// Removes the stalled forwarders from a packet's `children`. Returns them and their
+    /// substitutes.
+    pub(crate) fn take_detours(
+        &self,
+        children: &mut Vec<SocketAddr>,
+        packet: &PacketKey,
+        cx: &mut Cx<'_>,
+    ) -> Vec<(SocketAddr, Role)> {
+        let mut detours = Vec::new();
+        children.retain(|child| {
+            let Some(substitute) = self.substitute(*child, packet, cx) else {
+                self.probe_candidates(*child, packet, cx);
+                return true;
+            };
+            detours.extend([(substitute, Role::Substitute), (*child, Role::Leaf)]);
+            false
+        });
+        detours
+    }
+
+    /// Asks new candidates for an acknowledgment, which shows that they run and know the roles.
+    fn probe_candidates(&self, child: SocketAddr, packet: &PacketKey, cx: &mut Cx<'_>) {
+        for candidate in self.candidates(child, packet, cx) {
+            if cx.paths.windows().is_some_and(|windows| windows.is_unasked(candidate)) {
+                cx.outbox.later(candidate, Content::AckRequest);
+            }
+        }
+    }
+}

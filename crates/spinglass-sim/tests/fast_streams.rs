@@ -1,0 +1,135 @@
+//! A stream at full speed stays steady, also while members that forward it sleep.
+
+use std::time::Duration;
+
+use spinglass_core::{Config, Event, Instant, Start, TopicId};
+use spinglass_sim::{Machine, Network, Observer, Setup, World};
+
+/// Two of them forward to eight others each.
+const MEMBERS: usize = 25;
+const SPEED: f64 = 0.05;
+const TICK: Duration = Duration::from_millis(1);
+
+/// The messages of each member, and its gaps.
+#[derive(Default)]
+struct Received([(u64, u64); MEMBERS]);
+
+impl Observer for Received {
+    fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
+        self.0[member].0 += u64::from(matches!(event, Event::Message(_)));
+        self.0[member].1 += u64::from(matches!(event, Event::Gap(_)));
+    }
+}
+
+struct Group {
+    world: World,
+    topic: TopicId,
+    subscribers: usize,
+    received: Received,
+    sent: u64,
+}
+
+/// The counts of a period, at the members that are healthy.
+#[derive(Debug)]
+struct Period {
+    messages: u64,
+    /// The most messages by which one of them was behind.
+    lag: u64,
+    /// Repairs and duplicates, on average.
+    repairs: u64,
+}
+
+impl Group {
+    /// Each receiver has a slow processor of its own. If not all subscribe, they take turns at
+    /// forwarding.
+    fn new(seed: u64, subscribers: usize) -> Self {
+        let mut setup = Setup::new(MEMBERS, Config::lan(), seed);
+        setup.config.fixed_pace = false;
+        // A switch keeps a burst in order.
+        let network = Network { delay_max: Network::default().delay_min, ..Network::default() };
+        let mut world = World::new(setup, network);
+        world.set_socket_bytes(4 << 20);
+        let topic = world.topic("fast");
+        (0..subscribers).for_each(|member| world.subscribe(member, topic, Start::Live));
+        let mut received = Received::default();
+        world.run(Duration::from_secs(3), &mut received);
+        for member in 1..MEMBERS {
+            world.share_machine([member], Machine { speed: SPEED, ..Machine::new(1) });
+        }
+        Self { world, topic, subscribers, received, sent: 0 }
+    }
+
+    fn healthy(&self, disturbed: &[usize]) -> Vec<usize> {
+        (1..self.subscribers).filter(|member| !disturbed.contains(member)).collect()
+    }
+
+    /// Publishes as fast as possible for two seconds.
+    fn publish(&mut self, disturbed: &[usize]) -> Period {
+        let healthy = self.healthy(disturbed);
+        let repairs = |world: &World| -> u64 {
+            let stats = healthy.iter().map(|member| world.stats(*member));
+            stats.map(|it| it.repairs_received + it.repairs_surplus + it.spread_surplus).sum()
+        };
+        let (sent, repaired, mut lag) = (self.sent, repairs(&self.world), 0);
+        for _ in 0..2_000 {
+            while self.world.publish(0, self.topic, vec![7; 1_000], &mut self.received).is_ok() {
+                self.sent += 1;
+            }
+            self.world.run(TICK, &mut self.received);
+            lag = healthy.iter().map(|it| self.sent - self.received.0[*it].0).fold(lag, u64::max);
+        }
+        let repairs = (repairs(&self.world) - repaired) / healthy.len() as u64;
+        Period { messages: self.sent - sent, lag, repairs }
+    }
+}
+
+#[test]
+fn an_eager_publisher_stays_a_few_bursts_ahead_of_its_subscribers() {
+    for seed in spinglass_testbed::seeds(0..1) {
+        let mut group = Group::new(seed, MEMBERS);
+        let periods = [group.publish(&[]), group.publish(&[])];
+        assert!(periods[1].messages > 5_000, "seed {seed}: {periods:?}");
+        let is_steady = |it: &Period| it.lag < 1_000 && it.repairs < it.messages / 20;
+        assert!(periods.iter().all(is_steady), "seed {seed}: {periods:?}");
+    }
+}
+
+fn sleep(world: &mut World, member: usize) {
+    world.set_sleep(member, 800_000);
+}
+
+/// Disturbs the `count` members that have forwarded most. The first period after that still needs
+/// repairs, of what they had not forwarded.
+fn assert_steady(subscribers: usize, count: usize, disturb: fn(&mut World, usize)) {
+    for seed in spinglass_testbed::seeds(0..1) {
+        let mut group = Group::new(seed, subscribers);
+        let [_, calm] = [group.publish(&[]), group.publish(&[])];
+        let mut members = group.healthy(&[]);
+        members.sort_by_key(|member| group.world.stats(*member).packets_forwarded);
+        let disturbed = members.split_off(members.len() - count);
+        disturbed.iter().for_each(|member| disturb(&mut group.world, *member));
+        let [first, later] = [group.publish(&disturbed), group.publish(&disturbed)];
+        let context = format!("seed {seed}: {calm:?}, then {first:?} and {later:?}");
+        assert!(later.messages > calm.messages * 3 / 4, "{context}");
+        assert!(later.repairs < later.messages / 20, "{context}");
+        group.world.run(Duration::from_secs(2), &mut group.received);
+        for member in group.healthy(&disturbed) {
+            assert_eq!(group.received.0[member], (group.sent, 0), "{context}");
+        }
+    }
+}
+
+#[test]
+fn a_fast_stream_is_routed_around_forwarders_that_sleep() {
+    assert_steady(MEMBERS, MEMBERS / 4, sleep);
+}
+
+#[test]
+fn a_fast_stream_is_routed_around_sleepers_that_take_turns_at_forwarding() {
+    assert_steady(MEMBERS - 1, MEMBERS / 4, sleep);
+}
+
+#[test]
+fn a_fast_stream_is_routed_around_a_slow_forwarder() {
+    assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED / 2.0));
+}
