@@ -16,7 +16,11 @@ pub const STATE_BYTES_MAX: usize = 256 << 20;
 /// A snapshot of this size needs no thread, and its transfers are not counted.
 pub(super) const SMALL_BYTES: usize = 64 << 10;
 /// Snapshots retained for other members. A member that asks later gets a newer one.
-const MADE_MAX: usize = 2;
+const MADE_MIN: usize = 2;
+/// More are retained within these bounds. On a long path, a joiner repeats its request several
+/// times before it can fetch the first snapshot, and each request makes another one.
+const MADE_MAX: usize = 32;
+const MADE_BYTES_MAX: usize = 8 << 20;
 /// Maximum concurrent outgoing transfers, apart from small ones. Further members retry.
 pub(super) const SENT_MAX: usize = 8;
 /// A transfer fails after this long without progress.
@@ -58,8 +62,14 @@ impl AsRef<[u8]> for Transfer {
 
 impl Snapshots {
     pub(super) fn keep(&mut self, EncodedSnapshot(name, state): EncodedSnapshot) -> StateName {
-        self.made.truncate(MADE_MAX - 1);
+        self.made.retain(|(other, _)| *other != name);
         self.made.push_front((name, state));
+        let mut bytes = 0;
+        let fitting = self.made.iter().take_while(|(_, state)| {
+            bytes += state.len();
+            bytes <= MADE_BYTES_MAX
+        });
+        self.made.truncate(fitting.count().clamp(MADE_MIN, MADE_MAX));
         name
     }
 
@@ -91,6 +101,17 @@ pub(super) const fn core_id(life: Life) -> spinglass_core::MemberId {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn offered_snapshots_outlast_later_ones_within_bounds() {
+        for (bytes, retained) in [(1, 32), (2 << 20, 3), (5 << 20, 2)] {
+            let (mut made, state) = (Snapshots::default(), vec![7; bytes]);
+            let keep = |at| made.keep(EncodedSnapshot::new(Position(at), &state).unwrap());
+            let names: Vec<_> = (0..=retained).map(keep).collect();
+            assert!(made.serve(names[0].root).is_none(), "{bytes} bytes");
+            assert!(names[1..].iter().all(|it| made.serve(it.root).is_some()), "{bytes} bytes");
+        }
+    }
 
     #[test]
     fn large_transfers_are_bounded_until_they_end() {
