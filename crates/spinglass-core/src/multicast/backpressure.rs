@@ -311,7 +311,7 @@ impl Multicast {
     }
 
     /// Notes that a missing packet has come. If it has taken long over a link, the stream's other
-    /// missing packets may take as long.
+    /// missing packets may take as long. Neighbours probably lack it too, and ask seldom by now.
     pub(super) fn on_hole_filled(&mut self, id: StreamId, hole: &Hole, cx: &Cx<'_>) {
         let is_late =
             cx.now.since(hole.since) >= self.config.round * self.config.give_up_rounds_min.into();
@@ -320,6 +320,7 @@ impl Multicast {
             && let Some(stream) = self.streams.peek_mut(&id)
         {
             stream.upstream.late_until = self.round.saturating_add(KEPT_GIVE_UP_ROUNDS);
+            stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         }
     }
 
@@ -382,12 +383,13 @@ impl Multicast {
             let upstream = stream.upstream;
             let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
             let is_late = round < upstream.late_until && !upstream.has_dropped(round);
-            // The representatives' requests to another region back off by now.
+            // The requests to another region back off by now. They may be those of another
+            // representative, also if this member is one.
             let is_overdue = |hole: &Hole| round.saturating_sub(hole.since_round) > overdue_rounds;
             let is_delegated = self.config.solicit_on_arrival
                 && stream.holes().values().next().is_some_and(is_overdue)
                 && is_beyond_link(stream.id.sender, cx)
-                && !cx.members.is_representative();
+                && !(cx.members.is_representative() && cx.members.is_near(stream.id.sender));
             if is_queued || is_late || is_delegated || upstream.delays(round) || stream.backs_off()
             {
                 // Its repairs take longer, too.

@@ -117,6 +117,19 @@ fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
     assert_transport_holds([523, 1185]);
 }
 
+/// A region behind a full link gets gaps if a representative gives a packet up early, or if the
+/// neighbour that has fetched it late releases it early.
+#[test]
+fn a_region_shares_the_packets_that_it_gets_late() {
+    assert_transport_holds([2049]);
+}
+
+/// At 700 ms, its joiner's repeated requests make three snapshots before it can fetch the first.
+#[test]
+fn a_distant_member_joins_a_busy_ordered_topic() {
+    assert_transport_holds([2164]);
+}
+
 fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
     let options = Options { is_logged: false, is_thorough: true };
     for report in for_each(seeds.into_iter(), |seed| run::run(seed, options)) {
