@@ -30,15 +30,14 @@ impl Multicast {
         }
     }
 
-    /// The one of them that does.
+    /// The member that forwards a packet in place of a child, if any.
     pub(super) fn substitute(
         &self,
         child: SocketAddr,
         packet: &PacketKey,
         cx: &mut Cx<'_>,
     ) -> Option<SocketAddr> {
-        let (candidates, windows) = (self.candidates(child, packet, cx), cx.paths.windows()?);
-        candidates.into_iter().find(|it| windows.may_substitute(*it, cx.now))
+        choose(&self.candidates(child, packet, cx), cx)
     }
 
     /// Removes the stalled forwarders from a packet's `children`. Returns them and their
@@ -51,8 +50,9 @@ impl Multicast {
     ) -> Vec<(SocketAddr, Role)> {
         let mut detours = Vec::new();
         children.retain(|child| {
-            let Some(substitute) = self.substitute(*child, packet, cx) else {
-                self.probe_candidates(*child, packet, cx);
+            let candidates = self.candidates(*child, packet, cx);
+            let Some(substitute) = choose(&candidates, cx) else {
+                probe(&candidates, cx);
                 return true;
             };
             detours.extend([(substitute, Role::Substitute), (*child, Role::Leaf)]);
@@ -60,13 +60,18 @@ impl Multicast {
         });
         detours
     }
+}
 
-    /// Asks new candidates for an acknowledgment, which shows that they run and know the roles.
-    fn probe_candidates(&self, child: SocketAddr, packet: &PacketKey, cx: &mut Cx<'_>) {
-        for candidate in self.candidates(child, packet, cx) {
-            if cx.paths.windows().is_some_and(|windows| windows.is_unasked(candidate)) {
-                cx.outbox.later(candidate, Content::AckRequest);
-            }
+fn choose(candidates: &[SocketAddr], cx: &Cx<'_>) -> Option<SocketAddr> {
+    let windows = cx.paths.windows()?;
+    candidates.iter().copied().find(|it| windows.may_substitute(*it, cx.now))
+}
+
+/// Asks new candidates for an acknowledgment, which shows that they run and know the roles.
+fn probe(candidates: &[SocketAddr], cx: &mut Cx<'_>) {
+    for candidate in candidates {
+        if cx.paths.windows().is_some_and(|windows| windows.is_unasked(*candidate)) {
+            cx.outbox.later(*candidate, Content::AckRequest);
         }
     }
 }

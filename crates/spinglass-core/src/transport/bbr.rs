@@ -212,7 +212,7 @@ impl Bbr {
 
     /// The bandwidth-delay product.
     fn product(&self) -> u64 {
-        bytes_in(self.min_rtt.unwrap_or_default(), self.bandwidth())
+        bytes_in(self.min_rtt(), self.bandwidth())
     }
 
     /// The window that the measured rate and round trip justify.
@@ -302,7 +302,7 @@ impl Bbr {
         self.rounds_in_phase = self.rounds_in_phase.saturating_add(1);
         let is_lossy = self.has_congestion_loss() && !round.is_void;
         self.end_loss_sample(round.is_void);
-        let min_rtt = self.min_rtt.unwrap_or_default();
+        let min_rtt = self.min_rtt();
         let has_long_queue = round.min_rtt > 2 * (min_rtt + ACK_ALLOWANCE);
         let is_queued = core::mem::replace(&mut self.had_long_queue, has_long_queue)
             && has_long_queue
@@ -387,7 +387,7 @@ impl Bbr {
 
     /// Whether loss says nothing about capacity. A path that has been full must also have no queue.
     fn ignores_loss(&self) -> bool {
-        let queue = self.smoothed_rtt.saturating_sub(self.min_rtt.unwrap_or_default());
+        let queue = self.smoothed_rtt.saturating_sub(self.min_rtt());
         // The test tolerates twice the loss on a short path, which would hide a policer.
         let is_clear = queue <= RTT_WITHOUT_QUEUE && self.latest_rtt > RTT_WITHOUT_QUEUE;
         self.is_loss_random && (self.phase == Phase::Startup || is_clear)
