@@ -77,6 +77,7 @@ pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Committed};
 pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
 pub use self::witness::Witness;
+use crate::env::Instant;
 
 /// The number of members that found a group together, when it does not exist yet.
 ///
@@ -208,6 +209,8 @@ pub struct OrderedStatus {
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
     pub(crate) generation: Generation,
+    /// When a leader was last seen, while this member has no view. A change wakes nobody.
+    pub(crate) leader_seen: Option<Instant>,
 }
 
 /// A member of an ordered group: cheap to clone. The member leaves the group when all clones are

@@ -61,6 +61,11 @@ impl Registry {
         self.lock().get(&topic).is_some_and(|membership| membership.now.is_some())
     }
 
+    /// When the node last saw the leader of a group that has not admitted it yet.
+    pub(crate) fn leader_seen(&self, topic: TopicId) -> Option<env::Instant> {
+        self.lock().get(&topic)?.now.as_ref()?.1.borrow().leader_seen
+    }
+
     /// Has the node leave a group of which it is a witness, and waits until it has.
     pub(crate) async fn stop_witnessing(&self, topic: TopicId) {
         self.leave_where(|id, membership| id == topic && membership.is_witness).await;

@@ -50,6 +50,9 @@ const LEAVE_TIME: Duration = Duration::from_secs(2);
 const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 /// Round trips that either time has at least: the request, the view's commit, and one repair.
 const LEAVE_ROUND_TRIPS: u32 = 4;
+/// Round trips for which a keeper also waits in a paused group: two elections. Its vote may be all
+/// that the others need, and without it they would stay paused.
+const ELECTION_ROUND_TRIPS: u32 = 8;
 
 /// Topics of single members that are remembered. When full, all are forgotten.
 const ADDRESSEES_MAX: usize = 1_024;
@@ -167,6 +170,8 @@ pub(super) struct Task {
     alarm_at: Option<Duration>,
     /// When this member began to leave.
     leaving: Option<Duration>,
+    /// The start of the group's pause, while it is paused.
+    paused_at: Duration,
     is_stopped: bool,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
@@ -220,6 +225,7 @@ impl Task {
             alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
             leaving: None,
+            paused_at: Duration::ZERO,
             is_stopped: false,
             was_paused: false,
             registry,
@@ -286,8 +292,14 @@ impl Task {
         // follows the one with the last of them.
         let views = [protocol.latest(), protocol.delivered()];
         let is_keeper = views.iter().any(|it| it.is_keeper(protocol.own()) && it.members.len() > 1);
-        let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
-        Some(since + time.max(protocol.round_trips().longest() * LEAVE_ROUND_TRIPS))
+        let rtt = protocol.round_trips().longest();
+        let election = (self.paused_at + rtt * ELECTION_ROUND_TRIPS).saturating_sub(since);
+        let time = match (is_keeper, protocol.is_paused()) {
+            (true, true) => election.clamp(LEAVE_TIME, KEEPER_LEAVE_TIME),
+            (true, false) => KEEPER_LEAVE_TIME,
+            (false, _) => LEAVE_TIME,
+        };
+        Some(since + time.max(rtt * LEAVE_ROUND_TRIPS))
     }
 
     // --- waiting
@@ -351,6 +363,9 @@ impl Task {
     /// Does all that waits. Returns whether the member is still in the group, or wants to be.
     fn turn(&mut self) -> bool {
         let now = self.now();
+        if !self.engine.member().protocol().is_paused() {
+            self.paused_at = now;
+        }
         if !self.receive(now) || self.leaves_at().is_some_and(|until| until <= now) {
             return false;
         }
@@ -720,6 +735,8 @@ impl Task {
         self.status.send_if_modified(|status| {
             // Each message changes the position, so nobody is woken by that alone.
             status.position = self.position;
+            let leader_seen = self.engine.leader_seen.filter(|_| status.view.members.is_empty());
+            status.leader_seen = leader_seen.map(|at| self.start + at);
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
             known != now

@@ -2,19 +2,20 @@
 //! so that two agents never found one at the same time.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::{Mutex, oneshot, watch};
 
 use super::{Locked, Shared, Store, StoreError};
-use crate::env::{self, sleep, timeout};
+use crate::env::{self, Instant, sleep, timeout};
 use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError, OrderedStatus};
 use crate::pubsub::group::Group;
 
 /// Begins the store's keys for ordered topics. The value is the agent that founded the group.
 const KEYS: &str = "&order/";
-/// The time in which a group must take a new member in. Else all its members are gone.
+/// A group counts as abandoned if it neither admits a member nor shows a leader for this time.
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
 /// Round trips that are added to it: for the subscriptions, the request, the view and the state.
 const JOIN_ROUND_TRIPS: u32 = 4;
@@ -84,7 +85,9 @@ impl Store {
                 return Ok(group);
             };
             let limit = self.join_timeout().await;
-            if let Some(group) = timeout(limit, self.join_or_follow(topic)).await {
+            let leader_seen = || topic.shared().registry.leader_seen(topic.topic());
+            let join = self.join_or_follow(topic);
+            if let Some(group) = unless_abandoned(limit, leader_seen, join).await {
                 return Ok(Arc::new(group?));
             }
             tracing::debug!(topic = topic.name(), "no member of the ordered topic answers");
@@ -161,6 +164,23 @@ impl Store {
     }
 }
 
+/// Waits for a `join` until no leader has been seen for the time `limit`. A join takes several
+/// round trips, which a queue can stretch to any length; but a leader without a quorum steps down.
+async fn unless_abandoned<T>(
+    limit: Duration,
+    leader_seen: impl Fn() -> Option<Instant>,
+    join: impl Future<Output = T>,
+) -> Option<T> {
+    let (mut join, mut left) = (pin!(join), limit);
+    while !left.is_zero() {
+        if let Some(joined) = timeout(left, &mut join).await {
+            return Some(joined);
+        }
+        left = limit.saturating_sub(leader_seen()?.elapsed());
+    }
+    None
+}
+
 /// Keeps a group until those that have waited for it have joined: agents beside its founder, or a
 /// caller that has timed out. If it ended at once, they would wait anew, and could lose every time.
 async fn stay_for_others(_group: Arc<Ordered>, join_timeout: Duration) {
@@ -180,7 +200,9 @@ async fn keep_in_group(
             Some(store) => store.join_timeout().await,
             None => return,
         };
-        match timeout(limit, status.wait_for(is_inside)).await.map(|it| it.is_ok()) {
+        let watched = status.clone();
+        let rejoin = async { status.wait_for(is_inside).await.is_ok() };
+        match unless_abandoned(limit, || watched.borrow().leader_seen, rejoin).await {
             Some(true) => continue,
             Some(false) => return,
             None => (),

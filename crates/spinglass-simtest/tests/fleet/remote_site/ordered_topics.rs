@@ -1,4 +1,4 @@
-//! The founder of an ordered topic is cut off for so long that its group drops it.
+//! An ordered topic stays one group through outages, long queues and departures.
 
 use std::time::Duration;
 
@@ -7,6 +7,7 @@ use spinglass::env::{sleep, timeout};
 use spinglass::{OrderedEvent, VotingRole};
 
 use super::{REMOTE, SEED, simulation, start};
+use crate::dice;
 
 const S: Duration = Duration::from_secs(1);
 const CUT: Duration = Duration::from_secs(40);
@@ -50,5 +51,59 @@ fn it_returns_to_its_group_before_that_counts_as_abandoned() {
         });
         println!("seed {seed}: in a group of {members} after {took:?}");
         assert!(members == 3 && took < 10 * S, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_slow_join_does_not_found_a_second_group() {
+    for seed in spinglass_testbed::seeds(0..4) {
+        let (simulation, link) = simulation(seed, 3, Duration::from_millis(20));
+        let (members, revisions) = simulation.block_on(async move {
+            drop(start(SEED, Some(VotingRole::Auto), async |_| sleep(1_000 * S).await));
+            drop(start(REMOTE, Some(VotingRole::Client), async |store| {
+                sleep(10 * S).await;
+                let _group = store.ordered("trades").await.unwrap();
+                sleep(1_000 * S).await;
+            }));
+            let joiner = start(2, Some(VotingRole::Auto), async move |store| {
+                sleep(30 * S).await;
+                let revision = async || store.get("&order/trades").await.unwrap().unwrap().revision;
+                let before = revision().await;
+                link.upload_delay.set(2 * S);
+                let group = timeout(60 * S, store.ordered("trades")).await.unwrap().unwrap();
+                timeout(60 * S, group.publish("trade")).await.unwrap().unwrap();
+                (group.status().view.members.len(), [before, revision().await])
+            });
+            joiner.await.unwrap()
+        });
+        assert_eq!((members, revisions[1]), (2, revisions[0]), "seed {seed}");
+    }
+}
+
+/// Each leader that leaves causes an election, which at this distance pauses the group.
+#[test]
+fn keepers_that_leave_together_let_the_last_member_keep_its_group() {
+    for seed in spinglass_testbed::seeds(0..8) {
+        let (simulation, _) = simulation(seed, 4, Duration::from_millis(700));
+        let positions = simulation.block_on(async move {
+            for machine in 1..4 {
+                drop(start(machine, Some(VotingRole::Auto), async |store| {
+                    sleep(10 * S).await;
+                    let group = store.ordered("trades").await.unwrap();
+                    sleep(60 * S - time() + dice::seconds(0.01, 2.0)).await;
+                    drop(group);
+                    sleep(1_000 * S).await;
+                }));
+            }
+            let last = start(REMOTE, Some(VotingRole::Auto), async |store| {
+                sleep(30 * S).await;
+                let group = store.ordered("trades").await.unwrap();
+                let first = group.publish("first").await.unwrap();
+                sleep(90 * S - time()).await;
+                (first, timeout(20 * S, group.publish("second")).await)
+            });
+            last.await.unwrap()
+        });
+        assert!(matches!(positions, (first, Some(Ok(second))) if second > first), "seed {seed}");
     }
 }

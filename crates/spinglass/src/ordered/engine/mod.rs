@@ -78,6 +78,8 @@ pub(super) struct Engine {
     passed: Roster,
     /// Whether another group of this topic was seen since this one last worked.
     has_rival: bool,
+    /// When a leader's entries or heartbeat last arrived, whether or not this member follows it.
+    pub(super) leader_seen: Option<Duration>,
     gate: Option<Arc<dyn Gate>>,
     fetches: VecDeque<Fetch>,
     controls: VecDeque<(To, ControlMessage)>,
@@ -166,6 +168,7 @@ impl Engine {
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
+            leader_seen: None,
             gate: None,
             fetches: VecDeque::new(),
             controls: VecDeque::new(),
@@ -377,6 +380,9 @@ impl Engine {
             Some(ControlMessage::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
             {
+                if matches!(message.body, Body::Append(_)) && right.is_none_or(|it| it.keeps) {
+                    self.leader_seen = Some(now);
+                }
                 self.input(now, Input::Message { from: life, message, signature });
             }
             Some(ControlMessage::Lacks(sender, packets)) => {
