@@ -191,16 +191,3 @@ fn a_single_receiver_gets_what_it_can_take_up_to_a_configured_rate() {
     let (rates, _) = eager(2, 0.3, config);
     assert!(rates.iter().all(|rate| (20..=30).contains(rate)), "{rates:?}");
 }
-
-/// A path that takes this for a full link stays far below the stream's rate, and drops packets.
-#[test]
-fn busy_hosts_and_random_loss_cause_no_gaps() {
-    let network = Conditions { loss: 0.2, ..Conditions::default() };
-    crate::seeds::each(spinglass_testbed::seeds(1..3), |seed| {
-        let (members, beside) = (32, Beside::Nothing);
-        let parameters =
-            Parameters { members, speed: 0.01, network, seconds: 20, beside, seed, ..small() };
-        let found = run(&parameters, &mut |_| ()).runs.remove(0);
-        assert!(found.gaps + found.untold == 0 && found.rate > 400_000.0, "{seed}: {found:?}");
-    });
-}

@@ -39,9 +39,6 @@ const TRIES_ALONE: u16 = 2;
 /// The time between two full requests for packets of a busy stream. The answers to a whole round's
 /// requests would overflow the socket that has just lost them.
 const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
-/// Each timeout examines all holes, so one timeout for each would take quadratic time. Timeouts are
-/// therefore coalesced, by this time for each hole of a stream that backs off anyway.
-const SLACK_PER_HOLE: Duration = Duration::from_micros(4);
 
 impl Multicast {
     /// Whether a packet is known to exist, but has not arrived.
@@ -100,16 +97,13 @@ impl Multicast {
         }
         // A stream that is too fast for its path must not use up the budget of the others.
         streams.sort_by_key(|stream| stream.upstream.drops(self.round));
-        let backlog = streams.iter().filter(|it| it.backs_off()).map(|it| it.holes().len());
-        let slack = SLACK_PER_HOLE * u32::try_from(backlog.sum::<usize>()).unwrap_or(u32::MAX);
-        let earliest = cx.now + slack.min(self.config.round);
         let ids: Vec<StreamId> = streams.iter().map(|stream| stream.id).collect();
         for id in ids {
             let due = self.solicit_holes(id, cx);
             next = [next, due].into_iter().flatten().min();
         }
         if let Some(next) = next {
-            cx.timers.set_earlier(Timer::Solicit, next.max(earliest));
+            cx.timers.set_earlier(Timer::Solicit, next);
         }
     }
 

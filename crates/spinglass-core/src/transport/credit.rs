@@ -247,8 +247,6 @@ impl Credit {
 pub(super) struct CommonLoss {
     pub(super) macroflow: Macroflow,
     pub(super) overload: LinkOverload,
-    /// Whether most paths with data miss answers, the local ones included, as of the last round.
-    pub(super) most_miss_answers: bool,
     acknowledged: u64,
     delivered: u64,
     /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.

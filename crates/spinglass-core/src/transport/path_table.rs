@@ -17,7 +17,7 @@ use core::time::Duration;
 use super::credit::Class;
 use super::direct_queue::Traffic;
 use super::frames::Answer;
-use super::rtt::{RTT_INITIAL, RTT_MAX, RTT_WITHOUT_QUEUE, Rtt};
+use super::rtt::{RTT_MAX, RTT_WITHOUT_QUEUE, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
@@ -38,10 +38,8 @@ const SETTLED_SAMPLES: u8 = 8;
 /// A queue that delays answers by more than this is long. It counts for so long after a sample.
 const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
-/// If so many paths are measured and none has a queue, the unmeasured ones probably have none. But
-/// a newcomer's neighbours answer first, so distant members get this time: a first probe timeout.
+/// If so many paths are measured and none has a queue, the unmeasured ones probably have none.
 const REPRESENTATIVE_PATHS: usize = 4;
-const REPRESENTATIVE_AFTER: Duration = RTT_INITIAL.saturating_mul(3);
 /// The probes over which their loss is averaged.
 const LOSS_PROBES: u32 = 32;
 /// Round trips differ by this much because of the scheduler alone.
@@ -65,7 +63,6 @@ struct Paths {
     usual: Duration,
     longest: Duration,
     has_long_queue: bool,
-    first_round: Option<Instant>,
     /// The number of requested probes so far.
     requested: u64,
     windows: Option<Box<Windows>>,
@@ -290,9 +287,7 @@ impl PathTable {
         let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
         all.sort_unstable();
         paths.median = all.get(all.len() / 2).copied();
-        let age = now.since(*paths.first_round.get_or_insert(now));
-        let is_representative = all.len() >= REPRESENTATIVE_PATHS && age >= REPRESENTATIVE_AFTER;
-        if is_representative && all.last() <= Some(&RTT_WITHOUT_QUEUE) {
+        if all.len() >= REPRESENTATIVE_PATHS && all.last() <= Some(&RTT_WITHOUT_QUEUE) {
             paths.windows.iter_mut().for_each(|windows| windows.on_no_queues());
         }
         paths.usual = all.get(all.len().saturating_sub(1) * 7 / 8).copied().unwrap_or_default();
@@ -442,7 +437,6 @@ impl Record {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::transport::Sent;
     use crate::wire::outbox::Outbox;
 
     const MS: fn(u64) -> Duration = Duration::from_millis;
@@ -572,30 +566,5 @@ mod tests {
         table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));
         table.on_round(false, false, 2, now);
         assert!(table.0.is_none());
-    }
-
-    #[test]
-    fn answers_from_the_own_site_do_not_open_the_windows_to_other_sites() {
-        let first_window = |has_distant_member| {
-            let mut member = Member::new();
-            member.table.open_windows(1200).allowance(address(0), member.now);
-            for round in 0..20 {
-                (1..5).for_each(|port| _ = member.repair(port, MS(1)));
-                member.table.on_round(true, false, 32, member.now);
-                member.now = member.now + MS(100);
-                if round == 0 && has_distant_member {
-                    member.repair(5, MS(700));
-                }
-            }
-            let (windows, now) = (member.table.open_windows(1200), member.now);
-            let datagram = Sent { bytes: 1200, stream: None, has_waited: false };
-            let mut datagrams = 0;
-            while windows.admits(address(6), 0, now) {
-                windows.on_sent(address(6), datagram, now);
-                datagrams += 1;
-            }
-            datagrams
-        };
-        assert_eq!([false, true].map(first_window), [8, 4]);
     }
 }

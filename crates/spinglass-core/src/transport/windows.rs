@@ -175,9 +175,6 @@ impl Windows {
         } else if self.common.is_of_link() {
             self.narrow_until = now + CONGESTION_TTL;
         }
-        let measured = self.windows.values().filter(|it| it.has_data() && it.has_answered());
-        self.common.most_miss_answers =
-            2 * measured.clone().filter(|it| it.misses_answers()).count() > measured.count();
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
@@ -616,13 +613,21 @@ impl Windows {
     /// would still forward, and its children would get each packet twice.
     pub(crate) fn needs_substitute(&self, to: SocketAddr, now: Instant) -> bool {
         let window = self.get(to).filter(|it| it.has_acks || !it.has_answered());
-        window.is_some_and(|it| it.was_slow(now) || it.has_stalled(now))
+        window.is_some_and(|it| it.was_slow(now) || self.has_stalled(it, now))
     }
 
     /// Whether a member can be a substitute. It may be slow: any is at first, while its windows
     /// grow, and each change of the substitute needs repairs.
     pub(crate) fn may_substitute(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| it.has_acks && !it.has_stalled(now))
+        self.get(to).is_some_and(|it| it.has_acks && !self.has_stalled(it, now))
+    }
+
+    fn has_stalled(&self, window: &Window, now: Instant) -> bool {
+        let most_miss_answers = || {
+            let measured = self.windows.values().filter(|it| it.has_data() && it.has_answered());
+            2 * measured.clone().filter(|it| it.misses_answers()).count() > measured.count()
+        };
+        window.has_stalled(most_miss_answers, now)
     }
 
     pub(crate) fn is_unasked(&self, to: SocketAddr) -> bool {

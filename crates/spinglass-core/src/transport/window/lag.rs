@@ -9,7 +9,6 @@ use core::time::Duration;
 use super::Window;
 use crate::time::Instant;
 use crate::transport::flight::Sample;
-use crate::transport::rtt::RTT_INITIAL;
 
 /// The queueing delay from which a receiver lags.
 const LAG_TIME: Duration = Duration::from_millis(10);
@@ -46,9 +45,7 @@ impl Window {
     /// repairs serve its children well enough; and on a narrow link, a queue is no sign of a pause.
     fn is_stall(&self, wait: Duration) -> bool {
         let has_backlog = self.is_far_ahead() || self.credit.is_local && !self.queue.is_empty();
-        let unmeasured = if self.credit.is_local { Duration::ZERO } else { RTT_INITIAL };
-        let rtt = self.bbr.smoothed_rtt().or(self.latest_rtt).unwrap_or(unmeasured);
-        has_backlog && wait > 2 * rtt + STALL_TIME
+        has_backlog && wait > 2 * self.bbr.smoothed_rtt().unwrap_or_default() + STALL_TIME
     }
 
     /// Takes an acknowledgment. Loss does not make one late, so that shows a pause for certain. A
@@ -68,34 +65,17 @@ impl Window {
         now < self.slow_until
     }
 
-    /// Whether the receiver was paused lately, or probably is now.
-    pub(in crate::transport) fn has_stalled(&self, now: Instant) -> bool {
+    /// Whether the receiver was paused lately, or probably is now. A new path does not know its
+    /// loss yet, so it also goes by whether `most_miss_answers`.
+    pub(in crate::transport) fn has_stalled(
+        &self,
+        most_miss_answers: impl Fn() -> bool,
+        now: Instant,
+    ) -> bool {
         let is_overdue = |since: Instant| self.is_stall(now.since(since.max(self.last_ack())));
         now < self.stalled_until
             || self.flight.waiting_since().is_some_and(is_overdue)
                 && !self.does_loss_explain_retries()
-                && !self.most_miss_answers
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::transport::credit::CommonLoss;
-    use crate::transport::{Answer, Sent};
-
-    #[test]
-    fn the_first_round_trip_of_a_long_path_is_no_stall() {
-        let has_stalled = |is_local| {
-            let (start, mut common) = (Instant::START, CommonLoss::default());
-            let mut window = Window::new(1200, &common, start);
-            window.credit.is_local = is_local;
-            window.on_request(0, start);
-            window.on_sent(Sent { bytes: SLOW_BYTES, stream: None, has_waited: false }, start);
-            let now = start + Duration::from_millis(700);
-            window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
-            window.has_stalled(now)
-        };
-        assert_eq!([false, true].map(has_stalled), [false, true]);
+                && !most_miss_answers()
     }
 }

@@ -144,8 +144,6 @@ pub(super) struct Window {
     is_turn_of_gossip: bool,
     /// Whether this member's paths lost much, as of the last round.
     is_loss_common: bool,
-    /// Whether most of them missed answers. A new path does not know its own loss yet.
-    most_miss_answers: bool,
     /// The round trip of the last acknowledgment.
     latest_rtt: Option<Duration>,
     /// The time up to which the pacing rate is spent.
@@ -191,7 +189,6 @@ impl Window {
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
-            most_miss_answers: common.most_miss_answers,
             latest_rtt: None,
             paced_until: Instant::START,
             awaits_pacer: false,
@@ -557,7 +554,6 @@ impl Window {
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
-        self.most_miss_answers = common.most_miss_answers;
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }

@@ -56,7 +56,7 @@ impl Window {
 
     /// Whether acknowledgments are lost at random.
     pub(in crate::transport) const fn loses_acks(&self) -> bool {
-        self.is_loss_random && (self.misses_answers() || self.most_miss_answers)
+        self.is_loss_random && self.misses_answers()
     }
 
     /// Whether they are lost for any reason.
