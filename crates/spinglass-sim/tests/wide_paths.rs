@@ -80,7 +80,7 @@ fn p99(case: Case, seed: u64) -> u64 {
 }
 
 fn assert_p99_within(limit_ms: u64, case: Case) {
-    seeds::each(1..3, |seed| {
+    seeds::each(spinglass_testbed::seeds(1..3), |seed| {
         let p99 = p99(case, seed);
         println!("{case:?}, seed {seed}: p99 {p99} ms");
         assert!(p99 <= limit_ms, "{case:?}, seed {seed}: p99 {p99} ms");
@@ -131,7 +131,12 @@ fn members_behind_narrow_links_do_not_stall_the_others() {
 
 #[test]
 fn a_local_network_that_loses_half_of_its_datagrams_delivers_all_messages() {
-    assert_p99_within(1_500, Case { rtt_ms: 0.3, loss_percent: 50, ..BUSY });
+    // One run in five takes seconds if a path's rate follows its loss down.
+    seeds::each(spinglass_testbed::seeds(1..5), |seed| {
+        let p99 = p99(Case { rtt_ms: 0.3, loss_percent: 50, ..BUSY }, seed);
+        println!("seed {seed}: p99 {p99} ms");
+        assert!(p99 <= 1_500, "seed {seed}: p99 {p99} ms");
+    });
 }
 
 #[test]

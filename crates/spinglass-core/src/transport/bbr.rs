@@ -53,6 +53,9 @@ const LOSS_MARGIN: u64 = 4;
 const LITTLE_LOSS_PPM: u64 = 50_000;
 /// The datagrams from which a loss rate is computed.
 const LOSS_SAMPLE: u64 = 16;
+/// A policer stops dropping once a path sends no more than it delivers. A high loss that outlasts
+/// so many samples is not caused by the rate, which would otherwise follow it down to nothing.
+const FUTILE_SAMPLES: u8 = 3;
 /// The lowest rate is a datagram in this many round trips.
 const FLOOR_ROUND_TRIPS: u32 = 16;
 pub(super) const MILLION: u64 = 1_000_000;
@@ -119,6 +122,8 @@ pub(super) struct Bbr {
     /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
+    /// Loss samples in a row that pacing has not lowered: see [`FUTILE_SAMPLES`].
+    futile_samples: u8,
     /// Whether the overload test, which covers many rounds, finds the loss to be random.
     pub(super) is_loss_random: bool,
     had_long_queue: bool,
@@ -146,6 +151,7 @@ impl Bbr {
             window: WINDOW_INITIAL * datagram,
             loss_sample: (0, 0),
             loss_ppm: None,
+            futile_samples: 0,
             is_loss_random: false,
             had_long_queue: false,
             has_filled_path: false,
@@ -316,6 +322,10 @@ impl Bbr {
                 self.limit_bandwidth(round.rate.max(self.bandwidth() / 16));
                 self.enter(Phase::ProbeRtt(Duration::MAX, None), now);
             }
+            _ if self.futile_samples >= FUTILE_SAMPLES => {
+                self.futile_samples = 0;
+                self.enter(Phase::Startup, now);
+            }
             _ if is_lossy => {
                 self.limit_bandwidth(round.rate.max(self.bandwidth() / 2));
                 self.rate_before = self.bandwidth();
@@ -349,7 +359,7 @@ impl Bbr {
 
     fn on_startup_round(&mut self, round: &Round, now: Instant) {
         // A full path queues or drops. Without either, the data has only waited for credit.
-        let is_full = self.seems_full(round);
+        let is_full = self.seems_full(round) && !self.is_near_with_random_loss();
         let is_limited = round.is_path_limited && is_full && !self.is_prompt(round.min_rtt);
         if self.bandwidth() >= self.rate_before + self.rate_before / 4 || !is_limited {
             (self.rate_before, self.rounds_in_phase) = (self.bandwidth(), 0);
@@ -393,6 +403,12 @@ impl Bbr {
         self.is_loss_random && (self.phase == Phase::Startup || is_clear)
     }
 
+    /// Whether only a policer could be full, and the overload test has found none. Such a path may
+    /// lose more than a probe makes up for.
+    fn is_near_with_random_loss(&self) -> bool {
+        self.is_loss_random && self.smoothed_rtt <= RTT_WITHOUT_QUEUE
+    }
+
     fn has_much_loss(&self) -> bool {
         self.loss_ppm.is_some_and(|ppm| ppm >= LITTLE_LOSS_PPM)
     }
@@ -411,6 +427,10 @@ impl Bbr {
             self.loss_sample = (0, 0);
         } else if acknowledged >= LOSS_SAMPLE * self.datagram || self.has_congestion_loss() {
             let ppm = (lost.saturating_mul(MILLION) / acknowledged.max(1)).min(MILLION);
+            let is_futile = ppm > MILLION / RANDOM_LOSS_ONE_IN
+                && self.phase != Phase::Startup
+                && self.is_near_with_random_loss();
+            self.futile_samples = if is_futile { self.futile_samples.saturating_add(1) } else { 0 };
             self.loss_ppm = Some((7 * self.loss_ppm.unwrap_or(0) + ppm) / 8);
             self.loss_sample = (0, 0);
         }

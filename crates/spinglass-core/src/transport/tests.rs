@@ -291,3 +291,27 @@ fn redundant_gossip_yields_to_a_queue_that_loses_nothing() {
     };
     assert!(credit_after(2 * ROUND).is_gt() && credit_after(3 * ROUND).is_lt());
 }
+
+#[test]
+fn a_local_path_follows_a_policer_but_not_random_loss() {
+    const TICK: Duration = Duration::from_millis(1);
+    let (mut windows, mut now, mut rng) = (Windows::new(DATAGRAM), Instant::START, Prng::new(1));
+    let (to, bytes, mut received) = (address(1), DATAGRAM as u64, 0);
+    // The datagrams that leave in the last of three seconds, of 10,000 that are offered.
+    let mut sent = |arrives: &mut dyn FnMut(u32) -> bool| -> u32 {
+        let tick = |_| {
+            let mut count = 0;
+            while count < 10 && windows.admits(to, 0, now) {
+                windows.on_sent(to, Sent { bytes, stream: None, has_waited: true }, now);
+                received += bytes * u64::from(arrives(count));
+                count += 1;
+            }
+            acknowledge(&mut windows, received, TICK, &mut now);
+            count
+        };
+        (0..3_000).map(tick).collect::<Vec<_>>()[2_000..].iter().sum()
+    };
+    let policed = sent(&mut |in_tick| in_tick == 0);
+    let lossy = sent(&mut |_| !rng.chance_ppm(450_000));
+    assert!((800..1_250).contains(&policed) && lossy > 9_000, "{policed}, then {lossy}");
+}
