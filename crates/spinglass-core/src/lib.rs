@@ -71,7 +71,7 @@ pub use interest::rating::{NoShare, Rating, Share, Sieve};
 pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
-pub use multicast::plan;
+pub use multicast::{MessageBatch, plan};
 pub use node::driver::{Driver, Host};
 pub use node::record;
 pub use node::{

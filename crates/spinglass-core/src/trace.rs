@@ -81,6 +81,10 @@ impl Tracer {
         }
     }
 
+    pub(crate) fn is_enabled(&self) -> bool {
+        self.0.as_ref().is_some_and(|following| following.share > 0)
+    }
+
     pub(crate) fn note(
         &mut self,
         at: Instant,

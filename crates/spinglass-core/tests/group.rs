@@ -4,6 +4,7 @@
 
 mod bursts;
 mod direct;
+mod fragments;
 mod links;
 mod queues;
 
@@ -90,6 +91,7 @@ impl Crypto for Checksum {
 struct Outside {
     sent: Vec<(Destinations, Vec<u8>)>,
     events: Vec<Event>,
+    lacks_offload: bool,
 }
 
 impl Host for Outside {
@@ -103,7 +105,7 @@ impl Host for Outside {
         self.events.push(event);
     }
     fn segments_max(&self) -> usize {
-        16
+        if self.lacks_offload { 1 } else { 16 }
     }
 }
 

@@ -65,13 +65,17 @@ impl Group {
 
     /// Publishes as fast as possible for two seconds.
     fn publish(&mut self, disturbed: &[usize]) -> Period {
+        self.publish_for(2_000, disturbed)
+    }
+
+    fn publish_for(&mut self, ticks: u32, disturbed: &[usize]) -> Period {
         let healthy = self.healthy(disturbed);
         let repairs = |world: &World| -> u64 {
             let stats = healthy.iter().map(|member| world.stats(*member));
             stats.map(|it| it.repairs_received + it.repairs_surplus + it.spread_surplus).sum()
         };
         let (sent, repaired, mut lag) = (self.sent, repairs(&self.world), 0);
-        for _ in 0..2_000 {
+        for _ in 0..ticks {
             while self.world.publish(0, self.topic, vec![7; 1_000], &mut self.received).is_ok() {
                 self.sent += 1;
             }
@@ -132,4 +136,19 @@ fn a_fast_stream_is_routed_around_sleepers_that_take_turns_at_forwarding() {
 #[test]
 fn a_fast_stream_is_routed_around_a_slow_forwarder() {
     assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED / 2.0));
+}
+
+#[test]
+fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
+    for seed in spinglass_testbed::seeds(0..1) {
+        let mut group = Group::new(seed, MEMBERS);
+        (1..MEMBERS).for_each(|member| group.world.set_speed(member, 2.0 * SPEED));
+        let [_, early, _] = [100, 200, 200].map(|ticks| group.publish_for(ticks, &[]).messages);
+        let before = group.world.stats(0).signatures_made;
+        let steady = group.publish_for(1_000, &[]).messages;
+        let per_burst = steady / (group.world.stats(0).signatures_made - before);
+        let context =
+            format!("seed {seed}: {early} early, {steady} a second, {per_burst} per burst");
+        assert!(5 * early > steady * 3 / 4 && per_burst >= 100, "{context}");
+    }
 }

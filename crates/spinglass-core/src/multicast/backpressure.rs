@@ -117,7 +117,11 @@ impl RequestLimit {
 
 impl Multicast {
     /// The paths on which this member forwards a packet, each with the subscribers behind it.
-    fn subtrees(&self, packet: &PacketKey, cx: &mut Cx<'_>) -> Vec<(SocketAddr, Subtree)> {
+    pub(super) fn subtrees(
+        &self,
+        packet: &PacketKey,
+        cx: &mut Cx<'_>,
+    ) -> Vec<(SocketAddr, Subtree)> {
         let mut subtrees = Vec::new();
         for (child, most) in cx.members.tree(packet, self.config.tree_shape()).subtrees() {
             let substitute = (most > 1).then(|| self.substitute(child, packet, cx)).flatten();
@@ -198,6 +202,23 @@ impl Multicast {
             slower > all / 2
         });
         median.and_then(|(bytes, _)| usize::try_from(*bytes).ok()).unwrap_or(usize::MAX)
+    }
+
+    /// The rate at which half of this member's children have acknowledged its latest topic, if
+    /// windows limit that.
+    pub(super) fn delivery_rate(&self, cx: &mut Cx<'_>) -> Option<u64> {
+        let topic = *self
+            .latest_topics
+            .front()
+            .filter(|_| self.config.dissemination == Dissemination::Trees)?;
+        let tree = cx
+            .members
+            .tree(&self.key(&self.own_id(topic), self.next_own(topic)), self.config.tree_shape());
+        let windows = cx.paths.windows()?;
+        let mut rates: Vec<u64> =
+            tree.subtrees().map(|(to, _)| windows.delivery_rate(to)).collect();
+        rates.sort_unstable();
+        rates.get(rates.len().checked_sub(1)? / 2).copied().filter(|rate| *rate > 0)
     }
 
     /// The subscribers that get a stream through this member.

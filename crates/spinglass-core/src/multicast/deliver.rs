@@ -1,12 +1,12 @@
 //! Delivery: passes each stream's messages and gaps to its topic's consumer, in order.
 
-use super::framing::{Assembler, Contents, Whole};
+use super::framing::{Assembled, Assembler, Contents, MessageBatch, Whole};
 use super::slot::Next;
 use super::tally::TopicTally;
 use super::{Cx, Multicast};
 use crate::event::{Event, Gap, Message};
 use crate::id::{Sequence, StreamId};
-use crate::interest::rating::Sieve;
+use crate::interest::rating::{Rating, Sieve};
 use crate::multicast::delivery::Consumer;
 use crate::multicast::draft::Draft;
 use crate::timer::Timer;
@@ -25,6 +25,9 @@ impl Multicast {
         }
         stream.discover_until_round = None;
         let (sieve, deliver_from) = (stream.delivered, stream.deliver_from);
+        let takes_batches = consumer == Consumer::Application
+            && sieve.rating() == Rating::ALL
+            && !cx.tracer.is_enabled();
         while stream.credit > 0 {
             stream.end_replay(stream.next());
             if stream.want_next(cx.now, self.round) {
@@ -47,10 +50,16 @@ impl Multicast {
                     let content = &stream.joined_content(&held);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let run = Contents { sequence, packet_bytes: held.content_bytes(), content };
-                    let pushed = assembler.push_run(run, held.first(), |whole| {
-                        if whole.first.0 >= deliver_from {
-                            emit_message(consumer, &sieve, id, whole, &mut stream.tally, cx);
+                    let tally = &mut stream.tally;
+                    let pushed = assembler.push_run(id, run, held.first(), |it| match it {
+                        Assembled::Batch(batch) if takes_batches && sequence >= deliver_from => {
+                            emit_batch(batch, tally, cx);
                         }
+                        messages => messages.for_each(|whole| {
+                            if whole.first.0 >= deliver_from {
+                                emit_message(consumer, &sieve, id, whole, tally, cx);
+                            }
+                        }),
                     });
                     let (Ok(last) | Err(last)) = pushed;
                     let bytes = stream.pop_until(last.0 + 1);
@@ -99,7 +108,7 @@ fn emit_message(
     if !sieve.takes(whole.first.0) {
         return;
     }
-    tally.delivered(&whole);
+    tally.delivered(1, whole.draft.payload.len());
     let Whole { first, last, draft: Draft { headers, payload } } = whole;
     cx.stats.messages_delivered += 1;
     cx.stats.bytes_delivered += payload.len() as u64;
@@ -107,6 +116,13 @@ fn emit_message(
     cx.tracer.note(cx.now, stream, first.0, delivered);
     let message = Message { stream, first, last, headers, payload };
     cx.deliveries.push(consumer, Event::Message(message));
+}
+
+fn emit_batch(batch: MessageBatch, tally: &mut TopicTally, cx: &mut Cx<'_>) {
+    tally.delivered(batch.len(), batch.payload_bytes());
+    cx.stats.messages_delivered += batch.len() as u64;
+    cx.stats.bytes_delivered += batch.payload_bytes() as u64;
+    cx.deliveries.emit_batch(batch);
 }
 
 pub(super) fn emit_gap(

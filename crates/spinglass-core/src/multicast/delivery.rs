@@ -18,6 +18,7 @@
 
 use alloc::collections::VecDeque;
 
+use super::MessageBatch;
 use crate::event::Event;
 
 /// A layer inside the node that takes the events of its topics.
@@ -36,11 +37,18 @@ pub(crate) enum Consumer {
     Layer(Layer),
 }
 
+#[derive(Debug)]
+enum Delivery {
+    One(Event),
+    /// It is not empty.
+    Batch(MessageBatch),
+}
+
 /// Events on their way to the application and to the layers.
 #[derive(Debug, Default)]
 pub(crate) struct Deliveries {
     /// Events for the application, until the host polls.
-    events: VecDeque<Event>,
+    events: VecDeque<Delivery>,
     /// Events for layers, until the input ends.
     inner: VecDeque<(Layer, Event)>,
 }
@@ -56,12 +64,31 @@ impl Deliveries {
 
     /// Queues an event for the application.
     pub(crate) fn emit(&mut self, event: Event) {
-        self.events.push_back(event);
+        self.events.push_back(Delivery::One(event));
+    }
+
+    pub(super) fn emit_batch(&mut self, batch: MessageBatch) {
+        self.events.push_back(Delivery::Batch(batch));
+    }
+
+    /// The next events for the application, if they are a batch.
+    pub(crate) fn poll_batch(&mut self) -> Option<MessageBatch> {
+        self.events.front().filter(|first| matches!(first, Delivery::Batch(_)))?;
+        let Delivery::Batch(batch) = self.events.pop_front()? else { return None };
+        Some(batch)
     }
 
     /// The next event for the application.
     pub(crate) fn poll(&mut self) -> Option<Event> {
-        self.events.pop_front()
+        if let Some(Delivery::Batch(batch)) = self.events.front_mut()
+            && batch.len() > 1
+        {
+            return batch.next().map(Event::Message);
+        }
+        match self.events.pop_front()? {
+            Delivery::One(event) => Some(event),
+            Delivery::Batch(mut last) => last.next().map(Event::Message),
+        }
     }
 
     /// The next event for a layer.

@@ -7,13 +7,15 @@
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use bytes::{Buf, Bytes};
 use spinglass_summary::Row;
 
 use super::packet::NO_FIRST;
 use crate::config::MESSAGE_BYTES_MAX;
-use crate::id::Sequence;
+use crate::event::Message;
+use crate::id::{Sequence, StreamId};
 use crate::multicast::draft::{Draft, HEADERS_BYTES_MAX};
 use crate::time::Instant;
 use crate::wire::{Put, Reader};
@@ -147,6 +149,124 @@ pub struct Whole {
     pub draft: Draft,
 }
 
+/// The output of an [`Assembler`].
+#[derive(Debug)]
+pub(super) enum Assembled {
+    One(Whole),
+    Batch(MessageBatch),
+}
+
+impl Assembled {
+    pub(super) fn for_each(self, mut emit: impl FnMut(Whole)) {
+        match self {
+            Self::One(whole) => emit(whole),
+            Self::Batch(batch) => {
+                batch.for_each(|Message { first, last, headers, payload, .. }| {
+                    emit(Whole { first, last, draft: Draft { headers, payload } });
+                });
+            }
+        }
+    }
+}
+
+/// Consecutive messages of one stream in one buffer, none of which has headers. They pass through
+/// queues as one item, and are cut out of the buffer as they are read.
+#[derive(Debug, Clone)]
+pub struct MessageBatch {
+    stream: StreamId,
+    /// The fields of a [`Cursor`] at the next message.
+    content: Bytes,
+    sequence: u64,
+    packet_bytes: u32,
+    at: u32,
+    packet_end: u32,
+    messages: u32,
+    payload_bytes: u32,
+}
+
+impl MessageBatch {
+    /// Takes the next messages that are complete and have no headers, if there are several.
+    fn read(stream: StreamId, rest: &mut Cursor<'_>) -> Option<Self> {
+        let Cursor { run: Contents { sequence, packet_bytes, content }, at, packet_end } = *rest;
+        let (mut messages, mut payload_bytes, mut end) = (0, 0, at);
+        while let Some(payload) =
+            plain_payload(content, end).filter(|it| it.end <= MESSAGE_BYTES_MAX)
+        {
+            (messages, payload_bytes, end) =
+                (messages + 1, payload_bytes + payload.len(), payload.end);
+        }
+        (messages > 1).then(|| {
+            rest.take(end - at);
+            let [packet_bytes, at, packet_end, payload_bytes] =
+                [packet_bytes, at, packet_end, payload_bytes].map(|it| it as u32);
+            let content = content.clone();
+            Self {
+                stream,
+                content,
+                sequence,
+                packet_bytes,
+                at,
+                packet_end,
+                messages,
+                payload_bytes,
+            }
+        })
+    }
+
+    /// The stream of its messages.
+    #[must_use]
+    pub const fn stream(&self) -> &StreamId {
+        &self.stream
+    }
+
+    /// The size of the messages that are left.
+    #[must_use]
+    pub const fn payload_bytes(&self) -> usize {
+        self.payload_bytes as usize
+    }
+}
+
+impl Iterator for MessageBatch {
+    type Item = Message;
+
+    #[inline]
+    fn next(&mut self) -> Option<Message> {
+        self.messages = self.messages.checked_sub(1)?;
+        let Self { stream, ref content, sequence, .. } = *self;
+        let run = Contents { sequence, packet_bytes: self.packet_bytes as usize, content };
+        let mut rest = Cursor { run, at: self.at as usize, packet_end: self.packet_end as usize };
+        let (first, payload) = (rest.next_packet(), plain_payload(content, rest.at)?);
+        rest.take(payload.end - rest.at);
+        let last = rest.last_packet();
+        (self.sequence, self.at, self.packet_end) =
+            (last.0, rest.at as u32, rest.packet_end as u32);
+        self.payload_bytes -= payload.len() as u32;
+        Some(Message {
+            stream,
+            first,
+            last,
+            headers: Row::empty(),
+            payload: content.slice(payload),
+        })
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        (self.messages as usize, Some(self.messages as usize))
+    }
+}
+
+impl ExactSizeIterator for MessageBatch {}
+
+/// The payload of the message at an offset, if that is complete and has no headers.
+#[inline]
+fn plain_payload(content: &[u8], at: usize) -> Option<Range<usize>> {
+    let mut reader = Reader::new(content.get(at..)?);
+    let head = Head::read(reader.varint().ok()?).ok().filter(|head| !head.has_headers)?;
+    let start = content.len() - reader.rest().len();
+    let is_whole = start - at <= LENGTH_BYTES_MAX && head.length <= reader.rest().len();
+    is_whole.then_some(start..start + head.length)
+}
+
 /// The sender announced a message above the size limit, or malformed headers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Misframed;
@@ -181,10 +301,11 @@ impl Assembler {
         sequence: Sequence,
         first: u16,
         content: &Bytes,
-        whole: impl FnMut(Whole),
+        mut whole: impl FnMut(Whole),
     ) -> Result<(), Misframed> {
         let run = Contents { sequence: sequence.0, packet_bytes: content.len(), content };
-        self.push_run(run, first, whole).map(drop).map_err(|_| Misframed)
+        let emit = |assembled: Assembled| assembled.for_each(&mut whole);
+        self.push_run(StreamId::default(), run, first, emit).map(drop).map_err(|_| Misframed)
     }
 
     /// Whether it knows where messages start. Only then does it take several packets at once.
@@ -196,9 +317,10 @@ impl Assembler {
     /// last packet that was read.
     pub(super) fn push_run(
         &mut self,
+        stream: StreamId,
         run: Contents<'_>,
         first: u16,
-        mut whole: impl FnMut(Whole),
+        mut emit: impl FnMut(Assembled),
     ) -> Result<Sequence, Sequence> {
         let mut rest = Cursor { run, at: 0, packet_end: run.packet_bytes };
         if !self.is_synchronized() {
@@ -209,7 +331,11 @@ impl Assembler {
             self.state = State::Between;
         }
         while rest.len() > 0 {
-            if self.read(&mut rest, &mut whole).is_err() {
+            if matches!(self.state, State::Between)
+                && let Some(batch) = MessageBatch::read(stream, &mut rest)
+            {
+                emit(Assembled::Batch(batch));
+            } else if self.read(&mut rest, &mut |whole| emit(Assembled::One(whole))).is_err() {
                 self.cut();
                 return Err(rest.last_packet());
             }
@@ -397,8 +523,9 @@ mod tests {
                     let packets = if assembler.is_synchronized() { most } else { 1 };
                     let content = &bytes.slice(at..bytes.len().min(at + packets * packet_bytes));
                     let run = Contents { sequence, packet_bytes, content };
-                    let note = |it: Whole| seen.push(Ok((it.first, it.last, it.draft)));
-                    let pushed = assembler.push_run(run, 0, note);
+                    let mut note = |it: Whole| seen.push(Ok((it.first, it.last, it.draft)));
+                    let emit = |it: Assembled| it.for_each(&mut note);
+                    let pushed = assembler.push_run(StreamId::default(), run, 0, emit);
                     let (Ok(last) | Err(last)) = pushed;
                     seen.extend(pushed.err().map(Err));
                     sequence = last.0 + 1;

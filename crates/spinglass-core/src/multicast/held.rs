@@ -1,184 +1,365 @@
-//! A packet in the buffers: a view of the allocation that it shares with its neighbours.
-//!
-//! ```text
-//!  a run      content 1 | content 2 | … | header 1 | proof 1 | header 2 | proof 2 | …
-//!  a burst    header 1 | content 1 | header 2 | content 2 | … | proof 1 | proof 2 | …
-//! ```
-//!
-//! The contents of a received run are adjacent, so a message that spans its packets is delivered
-//! without a copy. A sender hashes its burst's leaves in place.
+//! Packets in the buffers. They are stored in runs, and a single packet is a view of its run.
 
 use alloc::vec::Vec;
+use core::borrow::Borrow;
 use core::ops::Range;
 
 use bytes::Bytes;
 
-use super::packet::{LEAF_HEADER_BYTES, PacketHeader, PacketRef};
-use super::slabs::{Slabs, Term};
+use super::packet::{LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef};
+use super::pool::Pool;
+use super::proof::RunProof;
+use super::run::{RUN_PACKETS_MAX, RunRef, Shape, Span, array, put_leaves, slice};
 use crate::interest::load::Load;
+use crate::wire::Put as _;
 
 /// Received packets of at least this size have an allocation of their own.
 pub(crate) const UNSHARED_BYTES: usize = 8 << 10;
 
-/// A packet that is held for delivery and repair.
-#[derive(Debug, Clone)]
-pub(crate) struct Held {
-    buffer: Bytes,
-    header_at: u32,
-    content_at: u32,
-    proof_at: u32,
-    content_bytes: u16,
-    proof_bytes: u8,
-    load: Load,
-    /// The round in which it came.
-    pub(super) round: u32,
-    /// The round in which it was last asked for.
-    pub(super) asked_round: u32,
+/// How a buffer stores its packets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Layout {
+    /// In the compact form of [`run`](super::run).
+    Compact,
+    /// One after the other, each with its own proof. They need not be consecutive.
+    Whole,
 }
 
+/// A packet that is held for delivery and repair.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Held<Buffer = Bytes> {
+    buffer: Buffer,
+    shape: Shape,
+    layout: Layout,
+    /// Its position among the buffer's packets.
+    position: u8,
+    /// The round in which it arrived.
+    pub(super) round: u32,
+}
+
+/// The same without a reference count.
+pub(crate) type HeldRef<'a> = Held<&'a Bytes>;
+
 impl Held {
-    /// A packet whose leaf and proof are at these positions of a buffer.
-    pub(super) fn new(
-        buffer: Bytes,
-        leaf: Range<usize>,
-        proof: Range<usize>,
-        load: Load,
-        round: u32,
-    ) -> Self {
-        // A packet fits a datagram, and a buffer holds one burst at most.
-        Self {
-            buffer,
-            header_at: leaf.start as u32,
-            content_at: (leaf.start + LEAF_HEADER_BYTES) as u32,
-            proof_at: proof.start as u32,
-            content_bytes: (leaf.len() - LEAF_HEADER_BYTES) as u16,
-            proof_bytes: proof.len() as u8,
-            load,
-            round,
-            asked_round: round,
-        }
-    }
-
-    /// A packet of which `bytes` is a copy.
-    pub(super) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
-        let (leaf, all) = (packet.leaf.len(), bytes.len());
-        Self::new(bytes, 0..leaf, leaf..all, packet.header.load, round)
-    }
-
     /// A packet of equal bytes.
     #[cfg(test)]
     pub(crate) fn filled(byte: u8, bytes: usize) -> Self {
-        Self::new(alloc::vec![byte; bytes].into(), 0..bytes, bytes..bytes, Load::NONE, 0)
+        let content = (bytes - LEAF_HEADER_BYTES - super::proof_bytes(1)) as u16;
+        let span = Span { index: 0, packets: 1, count: 1 };
+        let shape = Shape { span, stride: content, last: content };
+        HeldRun::new(0, alloc::vec![byte; bytes].into(), shape, Layout::Whole, 0).head
     }
 
-    /// Copies a run of packets into one allocation.
-    pub(super) fn run<'a, I: Iterator<Item = &'a PacketRef<'a>> + Clone>(
-        packets: I,
-        slabs: &mut Slabs,
-        round: u32,
-    ) -> impl Iterator<Item = Self> + use<'a, I> {
-        let (mut content_at, mut header_at) = (0, 0);
-        let bytes = packets.clone().map(|packet| packet.bytes.len()).sum();
-        let buffer = slabs.store(Term::Short, bytes, |buffer| {
-            for packet in packets.clone() {
-                buffer.extend_from_slice(packet.leaf.split_at(LEAF_HEADER_BYTES).1);
-            }
-            header_at = buffer.len();
-            for packet in packets.clone() {
-                buffer.extend_from_slice(packet.leaf.split_at(LEAF_HEADER_BYTES).0);
-                buffer.extend_from_slice(packet.bytes.split_at(packet.leaf.len()).1);
-            }
-        });
-        packets.map(move |PacketRef { header, bytes, leaf, .. }| {
-            let proof_at = header_at + LEAF_HEADER_BYTES;
-            let end = proof_at + bytes.len() - leaf.len();
-            let leaf = header_at..header_at + leaf.len();
-            let mut held = Self::new(buffer.clone(), leaf, proof_at..end, header.load, round);
-            held.content_at = content_at;
-            (content_at, header_at) = (content_at + u32::from(held.content_bytes), end);
-            held
-        })
+    pub(crate) const fn borrowed(&self) -> HeldRef<'_> {
+        let Self { ref buffer, shape, layout, position, round } = *self;
+        Held { buffer, shape, layout, position, round }
+    }
+}
+
+impl<'a> HeldRef<'a> {
+    /// A handle that outlives the packet's release.
+    pub(crate) fn shared(self) -> Held {
+        let Self { buffer, shape, layout, position, round } = self;
+        Held { buffer: buffer.clone(), shape, layout, position, round }
     }
 
-    /// Its size on the wire.
+    /// Its run and its position there, if that is stored in the compact form.
+    pub(super) fn compact_run(self) -> Option<(RunRef<'a>, usize)> {
+        let run = RunRef { shape: self.shape, bytes: self.buffer };
+        (self.layout == Layout::Compact).then_some((run, self.position.into()))
+    }
+
+    /// Whether it comes so many packets after `other` in one buffer.
+    pub(super) fn follows(self, other: Self, packets: usize) -> bool {
+        self.buffer.as_ptr() == other.buffer.as_ptr()
+            && usize::from(self.position) == usize::from(other.position) + packets
+    }
+}
+
+impl<Buffer: Borrow<Bytes>> Held<Buffer> {
+    /// Its size on the wire, with its own proof.
     pub(crate) fn len(&self) -> usize {
-        LEAF_HEADER_BYTES + self.content_bytes() + usize::from(self.proof_bytes)
+        self.shape.packet_bytes(self.position.into())
     }
 
     pub(super) fn content_bytes(&self) -> usize {
-        self.content_bytes.into()
+        self.shape.content_bytes(self.position.into())
     }
 
-    /// Header, content and proof.
-    pub(crate) fn parts(&self) -> [&[u8]; 3] {
-        let part = |at: u32, bytes| self.buffer.split_at(at as usize).1.split_at(bytes).0;
-        [
-            part(self.header_at, LEAF_HEADER_BYTES),
-            part(self.content_at, self.content_bytes()),
-            part(self.proof_at, self.proof_bytes.into()),
-        ]
+    fn run(&self) -> RunRef<'_> {
+        RunRef { shape: self.shape, bytes: self.buffer.borrow() }
+    }
+
+    /// Its bytes in [`Layout::Whole`].
+    fn whole(&self) -> &[u8] {
+        let at = usize::from(self.position) * self.shape.packet_bytes(0);
+        slice(self.buffer.borrow(), at..at + self.len())
+    }
+
+    fn encoded_header(&self) -> [u8; LEAF_HEADER_BYTES] {
+        match self.layout {
+            Layout::Compact => self.run().header(self.position.into()),
+            Layout::Whole => *array(self.whole(), 0),
+        }
+    }
+
+    pub(super) fn header(&self) -> PacketHeader {
+        PacketHeader::of_leaf(&self.encoded_header(), self.content_bytes())
+            .expect("a packet is parsed before it is held")
+    }
+
+    fn content_slice(&self) -> &[u8] {
+        let position = usize::from(self.position);
+        match self.layout {
+            Layout::Compact => self.run().contents(position..position + 1),
+            Layout::Whole => {
+                slice(self.whole(), LEAF_HEADER_BYTES..LEAF_HEADER_BYTES + self.content_bytes())
+            }
+        }
+    }
+
+    /// Appends the packet with its own proof.
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        match self.layout {
+            Layout::Compact => self.run().put_packet(self.position.into(), buffer),
+            Layout::Whole => buffer.put(self.whole()),
+        }
     }
 
     /// A copy of the whole packet.
     pub(crate) fn to_vec(&self) -> Vec<u8> {
-        self.parts().concat()
+        let mut bytes = Vec::with_capacity(self.len());
+        self.encode(&mut bytes);
+        bytes
     }
 
     /// A copy of the part that its sender signed.
     pub(super) fn leaf(&self) -> Vec<u8> {
-        let [header, content, _] = self.parts();
-        [header, content].concat()
+        [&self.encoded_header(), self.content_slice()].concat()
     }
 
     /// Whether this is the part that its sender signed.
     pub(super) fn has_leaf(&self, leaf: &[u8]) -> bool {
-        let [header, content, _] = self.parts();
-        leaf.strip_prefix(header) == Some(content)
+        leaf.strip_prefix(&self.encoded_header()) == Some(self.content_slice())
     }
 
     /// The part that carries messages.
     pub(super) fn content(&self) -> Bytes {
-        self.content_through(self)
-    }
-
-    /// The contents of [adjacent](Self::is_adjacent_to) packets, from this one to `last`.
-    pub(super) fn content_through(&self, last: &Self) -> Bytes {
-        self.buffer.slice(self.content_at as usize..last.content_at as usize + last.content_bytes())
-    }
-
-    /// Whether the content of `next` continues its own in memory.
-    pub(super) fn is_adjacent_to(&self, next: &Self) -> bool {
-        self.content_at + u32::from(self.content_bytes) == next.content_at
-            && self.buffer.as_ptr() == next.buffer.as_ptr()
+        self.buffer.borrow().slice_ref(self.content_slice())
     }
 
     /// The stream's load, as the packet says.
-    pub(crate) const fn load(&self) -> Load {
-        self.load
+    pub(crate) fn load(&self) -> Load {
+        let load = match self.layout {
+            Layout::Compact => self.run().fields(self.position.into()).last(),
+            Layout::Whole => self.whole().get(LEAF_HEADER_BYTES - 1),
+        };
+        load.copied().map_or(Load::NONE, Load)
     }
 
     /// The offset in the content at which the first message starts.
     pub(super) fn first(&self) -> u16 {
-        let [header, ..] = self.parts();
-        PacketHeader::first_of(header)
+        PacketHeader::first_of(&self.encoded_header())
     }
 
     pub(crate) fn starts_message(&self) -> bool {
-        self.first() != super::packet::NO_FIRST
+        self.first() != NO_FIRST
+    }
+}
+
+/// Packets of one stream that share a buffer. They are consecutive until a long-term bufferer
+/// [thins](Self::thin) them.
+#[derive(Debug, Clone)]
+pub(crate) struct HeldRun {
+    /// The first packet, and its number.
+    head: Held,
+    first: u64,
+    /// The held packets. The lowest bit is the first one's, and is set.
+    held: u64,
+    /// The same for those that were requested, and the round of the last request.
+    requested: u64,
+    requested_round: u32,
+}
+
+/// A mask of the lowest bits.
+const fn low_bits(count: u64) -> u64 {
+    if count >= RUN_PACKETS_MAX as u64 { u64::MAX } else { (1 << count) - 1 }
+}
+
+impl HeldRun {
+    const fn new(first: u64, buffer: Bytes, shape: Shape, layout: Layout, round: u32) -> Self {
+        let head = Held { buffer, shape, layout, position: 0, round };
+        let held = low_bits(shape.packets() as u64);
+        Self { head, first, held, requested: 0, requested_round: round }
     }
 
-    /// Copies it, since it outlives its neighbours: into `slabs`, or an allocation of its own.
-    pub(super) fn detach(&mut self, slabs: Option<&mut Slabs>) {
-        let (leaf, all) = (LEAF_HEADER_BYTES + self.content_bytes(), self.len());
-        if all < UNSHARED_BYTES || all < self.buffer.len() {
-            let copy = match slabs.filter(|_| all < UNSHARED_BYTES) {
-                Some(slabs) => slabs.store(Term::Long, all, |buffer| {
-                    self.parts().into_iter().for_each(|part| buffer.extend_from_slice(part));
-                }),
-                None => self.to_vec().into(),
-            };
-            let alone = Self::new(copy, 0..leaf, leaf..all, self.load, self.round);
-            *self = Self { asked_round: self.asked_round, ..alone };
+    /// A packet of which `bytes` is a copy.
+    pub(super) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
+        let span = Span { index: packet.index, packets: 1, count: packet.count };
+        let shape = Shape::of(span, &[packet.leaf]);
+        Self::new(packet.header.sequence.0, bytes, shape, Layout::Whole, round)
+    }
+
+    /// The packets of a buffer in the compact form.
+    pub(super) const fn compact(first: u64, buffer: Bytes, shape: Shape, round: u32) -> Self {
+        Self::new(first, buffer, shape, Layout::Compact, round)
+    }
+
+    /// Copies the leaves of a proof into as few runs as possible. All but the last have one size.
+    pub(super) fn pack(
+        first: u64,
+        leaves: &[&[u8]],
+        proof: &RunProof,
+        pool: &mut Pool,
+        round: u32,
+    ) -> Vec<Self> {
+        let most = Shape::of(proof.span, leaves).packets_max();
+        let pack = |(leaves, at): (&[&[u8]], usize)| {
+            let shape = Shape::of(proof.span.part(at..at + leaves.len()), leaves);
+            let buffer = pool.fill(shape.stored_bytes(), |buffer| {
+                put_leaves(leaves, &proof.signature.0, buffer);
+                proof.hashes_of(shape.span).for_each(|hash| buffer.put(&hash.0));
+            });
+            Self::compact(first + at as u64, buffer, shape, round)
+        };
+        leaves.chunks(most).zip((0..).step_by(most)).map(pack).collect()
+    }
+
+    /// The numbers from its first packet to its last.
+    pub(super) const fn range(&self) -> Range<u64> {
+        self.first..self.first + (u64::BITS - self.held.leading_zeros()) as u64
+    }
+
+    pub(super) const fn head(&self) -> HeldRef<'_> {
+        self.head.borrowed()
+    }
+
+    pub(super) fn last(&self) -> HeldRef<'_> {
+        self.at(self.range().end - 1 - self.first)
+    }
+
+    pub(super) const fn packets(&self) -> usize {
+        self.held.count_ones() as usize
+    }
+
+    /// The size of its packets on the wire, each with its own proof.
+    pub(super) fn bytes(&self) -> usize {
+        self.bytes_below(u64::MAX)
+    }
+
+    /// The same for those below a number.
+    pub(super) fn bytes_below(&self, sequence: u64) -> usize {
+        let packets = (self.held & low_bits(sequence.saturating_sub(self.first))).count_ones();
+        let bytes = packets as usize * self.head.len();
+        if sequence < self.range().end {
+            bytes
+        } else {
+            bytes - self.head.len() + self.last().len()
         }
+    }
+
+    fn at(&self, offset: u64) -> HeldRef<'_> {
+        let before = match self.head.layout {
+            Layout::Compact => offset as u8,
+            Layout::Whole => (self.held & low_bits(offset)).count_ones() as u8,
+        };
+        Held { position: self.head.position + before, ..self.head() }
+    }
+
+    pub(super) fn get(&self, sequence: u64) -> Option<HeldRef<'_>> {
+        let offset = sequence.checked_sub(self.first).filter(|it| *it < RUN_PACKETS_MAX as u64)?;
+        (self.held >> offset & 1 == 1).then(|| self.at(offset))
+    }
+
+    /// Its packets with their numbers.
+    pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, HeldRef<'_>)> {
+        self.range().filter_map(|sequence| Some((sequence, self.get(sequence)?)))
+    }
+
+    /// The content of a held packet, and of up to `more` that continue it in memory.
+    pub(super) fn contents_from(&self, sequence: u64, more: usize) -> Bytes {
+        let offset = sequence - self.first;
+        let Some((run, at)) = self.at(offset).compact_run() else {
+            return self.at(offset).content();
+        };
+        let more = more.min((self.held >> offset).trailing_ones() as usize - 1);
+        self.head.buffer.slice(run.shape.contents(at..at + more + 1))
+    }
+
+    /// Notes a request for a held packet.
+    pub(super) const fn on_request(&mut self, sequence: u64, round: u32) {
+        self.requested |= 1 << (sequence - self.first);
+        self.requested_round = round;
+    }
+
+    /// Those of its packets whose bits are set. In [`Layout::Whole`], none may be left out between
+    /// them.
+    fn select(&self, mask: u64) -> Option<Self> {
+        let held = Some(self.held & mask).filter(|held| *held != 0)?;
+        let offset = u64::from(held.trailing_zeros());
+        Some(Self {
+            head: self.at(offset).shared(),
+            first: self.first + offset,
+            held: held >> offset,
+            requested: (self.requested & held) >> offset,
+            requested_round: self.requested_round,
+        })
+    }
+
+    /// Takes off the packets from a number on, which is above its first one.
+    pub(super) fn split_off(&mut self, sequence: u64) -> Option<Self> {
+        let below = low_bits(sequence - self.first);
+        let rest = self.select(!below);
+        self.held &= below;
+        rest
+    }
+
+    /// Undoes a split, if `next` continues this run. Returns whether it does.
+    pub(super) fn join(&mut self, next: &Self) -> bool {
+        let continues = self.range().end == next.first && next.head().follows(self.last(), 1);
+        if continues {
+            self.held |= next.held << (next.first - self.first);
+        }
+        continues
+    }
+
+    /// Reduces it to the packets that are `is_kept`, or were requested since a round. They are
+    /// copied unless they fill most of their buffer.
+    pub(super) fn thin(
+        self,
+        requested_since: u32,
+        mut is_kept: impl FnMut(u64, Load) -> bool,
+        pool: &mut Pool,
+    ) -> Option<Self> {
+        let requested = if self.requested_round >= requested_since { self.requested } else { 0 };
+        let kept = self.iter().filter(|(sequence, held)| is_kept(*sequence, held.load()));
+        let mask = kept.fold(requested, |mask, (sequence, _)| mask | 1 << (sequence - self.first));
+        let kept = self.select(mask).map(|kept| {
+            let may_stay = self.head.layout == Layout::Compact
+                || self.head.len() >= UNSHARED_BYTES && kept.held == self.held;
+            if may_stay && kept.bytes() >= self.head.buffer.len() / 4 * 3 {
+                return kept;
+            }
+            let packets = || {
+                self.iter()
+                    .filter(|(sequence, _)| mask >> (sequence - self.first) & 1 == 1)
+                    .map(|(_, held)| held)
+            };
+            let last = packets().next_back().map_or(0, |held| held.content_bytes() as u16);
+            let span = Span { packets: kept.packets() as u8, ..kept.head.shape.span };
+            let shape = Shape { span, last, ..kept.head.shape };
+            let bytes = packets().map(|held| held.len()).sum();
+            let buffer = pool.fill(bytes, |buffer| packets().for_each(|held| held.encode(buffer)));
+            Self {
+                held: kept.held,
+                ..Self::new(kept.first, buffer, shape, Layout::Whole, kept.head.round)
+            }
+        });
+        self.recycle(pool);
+        kept
+    }
+
+    pub(super) fn recycle(self, pool: &mut Pool) {
+        pool.recycle(self.head.buffer);
     }
 }

@@ -334,7 +334,7 @@ impl Multicast {
                 continue;
             }
             // The stream stays, so that a later subscriber gets a gap.
-            let all = core::iter::repeat_with(|| stream.release_oldest());
+            let all = core::iter::repeat_with(|| stream.release_oldest(usize::MAX, &mut self.pool));
             for released in all.take_while(|released| released.packets > 0) {
                 self.buffered.packets -= released.packets;
                 self.buffered.bytes -= released.bytes;

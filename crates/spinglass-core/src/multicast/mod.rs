@@ -34,10 +34,14 @@ mod detour;
 mod digest;
 pub(crate) mod draft;
 mod equivocation;
+mod eviction;
+mod fragment;
 mod framing;
 mod held;
+mod held_runs;
 mod idle;
 mod keep;
+mod lag_allowance;
 mod loss;
 mod own;
 pub(crate) mod pace;
@@ -46,17 +50,21 @@ mod patience;
 mod patterns;
 mod peers;
 pub mod plan;
+mod pool;
 mod positions;
 mod proof;
 mod publish;
 mod rating_change;
+mod reassembly;
 mod receive;
 mod repair;
 mod replay;
 mod request_backoff;
+mod run;
+#[cfg(test)]
+mod run_tests;
 mod send_queue;
 mod sender;
-mod slabs;
 mod slot;
 mod solicit;
 mod start;
@@ -69,11 +77,12 @@ mod tally;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
+use core::cell::Cell;
 use core::net::SocketAddr;
 use core::time::Duration;
 
 pub use digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
-pub use framing::{Assembler, Framer, Misframed, Whole};
+pub use framing::{Assembler, Framer, MessageBatch, Misframed, Whole};
 pub use keep::KEPT_PACKETS_MAX;
 pub use own::OwnReader;
 pub use pace::messages::{PaceAsk, PaceReport};
@@ -87,17 +96,23 @@ use self::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
-pub(crate) use self::held::{Held, UNSHARED_BYTES};
+pub(crate) use self::fragment::{Fragment, Fragments};
+use self::held::HeldRun;
+pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
 use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
+use self::lag_allowance::LagAllowance;
 use self::loss::LossMeter;
 use self::pace::Pace;
 use self::patience::round_trip_to;
 pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
+use self::pool::Pool;
 pub(crate) use self::publish::INTRODUCED_PACKETS;
-pub(crate) use self::receive::{Candidate, Via};
+pub(crate) use self::reassembly::Reassembled;
+use self::reassembly::Reassembly;
+pub(crate) use self::receive::{Candidate, Hop, Via};
 use self::send_queue::SendQueue;
 pub(crate) use self::sender::ENVELOPE_BYTES;
 use self::sender::{Pacer, Sender, Settings};
@@ -105,7 +120,7 @@ use self::slot::{Holding, Released};
 pub(crate) use self::start::Position;
 use self::start::{RESPONSES_PER_ROUND, Starts};
 use self::stream::Stream;
-use self::streams::{Class, Streams};
+use self::streams::Streams;
 use self::tails::Tails;
 use self::tally::Past;
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
@@ -129,9 +144,6 @@ const PLAN_ROUNDS: u32 = 10;
 /// Bytes that a sender with a backlog gathers for one signature. Checking one costs each receiver
 /// as much as all other work on some 40 messages of 1 KB.
 const BACKLOG_BURST_BYTES: usize = 256 << 10;
-/// Buffers are short if they hold packets for fewer rounds than this: a request for a lost packet
-/// comes within milliseconds, and a digest shows what it missed in the next round.
-const SHORT_ROUNDS: u32 = 2;
 /// Rounds that a new subscriber to buffered messages waits for its partners' digests.
 const DISCOVER_ROUNDS: u32 = 3;
 
@@ -204,6 +216,8 @@ pub(crate) struct Multicast {
     responses_left: u16,
     audience: Audience,
     bursts: VerifiedBursts,
+    pool: Pool,
+    reassembly: Reassembly,
     peers: Peers,
     ledger: Ledger,
     catch_up: CatchUp,
@@ -229,6 +243,9 @@ pub(crate) struct Multicast {
     buffered: Released,
     /// The last round in which quiet streams had no more packets to release.
     exhausted_round: u32,
+    /// The same for the largest stream.
+    balanced_round: u32,
+    allowance: LagAllowance,
     /// Counters of ended streams.
     past: Past,
     /// Proofs against senders that were found since the last `take_proofs`.
@@ -275,6 +292,8 @@ impl Multicast {
             responses_left: RESPONSES_PER_ROUND,
             audience: Audience::default(),
             bursts: VerifiedBursts::default(),
+            pool: Pool::default(),
+            reassembly: Reassembly::default(),
             peers: Peers::default(),
             ledger,
             catch_up: CatchUp::default(),
@@ -293,6 +312,8 @@ impl Multicast {
             gap_wait: config.gap_wait,
             buffered: Released::default(),
             exhausted_round: 0,
+            balanced_round: 0,
+            allowance: LagAllowance::default(),
             past: Past::default(),
             proofs: Vec::new(),
             rng,
@@ -348,6 +369,8 @@ impl Multicast {
         }
         self.update_cap(cx);
         self.age(cx);
+        self.pool.on_round();
+        self.reassembly.on_round();
         self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
@@ -458,7 +481,7 @@ impl Multicast {
             }
             let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
-            let released = stream.release(round, holding, |sequence, load| {
+            let released = stream.release(round, holding, &mut self.pool, |sequence, load| {
                 let key = PacketKey { stream: id, sequence, load };
                 sequence >= own_from || duty.covers(&key, cx.members)
             });
@@ -467,88 +490,6 @@ impl Multicast {
         }
         for id in changed {
             self.deliver(id, cx);
-        }
-    }
-
-    /// Releases packets of streams that have gone quiet, until the buffers hold `target` bytes.
-    /// Retained ones go last: they have a bound of their own, which a burst may outrun.
-    fn release_quiet(&mut self, target: usize) {
-        let mut excess = self.buffered.bytes - target;
-        let is_quiet = |it: &&Stream| {
-            it.newest.quiet_rounds(self.round) > self.config.idle_rounds.into()
-                && !it.has_holes()
-                && it.awaited_until < self.round
-        };
-        let (dormant, active) = (self.streams.dormant(), self.streams.active().filter(is_quiet));
-        let is_tail = |it: &&Stream| !it.newest.is_retained();
-        let tails = dormant.clone().take_while(is_tail).chain(active.clone().filter(is_tail));
-        let retained =
-            dormant.chain(active).filter(|it| !is_tail(it) && it.class != Class::Internal);
-        let mut chosen = Vec::new();
-        for stream in tails.chain(retained) {
-            if excess == 0 {
-                break;
-            }
-            let bytes = stream.all_held().bytes;
-            chosen.extend((bytes > 0).then_some(stream.id));
-            excess = excess.saturating_sub(bytes);
-        }
-        if excess > 0 {
-            self.exhausted_round = self.round;
-        }
-        for id in chosen {
-            let is_retained = self.streams.get(&id).is_some_and(|it| it.newest.is_retained());
-            self.limit_stats_mut().retained_dropped += u64::from(is_retained);
-            let Some(stream) = self.streams.get_mut(&id) else { continue };
-            while self.buffered.bytes > target {
-                let released = stream.release_oldest();
-                if released.packets == 0 {
-                    break;
-                }
-                self.buffered.packets -= released.packets;
-                self.buffered.bytes -= released.bytes;
-            }
-        }
-    }
-
-    /// Keeps the buffers within their bound: at the expense of quiet streams, and then of the one
-    /// that grew.
-    fn make_room(&mut self, id: StreamId, now: Instant) {
-        let most = self.config.catch_up_bytes_max();
-        let usual = match self.pace.receivers_lag() {
-            true => most,
-            false => self.catch_up.buffer_bytes(&self.config),
-        };
-        if self.buffered.bytes > usual && self.exhausted_round != self.round {
-            self.release_quiet(usual - usual / 16);
-        }
-        let Some(stream) = self.streams.get_mut(&id) else { return };
-        while self.buffered.bytes > usual || stream.is_over_window() {
-            let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
-            if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {
-                // A backlog must not displace packets that may still be waiting to leave.
-                let has_capacity = self.buffered.bytes <= most && !stream.is_over_window();
-                if self.catch_up.has_backlog && has_capacity {
-                    break;
-                }
-                self.pace.overload.shortened(now);
-                if has_capacity && stream.oldest_round() == Some(self.round) {
-                    break;
-                }
-            }
-            let released = stream.release_oldest();
-            if released.packets == 0 {
-                // Everything held waits for a hole. Without room to catch up, it is reported as a
-                // gap when the batch is delivered.
-                self.catch_up.has_backlog = true;
-                if self.buffered.bytes > most || stream.is_over_window() {
-                    stream.give_up_first();
-                    stream.credit = BACKLOG_BYTES;
-                }
-                break;
-            }
-            self.buffered.packets -= released.packets;
-            self.buffered.bytes -= released.bytes;
         }
     }
 
@@ -576,9 +517,15 @@ impl Multicast {
     pub(crate) fn packets<'a>(
         &'a self,
         id: &StreamId,
-    ) -> impl Fn(u64) -> Option<&'a Held> + use<'a> {
-        let stream = self.streams.get(id);
-        move |sequence| stream?.held(sequence)
+    ) -> impl Fn(u64) -> Option<HeldRef<'a>> + use<'a> {
+        // Most lookups are in the same run as the one before.
+        let (stream, last) = (self.streams.get(id), Cell::new(None::<&HeldRun>));
+        move |sequence| {
+            last.get().and_then(|run| run.get(sequence)).or_else(|| {
+                last.set(stream?.run_of(sequence));
+                last.get()?.get(sequence)
+            })
+        }
     }
 
     pub(crate) fn fill_gauges(&self, stats: &mut Stats) {
@@ -597,7 +544,8 @@ impl Multicast {
         let streams = self.streams.all();
         streams.for_each(|stream| stream.check_invariants(self.round, keep(stream)));
         let streams = self.streams.all();
-        let held: usize = streams.map(|stream| stream.held_falling(0..u64::MAX).count()).sum();
+        let held: usize =
+            streams.map(|stream| stream.all_held().packets - stream.dropped().packets).sum();
         let dropped: usize = self.streams.all().map(|stream| stream.dropped().packets).sum();
         let account = self.buffered.packets;
         assert!(held + dropped == account, "{held} and {dropped} packets held, {account} counted");

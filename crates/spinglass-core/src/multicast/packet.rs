@@ -24,7 +24,7 @@ pub const BURST_PACKETS_MAX: usize = 128;
 /// In a packet's `first`: no message starts in it.
 pub const NO_FIRST: u16 = u16::MAX;
 
-const SIGNATURE_BYTES: usize = 64;
+pub(super) const SIGNATURE_BYTES: usize = 64;
 pub(super) const HASH_BYTES: usize = 16;
 
 /// Bytes that a proof adds to a packet of a burst of `count`.
@@ -65,6 +65,16 @@ impl PacketHeader {
     /// The field `first` of an encoded header.
     pub(super) fn first_of(header: &[u8]) -> u16 {
         Self::parse(&mut Reader::new(header)).map_or(NO_FIRST, |header| header.first)
+    }
+
+    /// Reads the header of a leaf with so many bytes of content.
+    pub(super) fn of_leaf(
+        header: &[u8; LEAF_HEADER_BYTES],
+        content: usize,
+    ) -> Result<Self, Malformed> {
+        let header = Self::parse(&mut Reader::new(header))?;
+        let is_inside = header.first == NO_FIRST || usize::from(header.first) < content;
+        if content > 0 && is_inside { Ok(header) } else { Err(Malformed) }
     }
 
     /// Appends the header.
@@ -131,12 +141,8 @@ impl<'a> PacketRef<'a> {
         let path_bytes = depth(packets) * HASH_BYTES;
         let leaf_bytes = body.len().checked_sub(path_bytes).ok_or(Malformed)?;
         let (leaf, path) = body.split_at(leaf_bytes);
-        let mut reader = Reader::new(leaf);
-        let header = PacketHeader::parse(&mut reader)?;
-        let content = reader.rest().len();
-        if content == 0 || header.first != NO_FIRST && usize::from(header.first) >= content {
-            return Err(Malformed);
-        }
+        let (header, content) = leaf.split_first_chunk().ok_or(Malformed)?;
+        let header = PacketHeader::of_leaf(header, content.len())?;
         Ok(Self { header, bytes, leaf, path: path.as_chunks().0, signature, index, count })
     }
 

@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use smallvec::SmallVec;
 
 use super::packet::{BURST_PACKETS_MAX, HASH_BYTES, PacketRef, depth};
+use super::run::{Span, pairs};
 use crate::id::StreamId;
 use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::wire::Put;
@@ -18,47 +19,101 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass burst v1";
 /// Verified bursts remembered. When full, the one used first is forgotten: its packets then cost
 /// one more signature check.
 const BURSTS_MAX: usize = 32;
+/// A burst of this many packets shows that its sender has a backlog.
+const BULK_PACKETS: u8 = 32;
 
 /// Signs a burst: given each packet's leaf, appends to each its proof.
 pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
     let leaves: Vec<&[u8]> = packets.iter().map(Vec::as_slice).collect();
-    let tree = SignedTree::new(&leaves, crypto);
-    (0..).zip(packets).for_each(|(index, packet)| tree.put_proof(index, packet));
+    let proof = RunProof::sign(&leaves, crypto);
+    for (index, packet) in packets.iter_mut().enumerate().take(BURST_PACKETS_MAX) {
+        proof.path(index).for_each(|hash| packet.put(&hash.0));
+        packet.put(&proof.signature.0);
+        packet.put(&[index as u8, proof.span.count]);
+    }
 }
 
-/// The hash tree of a new burst, and the signature of its root.
+/// The part of a burst's hash tree above some consecutive leaves, and the burst's signature.
 #[derive(Debug)]
-pub(super) struct SignedTree {
-    /// The leaves first, without the root.
-    levels: Vec<Vec<Hash>>,
-    signature: Signature,
-    count: u8,
+pub(super) struct RunProof {
+    pub(super) span: Span,
+    /// In the order of [`Span::locate`].
+    hashes: Vec<Hash>,
+    root: Hash,
+    pub(super) signature: Signature,
 }
 
-impl SignedTree {
-    pub(super) fn new(leaves: &[&[u8]], crypto: &mut dyn Crypto) -> Self {
-        let count = leaves.len().min(BURST_PACKETS_MAX);
-        let mut level = Vec::with_capacity(count.next_power_of_two());
-        crypto.hash_many(Domain::Leaf, leaves, &mut level);
-        let mut levels = Vec::with_capacity(depth(count));
-        level.resize(count.next_power_of_two(), Hash::default());
-        while level.len() > 1 {
-            levels.push(level.clone());
+/// An end of a run.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Edge {
+    Before,
+    After,
+}
+
+impl RunProof {
+    /// Computes the tree above the leaves' hashes. `sibling` supplies the [edges](Span::edges) of
+    /// each level.
+    pub(super) fn new(
+        span: Span,
+        mut level: Vec<Hash>,
+        mut sibling: impl FnMut(usize, Edge) -> Option<Hash>,
+        signature: Signature,
+        crypto: &mut dyn Crypto,
+    ) -> Self {
+        let mut hashes = Vec::with_capacity(span.hash_count());
+        for (height, nodes) in span.levels().enumerate() {
+            if nodes.start % 2 == 1 {
+                level.insert(0, sibling(height, Edge::Before).unwrap_or_default());
+            }
+            if nodes.end % 2 == 1 {
+                level.push(sibling(height, Edge::After).unwrap_or_default());
+            }
+            hashes.extend_from_slice(&level);
             hash_pairs(&mut level, crypto);
         }
-        let root = level.first().copied().unwrap_or_default();
-        let count = u8::try_from(count).unwrap_or(u8::MAX);
-        Self { levels, signature: crypto.sign(&signed_bytes(root, count)), count }
+        Self { span, hashes, root: level.first().copied().unwrap_or_default(), signature }
     }
 
-    /// Appends the proof of a leaf.
-    pub(super) fn put_proof(&self, index: u8, buffer: &mut Vec<u8>) {
-        for (above, level) in self.levels.iter().enumerate() {
-            let sibling = usize::from(index) >> above ^ 1;
-            buffer.put(&level.get(sibling).copied().unwrap_or_default().0);
-        }
-        buffer.put(&self.signature.0);
-        buffer.put(&[index, self.count]);
+    /// Signs a new burst.
+    pub(super) fn sign(leaves: &[&[u8]], crypto: &mut dyn Crypto) -> Self {
+        let count = leaves.len().min(BURST_PACKETS_MAX) as u8;
+        let span = Span { index: 0, packets: count.next_power_of_two(), count };
+        let mut level = Vec::with_capacity(span.packets.into());
+        crypto.hash_many(Domain::Leaf, leaves, &mut level);
+        level.resize(span.packets.into(), Hash::default());
+        let tree = Self::new(span, level, |_, _| None, Signature([0; _]), crypto);
+        Self { signature: crypto.sign(&signed_bytes(tree.root, count)), ..tree }
+    }
+
+    /// Joins the proofs of packets that [follow](PacketRef::follows) each other, and have these
+    /// `leaves`. `None`: their paths contradict each other.
+    pub(super) fn of_packets<'a>(
+        packets: impl DoubleEndedIterator<Item = &'a PacketRef<'a>> + Clone,
+        leaves: &[&[u8]],
+        crypto: &mut dyn Crypto,
+    ) -> Option<Self> {
+        let (first, last) = packets.clone().next().zip(packets.clone().next_back())?;
+        let span = Span { index: first.index, packets: leaves.len() as u8, count: first.count };
+        let mut level = Vec::with_capacity(leaves.len() + 2);
+        crypto.hash_many(Domain::Leaf, leaves, &mut level);
+        let sibling = |height: usize, edge| {
+            let packet = if matches!(edge, Edge::Before) { first } else { last };
+            packet.path.get(height).copied().map(Hash)
+        };
+        let proof = Self::new(span, level, sibling, Signature(*first.signature), crypto);
+        let agrees = |(at, it): (_, &PacketRef<'_>)| proof.path(at).map(|hash| &hash.0).eq(it.path);
+        packets.enumerate().all(agrees).then_some(proof)
+    }
+
+    /// The siblings on the way from one of its leaves to the root.
+    fn path(&self, position: usize) -> impl Iterator<Item = &Hash> {
+        let nodes = self.span.locate(self.span.part(position..position + 1));
+        nodes.filter_map(|node| self.hashes.get(node.start ^ 1))
+    }
+
+    /// The hashes that a run of some of its leaves stores.
+    pub(super) fn hashes_of(&self, part: Span) -> impl Iterator<Item = &Hash> {
+        self.span.locate(part).filter_map(|nodes| self.hashes.get(pairs(nodes))).flatten()
     }
 }
 
@@ -96,11 +151,16 @@ pub struct VerifiedBursts {
     bursts: VecDeque<Burst>,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct BurstId {
+    signature: Signature,
+    stream: StreamId,
+    count: u8,
+}
+
 #[derive(Debug)]
 struct Burst {
-    stream: StreamId,
-    signature: Signature,
-    count: u8,
+    id: BurstId,
     /// Verified hashes as a heap: the root at 1, the children of k at 2k and 2k + 1. With each
     /// hash, its whole path is known.
     tree: Vec<Option<Hash>>,
@@ -117,7 +177,9 @@ impl VerifiedBursts {
         checks: &mut u64,
         crypto: &mut dyn Crypto,
     ) -> bool {
-        let at = self.position(packet);
+        let (signature, stream) = (Signature(*packet.signature), packet.header.stream);
+        let burst = BurstId { signature, stream, count: packet.count };
+        let at = self.position(&burst);
         let known = |position| self.known(at, position);
         let mut position =
             usize::from(packet.count).next_power_of_two() + usize::from(packet.index);
@@ -131,7 +193,7 @@ impl VerifiedBursts {
                 None => found.push((position, hash)),
             }
             let Some(sibling) = siblings.next() else {
-                if !is_signed(packet, hash, key, checks, crypto) {
+                if !is_signed(&burst, hash, key, checks, crypto) {
                     return false;
                 }
                 break;
@@ -144,78 +206,51 @@ impl VerifiedBursts {
         if siblings.enumerate().any(|(up, sibling)| known(position >> up ^ 1) != Some(sibling)) {
             return false;
         }
-        self.remember(at, packet, &found);
+        self.remember(at, burst, &found);
         true
     }
 
-    /// The same for packets that [follow](PacketRef::follows) each other, in one pass over their
-    /// tree. `false`: at least one of them is invalid.
-    pub(super) fn verify_run<'a>(
+    /// The same for a run of a stream. `false`: at least one of its packets is invalid.
+    pub(super) fn verify_run(
         &mut self,
-        packets: impl DoubleEndedIterator<Item = &'a PacketRef<'a>> + Clone,
+        (stream, proof): (StreamId, &RunProof),
         key: &PublicKey,
         checks: &mut u64,
         crypto: &mut dyn Crypto,
     ) -> bool {
-        let Some((first, last)) = packets.clone().next().zip(packets.clone().next_back()) else {
-            return true;
-        };
-        let leaves: Vec<&[u8]> = packets.clone().map(|packet| packet.leaf).collect();
-        let mut level = Vec::with_capacity(leaves.len() + 2);
-        crypto.hash_many(Domain::Leaf, &leaves, &mut level);
-        for (up, (before, after)) in first.path.iter().zip(last.path).enumerate() {
-            let position = |packet: &PacketRef<'_>| usize::from(packet.index) >> up;
-            // Siblings outside the run come from the paths at its ends.
-            if position(first) & 1 == 1 {
-                level.insert(0, Hash(*before));
-            }
-            if position(last) & 1 == 0 {
-                level.push(Hash(*after));
-            }
-            let sibling = |packet| level.get((position(packet) ^ 1) - (position(first) & !1));
-            if packets.clone().any(|it| it.path.get(up) != sibling(it).map(|hash| &hash.0)) {
-                return false;
-            }
-            hash_pairs(&mut level, crypto);
-        }
-        let (at, root) = (self.position(first), level.first().copied().unwrap_or_default());
+        let burst = BurstId { signature: proof.signature, stream, count: proof.span.count };
+        let at = self.position(&burst);
         if let Some(verified) = self.known(at, ROOT) {
-            return verified == root;
+            return verified == proof.root;
         }
-        let is_valid = is_signed(first, root, key, checks, crypto);
+        let is_valid = is_signed(&burst, proof.root, key, checks, crypto);
         if is_valid {
-            self.remember(at, first, &[(ROOT, root)]);
+            self.remember(at, burst, &[(ROOT, proof.root)]);
+        }
+        if is_valid && burst.count >= BULK_PACKETS {
+            crypto.expect_signatures(key);
         }
         is_valid
     }
 
-    fn position(&self, packet: &PacketRef<'_>) -> Option<usize> {
+    fn position(&self, id: &BurstId) -> Option<usize> {
         // The newest first: packets of one burst come together.
-        self.bursts.iter().rposition(|burst| {
-            burst.count == packet.count
-                && burst.signature.0 == *packet.signature
-                && burst.stream == packet.header.stream
-        })
+        self.bursts.iter().rposition(|burst| burst.id == *id)
     }
 
     fn known(&self, burst: Option<usize>, position: usize) -> Option<Hash> {
         *self.bursts.get(burst?)?.tree.get(position)?
     }
 
-    fn remember(&mut self, at: Option<usize>, packet: &PacketRef<'_>, found: &[(usize, Hash)]) {
-        if packet.count == 1 {
+    fn remember(&mut self, at: Option<usize>, id: BurstId, found: &[(usize, Hash)]) {
+        if id.count == 1 {
             return;
         }
         if at.is_none() {
             if self.bursts.len() >= BURSTS_MAX {
                 self.bursts.pop_front();
             }
-            self.bursts.push_back(Burst {
-                stream: packet.header.stream,
-                signature: Signature(*packet.signature),
-                count: packet.count,
-                tree: Vec::new(),
-            });
+            self.bursts.push_back(Burst { id, tree: Vec::new() });
         }
         let last = self.bursts.len().saturating_sub(1);
         let Some(Burst { tree, .. }) = self.bursts.get_mut(at.unwrap_or(last)) else { return };
@@ -235,12 +270,12 @@ const ROOT: usize = 1;
 type Found = SmallVec<[(usize, Hash); 2 * depth(BURST_PACKETS_MAX) + 1]>;
 
 fn is_signed(
-    packet: &PacketRef<'_>,
+    burst: &BurstId,
     root: Hash,
     key: &PublicKey,
     checks: &mut u64,
     crypto: &mut dyn Crypto,
 ) -> bool {
     *checks += 1;
-    crypto.verify(key, &signed_bytes(root, packet.count), &Signature(*packet.signature))
+    crypto.verify(key, &signed_bytes(root, burst.count), &burst.signature)
 }

@@ -7,8 +7,7 @@ use core::time::Duration;
 use bytes::Bytes;
 
 use super::framing::Assembler;
-use super::held::Held;
-use super::packet::PacketHeader;
+use super::held::HeldRun;
 use super::send_queue::SendQueue;
 use super::sender::{Sender, Settings};
 use super::start::SendLog;
@@ -37,6 +36,8 @@ const TURNS_TRIED: usize = 16;
 const STALLED_MAX: usize = TURNS_TRIED - 1;
 /// The longest burst that is also sent past an unresponsive member.
 const BYPASS_PACKETS_MAX: u64 = 4;
+/// The longest wait of the remainder of a backlog for further messages.
+const REFILL_TIME: Duration = Duration::from_millis(1);
 /// Topics of the latest packets that are remembered, to draw the receivers that set the pace.
 const LATEST_TOPICS_MAX: usize = 64;
 
@@ -186,7 +187,7 @@ impl Multicast {
     }
 
     /// Whether a topic is urgent, or of the store.
-    fn is_awaited(&self, topic: TopicId) -> bool {
+    pub(super) fn is_awaited(&self, topic: TopicId) -> bool {
         topic.is_for_all() || self.skips_stale(topic)
     }
 
@@ -252,6 +253,15 @@ impl Multicast {
         Some((topic, self.shared_bytes().checked_sub(waiting_bytes)?))
     }
 
+    /// Whether so many bytes are what a burst has just left of a backlog. Its publisher has room
+    /// again, and can fill them up to the next burst. Headers and proofs take a quarter of that.
+    fn is_remainder(&self, bytes: usize, now: Instant) -> bool {
+        self.pace.was_held_lately()
+            && self.pacer.has_signed_at(now)
+            && self.queue.len() == 1
+            && bytes < self.burst_bytes.min(self.queue_bytes_max()) / 4 * 3
+    }
+
     /// The topic of the next burst, if the pace allows one now; else sets the timer for it. `all`
     /// bytes wait, and `available` ones may leave.
     fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
@@ -271,10 +281,14 @@ impl Multicast {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);
             return None;
         }
+        if urgent == 0 && self.is_remainder(waiting, cx.now) {
+            cx.timers.set_earlier(Timer::Pace, cx.now + REFILL_TIME);
+            return None;
+        }
         for is_urgent in [true, false] {
             for _ in 0..self.queue.len().min(TURNS_TRIED) {
                 let Some(topic) = self.queue.next_turn(is_urgent) else { break };
-                if !self.is_blocked(topic, cx) {
+                if !self.is_blocked(topic, cx) && !self.waits_for_forwarder(topic, cx) {
                     return Some(topic);
                 }
             }
@@ -308,7 +322,7 @@ impl Multicast {
         let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
         let before = sender.waiting();
-        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
+        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut self.pool, cx);
         self.queue.update(topic, before, sender.waiting());
         if !self.latest_topics.contains(&topic) {
             self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);
@@ -318,9 +332,7 @@ impl Multicast {
             self.pacer.sign(cx.now);
         }
         cx.stats.signatures_made += 1;
-        if let Some((packets, newest)) = burst {
-            self.keep_own(packets, &newest, cx);
-        }
+        self.keep_own(self.own_id(topic), burst, cx);
         if self.queue.is_empty() {
             self.pace.hold(cx.now, false);
         }
@@ -328,10 +340,10 @@ impl Multicast {
     }
 
     /// Holds a burst of this member's own packets for repair, and queues it for sending.
-    fn keep_own(&mut self, packets: Vec<Held>, newest: &PacketHeader, cx: &mut Cx<'_>) {
-        let (id, until) = (newest.stream, newest.sequence.0 + 1);
-        let start = until - packets.len() as u64;
-        let bytes = packets.iter().map(Held::len).sum();
+    fn keep_own(&mut self, id: StreamId, burst: Vec<HeldRun>, cx: &mut Cx<'_>) {
+        let Some((first, last)) = burst.first().zip(burst.last()) else { return };
+        let (start, until) = (first.range().start, last.range().end);
+        let bytes = burst.iter().map(HeldRun::bytes).sum();
         let (now, round) = (cx.now, self.round);
         cx.stats.packets_published += until - start;
         self.pacer.spend(bytes);
@@ -340,9 +352,10 @@ impl Multicast {
             self.add_stream(Stream::new(id, start, now, round), cx);
         }
         if let Some(stream) = self.streams.get_mut(&id).filter(|stream| stream.high() == start) {
-            self.buffered.packets += packets.len();
-            self.buffered.bytes += bytes;
-            stream.append(packets.into_iter(), newest, now, round);
+            for run in burst {
+                self.buffered.add(&run);
+                stream.append(run, now, round);
+            }
             stream.pop_until(until);
         }
         match self.config.dissemination {

@@ -1,25 +1,30 @@
 //! Receiving: verifies packets, adds them to their streams and forwards them.
 //!
-//! A *run* is consecutive packets of one burst that arrive together. It is verified and copied in
-//! one pass, and accounted for once unless it fills holes. Repairs, duplicates and the first
-//! packets of a stream are handled one by one, with the same result.
+//! A *run* is consecutive packets of one burst that arrive together, with a proof each or in
+//! fragments. It is verified and stored as a whole, and accounted for once unless it fills holes.
+//! Duplicates and the first packets of a stream are handled one by one, with the same result.
 
+use alloc::vec::Vec;
 use core::net::SocketAddr;
+use core::ops::Range;
 
 use bytes::Bytes;
 
 use super::equivocation::is_conflicting;
-use super::held::{Held, UNSHARED_BYTES};
+use super::fragment::Fragment;
+use super::held::{HeldRun, UNSHARED_BYTES};
 use super::keep::{NOTHING, TAIL_ROUNDS, UNKNOWN_ROUNDS};
 use super::pace::Arrival;
-use super::packet::{NO_FIRST, PacketHeader, PacketRef};
+use super::packet::{PacketHeader, PacketRef};
+use super::proof::RunProof;
+use super::reassembly::Reassembled;
 use super::slot::Accepted;
 use super::{Cx, Multicast};
 use crate::config::Dissemination;
 use crate::event::Reject;
-use crate::id::{MemberId, StreamId};
-use crate::interest::rating::Rating;
-use crate::security::crypto::Hash;
+use crate::id::{MemberId, Sequence, StreamId};
+use crate::interest::rating::{PacketKey, Rating};
+use crate::security::crypto::{Crypto, Hash, PublicKey};
 use crate::trace::Seen;
 use crate::wire::frame::Role;
 use crate::wire::outbox::Way;
@@ -31,10 +36,9 @@ pub(crate) enum Via {
     Repair,
 }
 
-/// A packet that parsed, waiting for its batch to be hashed.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Candidate<'a> {
-    pub(crate) packet: PacketRef<'a>,
+/// The last hop of a received packet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Hop {
     pub(crate) via: Via,
     pub(crate) role: Role,
     /// The member that sealed its datagram.
@@ -43,91 +47,145 @@ pub(crate) struct Candidate<'a> {
     pub(crate) source: SocketAddr,
 }
 
-impl Candidate<'_> {
-    /// Whether it forms a run with the packet that arrived after it.
-    pub(crate) fn precedes(&self, next: &Self) -> bool {
-        next.packet.follows(&self.packet)
-            && (self.via, next.via) == (Via::Spread, Via::Spread)
-            && (self.from, self.source, self.role) == (next.from, next.source, next.role)
-            && self.packet.bytes.len() < UNSHARED_BYTES
-    }
-
-    fn trace(&self, cx: &mut Cx<'_>) {
-        let PacketHeader { stream, sequence, first, .. } = self.packet.header;
-        if first != NO_FIRST {
-            let seen = || Seen::Received { from: self.from, repaired: self.via == Via::Repair };
-            cx.tracer.note(cx.now, stream, sequence.0, seen);
+impl Hop {
+    fn trace(&self, stream: StreamId, run: &HeldRun, cx: &mut Cx<'_>) {
+        if !cx.tracer.is_enabled() {
+            return;
+        }
+        let seen = || Seen::Received { from: self.from, repaired: self.via == Via::Repair };
+        for (sequence, _) in run.iter().filter(|(_, held)| held.starts_message()) {
+            cx.tracer.note(cx.now, stream, sequence, seen);
         }
     }
 }
 
+/// A packet that parsed, waiting for its batch to be hashed.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Candidate<'a> {
+    pub(crate) packet: PacketRef<'a>,
+    pub(crate) hop: Hop,
+}
+
+impl Candidate<'_> {
+    /// Whether it forms a run with the packet that arrived after it.
+    pub(crate) fn precedes(&self, next: &Self) -> bool {
+        let (bytes, next_bytes) = (self.packet.bytes.len(), next.packet.bytes.len());
+        let ends_burst = next.packet.index + 1 == next.packet.count;
+        next.packet.follows(&self.packet)
+            && self.hop == next.hop
+            && (next_bytes == bytes || next_bytes < bytes && ends_burst)
+            && bytes < UNSHARED_BYTES
+    }
+}
+
 impl Multicast {
-    /// Handles packets of which each [precedes](Candidate::precedes) the next. `false`: none was
-    /// accepted, and they must be handled one by one.
-    pub(crate) fn on_run(&mut self, run: &[Candidate<'_>], cx: &mut Cx<'_>) -> bool {
-        let Some(first) = run.first() else { return false };
-        let PacketHeader { stream: id, sequence, .. } = first.packet.header;
-        let is_steady = self.streams.get_active(&id).is_some_and(|stream| {
-            (sequence.0..stream.high()).take(run.len()).all(|it| stream.holes().contains_key(&it))
-                && stream.sieve().rating() > Rating::NONE
-                && !stream.is_raised()
-                && stream.deliver_from != NOTHING
-        });
-        let key = cx.members.key_of(id.sender).filter(|_| is_steady && id.sender != self.own);
-        let Some((key, _)) = key else { return false };
-        let packets = run.iter().map(|candidate| &candidate.packet);
+    /// Whether this member's acknowledgments invite runs in fragments.
+    pub(crate) const fn invites_fragments(&self) -> bool {
+        self.reassembly.invites_fragments()
+    }
+
+    /// Notes that packets which came in fragments were refused.
+    pub(crate) const fn on_refused_fragments(&mut self) {
+        self.reassembly.on_failure();
+    }
+
+    /// Takes a fragment. Returns its run if that is now complete.
+    pub(crate) fn on_fragment(
+        &mut self,
+        hop: &Hop,
+        fragment: &Fragment<'_>,
+        crypto: &mut dyn Crypto,
+    ) -> Result<Option<Reassembled>, Reject> {
+        let run = self.reassembly.add((hop, fragment), &mut self.pool, self.round, crypto);
+        run.map_err(|_| Reject::Malformed)
+    }
+
+    /// Handles a run that came in fragments. `false`: no packet was accepted, and they must be
+    /// handled one by one.
+    pub(crate) fn on_reassembled(&mut self, hop: &Hop, run: &Reassembled, cx: &mut Cx<'_>) -> bool {
+        let id = run.first.stream;
+        let Some(key) = self.key_for_run(&id, run.packets.range(), cx) else { return false };
         let checks = &mut cx.stats.signatures_checked;
-        if !self.bursts.verify_run(packets, &key, checks, cx.crypto) {
+        let is_valid = self.bursts.verify_run((id, &run.proof), &key, checks, cx.crypto);
+        if is_valid {
+            self.accept_run(id, hop, run.packets.clone(), cx);
+        }
+        is_valid
+    }
+
+    /// The same for packets of which each [precedes](Candidate::precedes) the next.
+    pub(crate) fn on_run(&mut self, run: &[Candidate<'_>], cx: &mut Cx<'_>) -> bool {
+        let Some(Candidate { packet, hop }) = run.first() else { return false };
+        let (id, first) = (packet.header.stream, packet.header.sequence.0);
+        let Some(key) = self.key_for_run(&id, first..first + run.len() as u64, cx) else {
+            return false;
+        };
+        let packets = run.iter().map(|candidate| &candidate.packet);
+        let leaves: Vec<&[u8]> = packets.clone().map(|packet| packet.leaf).collect();
+        let Some(proof) = RunProof::of_packets(packets, &leaves, cx.crypto) else { return false };
+        let checks = &mut cx.stats.signatures_checked;
+        if !self.bursts.verify_run((id, &proof), &key, checks, cx.crypto) {
             return false;
         }
-        let size = run.iter().map(|candidate| candidate.packet.bytes.len()).max().unwrap_or(1);
-        let mut rest = run;
-        while let Some(stream) = self.streams.get_mut(&id).filter(|_| !rest.is_empty()) {
-            let (part, later) =
-                rest.split_at((stream.slabs.room(size) / size).clamp(1, rest.len()));
-            let held = Held::run(part.iter().map(|it| &it.packet), &mut stream.slabs, self.round);
-            self.accept_run(id, part, held, cx);
-            rest = later;
+        for run in HeldRun::pack(first, &leaves, &proof, &mut self.pool, self.round) {
+            self.accept_run(id, hop, run, cx);
         }
         true
     }
 
+    /// The sender's key, if these packets are all new, and none of them begins its stream.
+    fn key_for_run(&self, id: &StreamId, run: Range<u64>, cx: &mut Cx<'_>) -> Option<PublicKey> {
+        let stream = self.streams.get_active(id)?;
+        let is_steady = (run.start..run.end.min(stream.high()))
+            .all(|it| stream.holes().contains_key(&it))
+            && stream.sieve().rating() > Rating::NONE
+            && !stream.is_raised()
+            && stream.deliver_from != NOTHING;
+        let (key, _) = cx.members.key_of(id.sender)?;
+        (is_steady && id.sender != self.own).then_some(key)
+    }
+
     /// Adds consecutive, verified packets to their stream.
-    fn accept_run(
-        &mut self,
-        id: StreamId,
-        mut rest: &[Candidate<'_>],
-        mut held: impl Iterator<Item = Held>,
-        cx: &mut Cx<'_>,
-    ) {
-        // One by one as long as they fill holes, or open some.
-        let (stream, last) = loop {
-            let Some((first, last)) = rest.first().zip(rest.last()) else { return };
-            let Some(stream) = self.streams.get_mut(&id) else { return };
-            let sequence = first.packet.header.sequence.0;
-            if sequence == stream.high() {
-                break (stream, last);
+    fn accept_run(&mut self, id: StreamId, hop: &Hop, mut run: HeldRun, cx: &mut Cx<'_>) {
+        // One by one as long as they fill holes, or open some. The stream joins them again.
+        loop {
+            let Some(stream) = self.streams.get(&id) else { return };
+            let sequence = run.range().start;
+            if sequence == stream.high() && hop.via == Via::Spread {
+                break;
             }
+            let rest = run.split_off(sequence + 1);
             // Making room for one packet may have given up the next.
-            if let Some(held) = held.next().filter(|_| stream.wants(sequence)) {
-                self.accept(first, held, 0, cx);
+            if stream.wants(sequence) {
+                let age = if hop.via == Via::Repair { self.age_of(&id, hop.via) } else { 0 };
+                self.accept(&run.head().header(), hop, run, age, cx);
             }
-            rest.split_off_first();
-        };
-        let bytes = rest.iter().map(|candidate| candidate.packet.bytes.len()).sum();
-        stream.append(held, &last.packet.header, cx.now, self.round);
-        stream.count_received(rest.len(), bytes);
-        stream.upstream.on_forwarded(last.from, last.packet.header.sequence);
-        self.buffered.packets += rest.len();
-        self.buffered.bytes += bytes;
-        cx.stats.packets_received += rest.len() as u64;
-        let arrival = Arrival { expected: rest.len() as u64, missed: 0, is_late: false };
+            let Some(rest) = rest else { return };
+            run = rest;
+        }
+        hop.trace(id, &run, cx);
+        self.forward_run(id, hop.role, &run, cx);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let (packets, bytes) = (run.packets(), run.bytes());
+        self.buffered.add(&run);
+        stream.upstream.on_forwarded(hop.from, Sequence(run.range().end - 1));
+        stream.append(run, cx.now, self.round);
+        stream.count_received(packets, bytes);
+        cx.stats.packets_received += packets as u64;
+        let arrival = Arrival { expected: packets as u64, missed: 0, is_late: false };
         self.loss.note(arrival);
         self.pace.note(id.sender, bytes, arrival, self.round);
-        rest.iter().for_each(|candidate| candidate.trace(cx));
-        self.forward_run(rest, cx);
         self.watch_tail(id, cx);
         self.make_room(id, cx.now);
+    }
+
+    /// The age in rounds of a packet that arrives, if it is its stream's newest.
+    fn age_of(&self, id: &StreamId, via: Via) -> u32 {
+        match via {
+            _ if self.has_ended(id) => UNKNOWN_ROUNDS,
+            Via::Repair => self.age_repaired(id),
+            Via::Spread => 0,
+        }
     }
 
     /// Whether a packet is worth hashing: a cheap check before any cryptography.
@@ -154,7 +212,7 @@ impl Multicast {
             return Ok(false);
         }
         // A packet may wait in a queue until its sender is forgotten, with its positions.
-        let is_forgotten = candidate.via == Via::Spread && self.has_ended(&header.stream);
+        let is_forgotten = candidate.hop.via == Via::Spread && self.has_ended(&header.stream);
         if is_forgotten
             || self.position(&header.stream).is_some_and(|it| header.sequence.0 < it.next)
         {
@@ -171,7 +229,7 @@ impl Multicast {
     }
 
     fn note_duplicate(&mut self, candidate: &Candidate<'_>, cx: &mut Cx<'_>) {
-        match candidate.via {
+        match candidate.hop.via {
             Via::Spread => {
                 cx.stats.spread_surplus += 1;
                 let stream = self.streams.get(&candidate.packet.header.stream);
@@ -182,7 +240,7 @@ impl Multicast {
             }
             Via::Repair => {
                 cx.stats.repairs_surplus += 1;
-                self.note_answer(candidate.from, cx);
+                self.note_answer(candidate.hop.from, cx);
             }
         }
     }
@@ -195,7 +253,7 @@ impl Multicast {
         bytes: Bytes,
         cx: &mut Cx<'_>,
     ) -> Result<(), Reject> {
-        let Candidate { packet, via, .. } = candidate;
+        let Candidate { packet, hop: hop @ Hop { via, .. } } = candidate;
         let id = packet.header.stream;
         // Checked again: an earlier packet of the batch may have been the same.
         if !self.wants(candidate, cx)? {
@@ -212,11 +270,7 @@ impl Multicast {
             return Ok(());
         }
         self.revive(id, cx);
-        let age = match via {
-            _ if self.has_ended(&id) => UNKNOWN_ROUNDS,
-            Via::Repair => self.age_repaired(&id),
-            Via::Spread => 0,
-        };
+        let age = self.age_of(&id, *via);
         match self.streams.get(&id) {
             None => self.begin_stream(packet, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
@@ -227,43 +281,50 @@ impl Multicast {
             }
             Some(_) => (),
         }
-        self.accept(candidate, Held::single(packet, bytes, self.round), age, cx);
+        self.accept(&packet.header, hop, HeldRun::single(packet, bytes, self.round), age, cx);
         Ok(())
     }
 
     /// Adds a new, verified packet to its stream.
-    fn accept(&mut self, candidate: &Candidate<'_>, held: Held, age: u32, cx: &mut Cx<'_>) {
-        let Candidate { packet, via, .. } = candidate;
-        let (id, round) = (packet.header.stream, self.round);
+    fn accept(
+        &mut self,
+        header: &PacketHeader,
+        hop: &Hop,
+        held: HeldRun,
+        age: u32,
+        cx: &mut Cx<'_>,
+    ) {
+        let (via, bytes) = (hop.via, held.bytes());
+        let (id, round) = (header.stream, self.round);
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        let accepted = stream.accept(&packet.header, held, age, cx.now, round);
-        if *via == Via::Spread {
-            stream.upstream.on_forwarded(candidate.from, packet.header.sequence);
+        hop.trace(id, &held, cx);
+        let accepted = stream.accept(header, held, age, cx.now, round);
+        if via == Via::Spread {
+            stream.upstream.on_forwarded(hop.from, header.sequence);
         }
         self.buffered.packets += 1;
-        self.buffered.bytes += packet.bytes.len();
+        self.buffered.bytes += bytes;
         cx.stats.packets_received += 1;
-        candidate.trace(cx);
         let is_kept = age > TAIL_ROUNDS || accepted.filled.is_some_and(|hole| hole.is_kept);
         accepted.filled.iter().for_each(|hole| self.on_hole_filled(id, hole, cx));
-        let arrival = self.note_arrival(*via, accepted, candidate.from, cx);
+        let arrival = self.note_arrival(via, accepted, hop.from, cx);
         if !is_kept {
-            self.pace.note(id.sender, packet.bytes.len(), arrival, round);
+            self.pace.note(id.sender, bytes, arrival, round);
         }
-        if *via == Via::Repair {
-            self.catch_up.note(packet.bytes.len());
-            if !cx.paths.is_local(candidate.source)
+        if via == Via::Repair {
+            self.catch_up.note(bytes);
+            if !cx.paths.is_local(hop.source)
                 && let Some(stream) = self.streams.peek_mut(&id)
             {
                 stream.request_credit.on_repair();
             }
-            self.note_answer(candidate.from, cx);
+            self.note_answer(hop.from, cx);
         }
-        if *via == Via::Repair && age <= TAIL_ROUNDS {
-            self.repaired(candidate, is_kept, cx);
+        if via == Via::Repair && age <= TAIL_ROUNDS {
+            self.repaired(header, hop, is_kept, cx);
         }
-        if *via == Via::Spread {
-            self.forward(candidate, 1, cx);
+        if via == Via::Spread {
+            self.forward(header.key(), hop.role, 1, cx);
         }
         if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.holes().is_empty()) {
             self.watch_holes(accepted.advance, hole.id, cx);
@@ -274,9 +335,9 @@ impl Multicast {
 
     /// Passes on a packet that came by repair: this member's children in its tree may lack it, too,
     /// and so may the whole region, if it came from another one.
-    fn repaired(&mut self, candidate: &Candidate<'_>, is_kept: bool, cx: &mut Cx<'_>) {
-        let (id, sequence) = (candidate.packet.header.stream, candidate.packet.header.sequence.0);
-        let is_from_afar = !cx.members.is_near(candidate.from) && !cx.members.is_near(id.sender);
+    fn repaired(&mut self, header: &PacketHeader, hop: &Hop, is_kept: bool, cx: &mut Cx<'_>) {
+        let (id, sequence) = (header.stream, header.sequence.0);
+        let is_from_afar = !cx.members.is_near(hop.from) && !cx.members.is_near(id.sender);
         if is_from_afar && self.config.dissemination == Dissemination::Trees {
             cx.outbox.packets(id, Way::Crown, sequence, sequence + 1);
         } else if !is_kept {
@@ -321,32 +382,31 @@ impl Multicast {
     }
 
     /// Forwards consecutive packets, as many at once as are known to take the same way.
-    fn forward_run(&self, run: &[Candidate<'_>], cx: &mut Cx<'_>) {
-        for run in run.chunk_by(|a, b| a.packet.header.load == b.packet.header.load) {
-            let Some(first) = run.first() else { continue };
-            let PacketHeader { stream, load, .. } = first.packet.header;
-            if self.config.dissemination == Dissemination::Trees
-                || cx.members.have_one_rating(stream.topic, load)
-            {
-                self.forward(first, run.len() as u64, cx);
-            } else {
-                run.iter().for_each(|candidate| self.forward(candidate, 1, cx));
-            }
+    fn forward_run(&self, stream: StreamId, role: Role, run: &HeldRun, cx: &mut Cx<'_>) {
+        let key = |sequence, load| PacketKey { stream, sequence, load };
+        let first = key(run.range().start, run.head().load());
+        if self.config.dissemination == Dissemination::Trees
+            || cx.members.have_one_rating(stream.topic, first.load)
+                && run.iter().all(|(_, held)| held.load() == first.load)
+        {
+            return self.forward(first, role, run.packets() as u64, cx);
         }
+        run.iter()
+            .for_each(|(sequence, held)| self.forward(key(sequence, held.load()), role, 1, cx));
     }
 
     /// Forwards packets along their sender's tree, before they are delivered here.
-    fn forward(&self, first: &Candidate<'_>, packets: u64, cx: &mut Cx<'_>) {
+    fn forward(&self, key: PacketKey, role: Role, packets: u64, cx: &mut Cx<'_>) {
         if self.pace.sheds() {
             return;
         }
-        let (key, shape) = (first.packet.header.key(), self.config.tree_shape());
+        let shape = self.config.tree_shape();
         let mut send =
             |way| cx.outbox.packets(key.stream, way, key.sequence, key.sequence + packets);
         match self.config.dissemination {
             Dissemination::Gossip => (),
-            Dissemination::Trees if first.role == Role::Substitute => send(Way::Substitute),
-            Dissemination::Trees => send(Way::Tree { zones_only: first.role == Role::Leaf }),
+            Dissemination::Trees if role == Role::Substitute => send(Way::Substitute),
+            Dissemination::Trees => send(Way::Tree { zones_only: role == Role::Leaf }),
             Dissemination::Both
                 if !cx.members.is_near(key.stream.sender)
                     && cx.members.tree(&key, shape).is_region_head =>

@@ -7,10 +7,11 @@ use core::time::Duration;
 
 use super::claims::{Ask, Source, Waits};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
+use super::held::HeldRef;
 use super::keep::TAIL_ROUNDS;
 use super::peers::{SILENT_AFTER, Verdict, rounds_later};
 use super::request_backoff::is_local;
-use super::slot::{Held, Hole};
+use super::slot::Hole;
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
 use super::{Cx, Multicast};
@@ -79,7 +80,7 @@ impl Multicast {
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         // Old packets are not multicast: other receivers would take them for news.
         let is_old = stream.newest.quiet_rounds(round) > TAIL_ROUNDS;
-        let Some(held) = stream.held_mut(sequence) else { return };
+        let Some(held) = stream.held(sequence) else { return };
         let (bytes, load) = (held.len(), held.load());
         let has_multicast =
             matches!(self.config.dissemination, Dissemination::Multicast | Dissemination::Both);
@@ -91,11 +92,11 @@ impl Multicast {
         let multicast_from = can_multicast.then_some(self.multicast_from);
         match self.ledger.book(to.address, id, sequence, bytes, reserve, multicast_from) {
             Verdict::Unicast => {
-                held.asked_round = round;
+                stream.on_request(sequence, round);
                 cx.outbox.packets(id, Way::Repair(to.address), sequence, sequence + 1);
             }
             Verdict::Multicast => {
-                held.asked_round = round;
+                stream.on_request(sequence, round);
                 cx.stats.repairs_multicast += 1;
                 cx.outbox.packets(id, Way::RepairMulticast, sequence, sequence + 1);
             }
@@ -154,7 +155,7 @@ impl Multicast {
         }
         let (round, idle) = (self.round, u32::from(self.config.idle_rounds));
         let ages = if waits { 0 } else { HINT_ROUNDS }..idle;
-        let is_due = |held: &Held| ages.contains(&round.saturating_sub(held.round));
+        let is_due = |held: HeldRef<'_>| ages.contains(&round.saturating_sub(held.round));
         let lags = |entry: &&Entry| {
             let Some(stream) = self.streams.get(&entry.stream) else { return false };
             let beyond = core::iter::once(entry.high..stream.high());

@@ -9,10 +9,11 @@ use bytes::Bytes;
 
 use super::Cx;
 use super::framing::Framer;
-use super::held::Held;
+use super::held::HeldRun;
 use super::keep::{Keeper, TAIL_ROUNDS};
 use super::packet::{BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes};
-use super::proof::SignedTree;
+use super::pool::Pool;
+use super::proof::RunProof;
 use super::start::SendLog;
 use super::tally::TopicTally;
 use crate::config::Keep;
@@ -146,24 +147,24 @@ impl Sender {
     }
 
     /// Cuts and signs the next burst, of at most `bytes_max` bytes or one packet; each packet has
-    /// at most `packet_bytes`, proof included. Returns its packets and the last one's header.
+    /// at most `packet_bytes`, proof included.
     pub(super) fn next_burst(
         &mut self,
         round: u32,
         packet_bytes: usize,
         bytes_max: usize,
+        pool: &mut Pool,
         cx: &mut Cx<'_>,
-    ) -> Option<(Vec<Held>, PacketHeader)> {
+    ) -> Vec<HeldRun> {
         let most = (bytes_max.min(BURST_BYTES_MAX) / packet_bytes).clamp(1, BURST_PACKETS_MAX);
         let (count, capacity) = self.burst_shape(most, packet_bytes);
         let recent = self.recent(round);
         self.log.record(self.next, round, cx.now);
         let contents = self.framer.bytes().min(count * capacity);
-        let mut buffer =
-            Vec::with_capacity(contents + count * (LEAF_HEADER_BYTES + proof_bytes(count)));
+        let mut buffer = Vec::with_capacity(contents + count * LEAF_HEADER_BYTES);
         let mut encoded = Vec::with_capacity(LEAF_HEADER_BYTES);
-        let (mut leaves, mut newest) = (Vec::with_capacity(count), None);
-        while leaves.len() < count && self.framer.bytes() > 0 {
+        let start = self.next;
+        while self.next - start < count as u64 && self.framer.bytes() > 0 {
             let at = buffer.len();
             buffer.extend_from_slice(&[0; LEAF_HEADER_BYTES]);
             let unstarted = self.framer.unstarted();
@@ -174,27 +175,18 @@ impl Sender {
             let bytes = buffer.len() - at + proof_bytes(count) + ENVELOPE_BYTES;
             let load = self.load.note(bytes, first == NO_FIRST, cx.now);
             encoded.clear();
-            let header = PacketHeader { stream, sequence, recent, first, kept, load };
-            newest.insert(header).encode(&mut encoded);
+            PacketHeader { stream, sequence, recent, first, kept, load }.encode(&mut encoded);
             buffer.split_at_mut(at).1.split_at_mut(LEAF_HEADER_BYTES).0.copy_from_slice(&encoded);
             if let Some(since) = since {
                 let made = || Seen::Made { waited: cx.now.since(since) };
                 cx.tracer.note(cx.now, stream, sequence.0, made);
             }
-            leaves.push((at..buffer.len(), load));
             self.next += 1;
         }
+        let leaves: Vec<_> = buffer.chunks(LEAF_HEADER_BYTES + capacity).collect();
         self.last.extend(leaves.iter().take(FEW_PACKETS).map(|_| round));
         self.last.drain(..self.last.len().saturating_sub(FEW_PACKETS));
-        let hashed: Vec<_> = buffer.chunks(LEAF_HEADER_BYTES + capacity).collect();
-        let tree = SignedTree::new(&hashed, cx.crypto);
-        let proof = proof_bytes(leaves.len());
-        let proofs = (buffer.len()..).step_by(proof);
-        (0..).take(leaves.len()).for_each(|index| tree.put_proof(index, &mut buffer));
-        let buffer = Bytes::from(buffer);
-        let hold =
-            |((leaf, load), at)| Held::new(buffer.clone(), leaf, at..at + proof, load, round);
-        Some((leaves.into_iter().zip(proofs).map(hold).collect(), newest?))
+        HeldRun::pack(start, &leaves, &RunProof::sign(&leaves, cx.crypto), pool, round)
     }
 
     /// Numbers of the packets made in the last [`RECENT_ROUNDS`].
@@ -342,6 +334,10 @@ impl Pacer {
     /// Whether nothing has been sent for so long.
     pub(super) fn has_rested(&self, now: Instant, time: Duration) -> bool {
         self.spent.is_none_or(|spent| now.since(spent) >= time)
+    }
+
+    pub(super) fn has_signed_at(&self, now: Instant) -> bool {
+        self.spent == Some(now)
     }
 
     /// Bytes that leave within a time, from an empty bucket.

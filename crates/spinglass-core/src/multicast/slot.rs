@@ -3,18 +3,18 @@
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub(super) use super::held::Held;
+use super::held::{Held, HeldRun};
 use super::request_backoff::Backoff;
 use crate::interest::load::Load;
 use crate::time::Instant;
 
 /// The state of one packet number.
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Slot {
     /// Not arrived yet, and asked for.
     Missing,
     /// Arrived and held.
-    Held(Held),
+    Held,
     /// Delivered, and left to its long-term bufferers.
     Released,
     /// Given up.
@@ -116,8 +116,13 @@ pub(super) struct Released {
 }
 
 impl Released {
-    pub(super) fn add(&mut self, held: &Held) {
-        self.packets += 1;
-        self.bytes += held.len();
+    pub(super) fn add(&mut self, run: &HeldRun) {
+        self.packets += run.packets();
+        self.bytes += run.bytes();
+    }
+
+    pub(super) fn remove(&mut self, run: &HeldRun) {
+        self.packets -= run.packets();
+        self.bytes -= run.bytes();
     }
 }

@@ -20,14 +20,16 @@ use bytes::Bytes;
 use super::backpressure::Upstream;
 use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
+use super::held::{Held, HeldRef, HeldRun};
+use super::held_runs::{HeldRuns, shrink};
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
+use super::pool::Pool;
 use super::positions::Position;
 use super::rating_change::RatingChange;
 use super::replay::Suspended;
 use super::request_backoff::RequestCredit;
-use super::slabs::Slabs;
-use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot};
+use super::slot::{Accepted, Holding, Hole, Next, Released, Slot};
 use super::streams::Class;
 use super::tails::Tail;
 use super::tally::TopicTally;
@@ -47,8 +49,6 @@ const STALE_ROUNDS: u32 = 5;
 const FEW_HOLES: usize = 32;
 /// The time for which a parent's word can keep a missing packet from being given up.
 const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
-/// Unused slots that a stream may keep after a burst.
-const SPARE_SLOTS_MAX: usize = 256;
 /// A longer pause of a stream counts as this one, so that it is soon forgotten.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
@@ -59,7 +59,8 @@ pub(super) struct Stream {
     pub(super) id: StreamId,
     base: u64,
     slots: VecDeque<Slot>,
-    pub(super) slabs: Slabs,
+    /// The packets whose slots are [`Slot::Held`].
+    runs: HeldRuns,
     next: u64,
     idle: u64,
     trim: u64,
@@ -129,7 +130,7 @@ impl Stream {
             id,
             base: start,
             slots: VecDeque::new(),
-            slabs: Slabs::default(),
+            runs: HeldRuns::default(),
             next: start,
             idle: start,
             trim: start,
@@ -230,7 +231,7 @@ impl Stream {
     /// Frees the memory that its present packets do not need.
     pub(super) fn compact(&mut self) {
         self.slots.shrink_to_fit();
-        self.slabs = Slabs::default();
+        self.runs.shrink_to_fit();
     }
 
     /// Its load, as its newest packet says.
@@ -240,7 +241,7 @@ impl Stream {
 
     /// The key that decides who takes a packet, as far as it is known here.
     pub(super) fn key(&self, sequence: u64) -> PacketKey {
-        let held = self.held(sequence).map(Held::load);
+        let held = self.held(sequence).map(|held| held.load());
         let missing = || self.holes.get(&sequence).map(|hole| hole.load);
         let load = held.or_else(missing).unwrap_or(self.load);
         PacketKey { stream: self.id, sequence, load }
@@ -256,20 +257,24 @@ impl Stream {
         self.holes.get_mut(&sequence)
     }
 
-    /// A packet that is held, to send it.
-    pub(super) fn held_mut(&mut self, sequence: u64) -> Option<&mut Held> {
-        match self.slot_mut(sequence) {
-            Some(Slot::Held(held)) => Some(held),
-            _ => None,
-        }
+    /// Notes a request for a held packet, which is then held for longer.
+    pub(super) fn on_request(&mut self, sequence: u64, round: u32) {
+        self.runs.on_request(sequence, round);
     }
 
     /// A packet that is held.
-    pub(super) fn held(&self, sequence: u64) -> Option<&Held> {
-        match self.slot(sequence) {
-            Some(Slot::Held(held)) => Some(held),
-            _ => None,
-        }
+    pub(super) fn held(&self, sequence: u64) -> Option<HeldRef<'_>> {
+        self.run_of(sequence)?.get(sequence)
+    }
+
+    pub(super) fn run_of(&self, sequence: u64) -> Option<&HeldRun> {
+        self.slot(sequence).filter(|slot| **slot == Slot::Held)?;
+        self.runs.find(sequence)
+    }
+
+    /// The size of its held packets.
+    pub(super) const fn held_bytes(&self) -> usize {
+        self.runs.bytes()
     }
 
     /// Whether a packet of this number would be new.
@@ -287,14 +292,14 @@ impl Stream {
     pub(super) fn accept(
         &mut self,
         header: &PacketHeader,
-        held: Held,
+        held: HeldRun,
         age: u32,
         now: Instant,
         round: u32,
     ) -> Accepted {
         let sequence = header.sequence.0;
         let high = self.high();
-        self.count_received(1, held.len());
+        self.count_received(1, held.bytes());
         let recent = if age > TAIL_ROUNDS { 0 } else { u64::from(header.recent) };
         let recent = sequence.saturating_sub(recent);
         // The load of the packets between this one and the newest before is not known.
@@ -302,9 +307,10 @@ impl Stream {
         if sequence >= self.newest.end {
             self.note_newest(header, age, round);
         }
-        self.note_size(held.len());
-        if let Some(slot) = self.slot_mut(sequence) {
-            *slot = Slot::Held(held);
+        self.note_size(held.bytes());
+        if let Some(slot) = self.slot_mut(sequence).filter(|slot| **slot != Slot::Held) {
+            *slot = Slot::Held;
+            self.runs.insert(held);
         }
         let filled = self.holes.remove(&sequence);
         if filled.is_some_and(|hole| hole.is_kept || self.is_replayed) && self.is_retained(sequence)
@@ -331,18 +337,12 @@ impl Stream {
         }
     }
 
-    /// Adds new packets that continue the stream without a hole. `newest` is the last one's header.
-    pub(super) fn append(
-        &mut self,
-        packets: impl Iterator<Item = Held>,
-        newest: &PacketHeader,
-        now: Instant,
-        round: u32,
-    ) {
-        for held in packets {
-            self.note_size(held.len());
-            self.slots.push_back(Slot::Held(held));
-        }
+    /// Adds new packets that continue the stream without a hole.
+    pub(super) fn append(&mut self, run: HeldRun, now: Instant, round: u32) {
+        let newest = &run.last().header();
+        run.iter().for_each(|(_, held)| self.note_size(held.len()));
+        self.slots.extend(core::iter::repeat_n(Slot::Held, run.packets()));
+        self.runs.insert(run);
         let sequence = newest.sequence.0;
         if let Some(rating_change) = &mut self.rating_change {
             rating_change.advance(sequence, sequence - u64::from(newest.recent), round);
@@ -457,11 +457,7 @@ impl Stream {
     /// was not delivered is one gap.
     fn jump(&mut self, until: u64) {
         self.skipped = Some((self.next, until - self.next));
-        for slot in &self.slots {
-            if let Slot::Held(held) = slot {
-                self.dropped.add(held);
-            }
-        }
+        core::mem::take(&mut self.runs).iter().for_each(|run| self.dropped.add(run));
         self.holes.clear();
         self.slots.clear();
         (self.base, self.next, self.idle, self.trim) = (until, until, until, until);
@@ -490,8 +486,8 @@ impl Stream {
         }
         match self.slot(self.next)? {
             Slot::Missing => None,
-            Slot::Held(held) => {
-                let held = held.clone();
+            Slot::Held => {
+                let held = self.held(self.next)?.shared();
                 self.next += 1;
                 Some(Next::Packet(self.next - 1, held))
             }
@@ -521,21 +517,14 @@ impl Stream {
             && self.suspended.is_none()
             && self.assembler.as_ref().is_some_and(Assembler::is_synchronized);
         let most = if is_steady { self.credit.div_ceil(popped.len()) } else { 0 };
-        let (mut last, size) = (popped, popped.content_bytes());
-        for next in (self.next..self.high()).take(most).map_while(|it| self.held(it)) {
-            let is_even = last.content_bytes() == size && next.content_bytes() <= size;
-            if !is_even || !last.is_adjacent_to(next) {
-                break;
-            }
-            last = next;
-        }
-        popped.content_through(last)
+        let sequence = self.next - 1;
+        self.runs.find(sequence).map_or_else(Bytes::new, |run| run.contents_from(sequence, most))
     }
 
     /// Marks the held packets below `until` as delivered; returns their bytes.
     pub(super) fn pop_until(&mut self, until: u64) -> usize {
         let popped = core::mem::replace(&mut self.next, until)..until;
-        popped.filter_map(|sequence| self.held(sequence)).map(Held::len).sum()
+        self.runs.bytes_in(popped)
     }
 
     /// Selects the packets that it takes.
@@ -711,46 +700,34 @@ impl Stream {
         &mut self,
         round: u32,
         holding: Holding,
+        pool: &mut Pool,
         mut is_bufferer: impl FnMut(u64, Load) -> bool,
     ) -> Released {
-        let idle_rounds = holding.idle;
         let mut released = core::mem::take(&mut self.dropped);
         self.kept_from = self.kept_from(round);
-        while self.idle < self.next {
-            let sequence = self.idle;
-            let Some(slot) = self.slots.get_mut((sequence - self.base) as usize) else { break };
-            if let Slot::Held(held) = slot {
-                if round.saturating_sub(held.round) < idle_rounds {
-                    break;
-                }
-                let asked = round.saturating_sub(held.asked_round) < idle_rounds;
-                if asked || is_bufferer(sequence, held.load()) {
-                    held.detach((sequence < self.kept_from).then_some(&mut self.slabs));
-                } else {
-                    released.add(held);
-                    *slot = Slot::Released;
-                }
-            }
-            self.idle += 1;
-        }
-        while self.base < self.idle {
+        let age = |run: &HeldRun| round.saturating_sub(run.head().round);
+        let requested_since = round.saturating_add(1).saturating_sub(holding.idle);
+        let thin = |run: HeldRun| {
+            released.add(&run);
+            mark(&mut self.slots, self.base, &run, Slot::Released);
+            let kept = run.thin(requested_since, &mut is_bufferer, pool)?;
+            released.remove(&kept);
+            mark(&mut self.slots, self.base, &kept, Slot::Held);
+            Some(kept)
+        };
+        self.idle = self.idle.max(self.runs.age(self.next, |run| age(run) >= holding.idle, thin));
+        while let Some(oldest) = self.runs.first() {
             let is_spared = round < self.awaited_until && released.bytes >= holding.excess_bytes;
-            let keep_rounds = if is_spared { holding.longest } else { holding.long };
-            let is_young = |held: &Held| round.saturating_sub(held.round) < keep_rounds;
-            match self.slots.front() {
-                Some(Slot::Held(held)) if self.base >= self.kept_from || is_young(held) => break,
-                Some(Slot::Held(held)) => released.add(held),
-                Some(Slot::Released | Slot::Lost | Slot::PassedOver | Slot::Thinned) => (),
-                Some(Slot::Missing) | None => break,
-            }
-            self.slots.pop_front();
-            self.base += 1;
+            let is_young = age(oldest) < if is_spared { holding.longest } else { holding.long };
+            let until = if is_young { 0 } else { self.idle.min(self.kept_from) };
+            let Some(run) = self.runs.pop_first(until) else { break };
+            released.add(&run);
+            run.recycle(pool);
         }
-        self.trim = self.trim.max(self.base);
-        self.slabs.on_round();
-        if self.slots.capacity() > SPARE_SLOTS_MAX + 8 * self.slots.len() {
-            self.slots.shrink_to(2 * self.slots.len());
-        }
+        let base = self.runs.first().map_or(self.idle, |run| self.idle.min(run.range().start));
+        self.slots.drain(..(base - self.base) as usize);
+        (self.base, self.trim) = (base, self.trim.max(base));
+        shrink(&mut self.slots);
         released
     }
 
@@ -780,27 +757,29 @@ impl Stream {
             }
         }
         self.next = from;
+        self.runs.rewind(from);
         (self.idle, self.trim) = (self.idle.min(from), self.trim.min(from));
     }
 
     /// The round in which the packet came that [`release_oldest`](Self::release_oldest) would
     /// release.
     pub(super) fn oldest_round(&self) -> Option<u32> {
-        (self.trim..self.next).find_map(|sequence| self.held(sequence)).map(|held| held.round)
+        self.runs.first().filter(|run| run.range().start < self.next).map(|run| run.head().round)
     }
 
-    /// Releases the oldest delivered packet before its time, to make room.
-    pub(super) fn release_oldest(&mut self) -> Released {
+    /// Releases the oldest delivered packets before their time, to make room for so many bytes: at
+    /// least one packet, and at most one run.
+    pub(super) fn release_oldest(&mut self, bytes: usize, pool: &mut Pool) -> Released {
         let mut released = Released::default();
-        while self.trim < self.next && released.packets == 0 {
-            let sequence = self.trim;
-            if let Some(slot) = self.slot_mut(sequence)
-                && let Slot::Held(held) = slot
-            {
-                released.add(held);
-                *slot = Slot::Released;
-            }
-            self.trim += 1;
+        let until = self.runs.first().map_or(0, |run| {
+            run.range().start.saturating_add(bytes.div_ceil(run.head().len()).max(1) as u64)
+        });
+        let oldest = self.runs.pop_first(until.min(self.next));
+        self.trim = self.trim.max(oldest.as_ref().map_or(self.next, |run| run.range().end));
+        if let Some(run) = oldest {
+            released.add(&run);
+            mark(&mut self.slots, self.base, &run, Slot::Released);
+            run.recycle(pool);
         }
         self.idle = self.idle.max(self.trim.min(self.next));
         released
@@ -814,7 +793,7 @@ impl Stream {
     /// All packets that the node counts as buffered: held ones, and dropped ones.
     pub(super) fn all_held(&self) -> Released {
         let mut all = self.dropped;
-        self.held_falling(0..u64::MAX).for_each(|(_, held)| all.add(held));
+        self.runs.iter().for_each(|run| all.add(run));
         all
     }
 
@@ -827,18 +806,21 @@ impl Stream {
     pub(super) fn held_falling(
         &self,
         range: Range<u64>,
-    ) -> impl Iterator<Item = (u64, &Held)> + '_ {
+    ) -> impl Iterator<Item = (u64, HeldRef<'_>)> + '_ {
         let range = range.start.max(self.base)..range.end.min(self.high());
         range.rev().filter_map(|sequence| self.held(sequence).map(|held| (sequence, held)))
     }
 
     /// Checks the invariants; only kept packets are held for more than `keep_rounds`.
     pub(super) fn check_invariants(&self, round: u32, keep_rounds: u32) {
-        let since =
-            |held: &Held| held.round.max(self.fetched_round).max(self.upstream.awaited_round);
-        let is_old = |held: &Held| round.saturating_sub(since(held)) > keep_rounds;
-        let mut unkept = (self.base..self.kept_from).zip(&self.slots).map(|(_, slot)| slot);
-        let is_late = unkept.any(|slot| matches!(slot, Slot::Held(held) if is_old(held)));
+        let awaited = self.fetched_round.max(self.upstream.awaited_round);
+        let is_old =
+            |run: &HeldRun| round.saturating_sub(run.head().round.max(awaited)) > keep_rounds;
+        let is_late =
+            self.runs.iter().take_while(|it| it.range().start < self.kept_from).any(is_old);
+        let held = (self.base..self.high()).filter(|it| self.slot(*it) == Some(&Slot::Held));
+        assert!(held.eq(self.runs.iter().flat_map(HeldRun::iter).map(|(sequence, _)| sequence)));
+        assert_eq!(self.runs.iter().map(HeldRun::bytes).sum::<usize>(), self.runs.bytes());
         assert!(!is_late, "a packet is held for more than {keep_rounds} rounds");
         assert!(self.base <= self.idle && self.idle <= self.next && self.next <= self.high());
         let missing = self.slots.iter().filter(|slot| matches!(slot, Slot::Missing)).count();
@@ -852,5 +834,12 @@ impl Stream {
 
     fn slot_mut(&mut self, sequence: u64) -> Option<&mut Slot> {
         self.slots.get_mut(usize::try_from(sequence.checked_sub(self.base)?).ok()?)
+    }
+}
+
+/// Sets the slots of a run's packets. The first of all slots has the number `base`.
+fn mark(slots: &mut VecDeque<Slot>, base: u64, run: &HeldRun, state: Slot) {
+    for (sequence, _) in run.iter() {
+        slots.get_mut((sequence - base) as usize).into_iter().for_each(|slot| *slot = state);
     }
 }

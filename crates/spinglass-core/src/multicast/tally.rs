@@ -6,7 +6,6 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use super::Multicast;
-use super::framing::Whole;
 use crate::id::TopicId;
 use crate::interest::rating::Rating;
 
@@ -68,9 +67,9 @@ impl TopicTally {
         self.bytes_received += bytes as u64;
     }
 
-    pub(super) fn delivered(&mut self, whole: &Whole) {
-        self.messages_delivered += 1;
-        self.bytes_delivered += whole.draft.payload.len() as u64;
+    pub(super) fn delivered(&mut self, messages: usize, bytes: usize) {
+        self.messages_delivered += messages as u64;
+        self.bytes_delivered += bytes as u64;
     }
 
     fn add(&mut self, other: &Self) {

@@ -19,8 +19,8 @@ use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::rating::Rating;
 use crate::members::path::PathQuestion;
-use crate::multicast::MatchChange;
 use crate::multicast::draft::Draft;
+use crate::multicast::{MatchChange, MessageBatch};
 use crate::node::Node;
 use crate::node::call::Call;
 use crate::node::record::{Entry, Recorder, VERSION};
@@ -40,6 +40,11 @@ pub trait Host {
 
     /// Hands one event to the application.
     fn deliver(&mut self, event: Event);
+
+    /// Hands several messages to the application.
+    fn deliver_batch(&mut self, batch: MessageBatch) {
+        batch.for_each(|message| self.deliver(Event::Message(message)));
+    }
 
     /// Takes a topic that a pattern matches, before its first message: see [`Node::poll_matched`].
     /// Recordings leave it out.
@@ -483,7 +488,14 @@ impl Driver {
                 }
             }
         }
-        while let Some(event) = self.next_event() {
+        loop {
+            // A recording has an entry for each message.
+            while self.recorder.is_none()
+                && let Some(batch) = self.node.poll_batch()
+            {
+                host.deliver_batch(batch);
+            }
+            let Some(event) = self.next_event() else { return };
             host.deliver(event);
         }
     }

@@ -26,7 +26,7 @@ use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
 use crate::multicast::delivery::{Deliveries, Layer};
 use crate::multicast::draft::Draft;
-use crate::multicast::{Candidate, Cx, Digest, Multicast, Via};
+use crate::multicast::{Candidate, Cx, Digest, MessageBatch, Multicast};
 use crate::node::origin::{Origin, Peer};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
@@ -44,8 +44,8 @@ use crate::trace::{Sighting, Tracer};
 use crate::transport::{PathTable, cost};
 use crate::wire::Reader;
 use crate::wire::frame;
-use crate::wire::frame::Role;
 use crate::wire::frame::types::Frame;
+use crate::wire::frame::{Data, PacketKind, Role};
 use crate::wire::jumbo::JumboPaths;
 use crate::wire::link::{Boot, Link, Opened, Sealer};
 use crate::wire::outbox::Outbox;
@@ -117,6 +117,7 @@ mod path;
 mod query;
 pub mod record;
 mod reply;
+mod sealer;
 mod signal;
 mod table;
 mod topics;
@@ -346,7 +347,7 @@ impl Node {
             self.on_opened();
         }
         let batch: &[Datagram<'_>] = batch;
-        let mut candidates = SmallVec::with_capacity(opened.len());
+        let mut candidates = SmallVec::new();
         // The sealer of the last datagram, if that passed all checks and changed nothing yet.
         let mut checked = None;
         for (index, open) in opened {
@@ -357,16 +358,14 @@ impl Node {
             }
             let bytes = bytes.get(open.frames.clone()).unwrap_or(&[]);
             let result = if let Sealer::Known(member) = open.sealer
-                && let Some((packet, role)) = frame::sole_packet(bytes)
+                && let Some(data) = frame::sole_data(bytes)
             {
-                let candidate =
-                    Candidate { packet, via: Via::Spread, role, from: member, source: *from };
                 if checked == Some(member) {
-                    candidates.push(candidate);
+                    self.on_data(data, (member, *from), &mut candidates, now);
                     continue;
                 }
                 self.check_sealer(member, now).map(|()| {
-                    candidates.push(candidate);
+                    self.on_data(data, (member, *from), &mut candidates, now);
                     self.note_heard(member);
                     Some(member)
                 })
@@ -484,6 +483,11 @@ impl Node {
         self.deliveries.poll()
     }
 
+    /// The next events, if they are a batch of messages.
+    fn poll_batch(&mut self) -> Option<MessageBatch> {
+        self.deliveries.poll_batch()
+    }
+
     /// Traces one in `one_in` of the packets in which a message starts; `None` stops that. All
     /// members choose the same packets. See [`poll_sighting`](Self::poll_sighting).
     pub fn follow_messages(&mut self, one_in: Option<NonZeroU32>) {
@@ -570,13 +574,14 @@ impl Node {
         now: Now,
     ) -> Result<(), Reject> {
         let Origin { member: from, source, epoch, .. } = *origin;
-        let mut push =
-            |packet, via, role| candidates.push(Candidate { packet, via, role, from, source });
+        let mut on_data = |data| self.on_data(data, (from, source), candidates, now);
+        let spread = |packet, role| Data::Packet(packet, PacketKind::Spread, role);
         match frame {
-            Frame::Spread(packet) => push(packet, Via::Spread, Role::Forwarder),
-            Frame::SpreadToLeaf(packet) => push(packet, Via::Spread, Role::Leaf),
-            Frame::SpreadToSubstitute(packet) => push(packet, Via::Spread, Role::Substitute),
-            Frame::Repair(packet) => push(packet, Via::Repair, Role::Leaf),
+            Frame::Spread(packet) => on_data(spread(packet, Role::Forwarder)),
+            Frame::SpreadToLeaf(packet) => on_data(spread(packet, Role::Leaf)),
+            Frame::SpreadToSubstitute(packet) => on_data(spread(packet, Role::Substitute)),
+            Frame::Repair(packet) => on_data(Data::Packet(packet, PacketKind::Repair, Role::Leaf)),
+            Frame::Fragment(fragment) => on_data(Data::Fragment(fragment)),
             Frame::Record(record) => {
                 self.on_record(record, origin, now)?;
                 // It may be the sender's own, with another address.
@@ -666,6 +671,7 @@ impl Node {
             | Frame::SpreadToLeaf(_)
             | Frame::SpreadToSubstitute(_)
             | Frame::Repair(_)
+            | Frame::Fragment(_)
             | Frame::Record(_)
             | Frame::Certificate(_)
             | Frame::Exhibit(_)

@@ -1,19 +1,79 @@
 //! A node's part in packets: those of a batch are handled together.
 
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
 use bytes::{Bytes, BytesMut};
 use smallvec::SmallVec;
 
 use super::{FEW, Node};
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId};
-use crate::multicast::{Candidate, Cx, ENVELOPE_BYTES, UNSHARED_BYTES};
+use crate::multicast::{
+    Candidate, Cx, ENVELOPE_BYTES, Hop, PacketRef, Reassembled, UNSHARED_BYTES, Via,
+};
 use crate::security::crypto::Domain;
 use crate::time::Now;
+use crate::transport::cost;
+use crate::wire::frame::{Data, PacketKind};
 
 /// Streams with new packets, each with a member that sent one.
 type Touched = SmallVec<[(StreamId, MemberId); FEW]>;
 
 impl Node {
+    /// Adds a packet to a batch's `candidates`, or a fragment to its run.
+    pub(super) fn on_data<'a>(
+        &mut self,
+        data: Data<'a>,
+        (from, source): (MemberId, SocketAddr),
+        candidates: &mut SmallVec<[Candidate<'a>; FEW]>,
+        now: Now,
+    ) {
+        let fragment = match data {
+            Data::Fragment(fragment) => fragment,
+            Data::Packet(packet, kind, role) => {
+                let via = if kind == PacketKind::Repair { Via::Repair } else { Via::Spread };
+                return candidates.push(Candidate { packet, hop: Hop { via, role, from, source } });
+            }
+        };
+        let bytes = cost(fragment.len());
+        self.stats.packet_bytes_received += bytes;
+        self.path_table.windows_mut().into_iter().for_each(|it| it.on_received(from, bytes));
+        let hop = Hop { via: Via::Spread, role: fragment.role, from, source };
+        match self.multicast.on_fragment(&hop, &fragment, &mut *self.crypto) {
+            Ok(None) => (),
+            Ok(Some(run)) => {
+                // Otherwise the packets that came before it would count as missing.
+                self.on_packets(&core::mem::take(candidates), now);
+                self.on_reassembled(hop, &run, now);
+            }
+            Err(reject) => self.stats.reject(reject),
+        }
+    }
+
+    fn on_reassembled(&mut self, hop: Hop, run: &Reassembled, now: Now) {
+        let (stream, mut touched) = (run.first.stream, Touched::new());
+        if self.admits_run(&stream, &hop, now)
+            && self.multicast.on_reassembled(&hop, run, &mut cx!(self, now.monotonic))
+        {
+            touched.push((stream, hop.from));
+        } else {
+            let encoded: Vec<_> = run.packets.iter().map(|(_, held)| held.to_vec()).collect();
+            let packets = encoded.iter().flat_map(|bytes| PacketRef::parse(bytes));
+            let candidates: Vec<_> = packets.map(|packet| Candidate { packet, hop }).collect();
+            let rejected = self.stats.rejected;
+            self.on_single_packets(&candidates, &mut touched, now);
+            if self.stats.rejected != rejected {
+                self.multicast.on_refused_fragments();
+            }
+        }
+        self.deliver_streams(touched, now);
+    }
+
+    fn admits_run(&mut self, stream: &StreamId, hop: &Hop, now: Now) -> bool {
+        !self.forgery_limiter.suspects(hop.source) && self.check_origin(stream, now).is_ok()
+    }
+
     /// Handles a batch's packets in the order of their arrival, then delivers complete messages.
     pub(super) fn on_packets(&mut self, candidates: &[Candidate<'_>], now: Now) {
         let bytes = candidates.iter().map(|it| (it.packet.bytes.len() + ENVELOPE_BYTES) as u64);
@@ -30,17 +90,20 @@ impl Node {
             let (before, rest) = pending.split_at(singles);
             self.on_single_packets(before, &mut touched, now);
             let stream = first.packet.header.stream;
-            if !self.forgery_limiter.suspects(first.source)
-                && self.check_origin(&stream, now).is_ok()
+            if self.admits_run(&stream, &first.hop, now)
                 && self.multicast.on_run(run, &mut cx!(self, now.monotonic))
             {
-                touched.push((stream, first.from));
+                touched.push((stream, first.hop.from));
                 (pending, singles) = (rest.split_at(run.len()).1, 0);
             } else {
                 (pending, singles) = (rest, run.len());
             }
         }
         self.on_single_packets(pending, &mut touched, now);
+        self.deliver_streams(touched, now);
+    }
+
+    fn deliver_streams(&mut self, mut touched: Touched, now: Now) {
         let now = now.monotonic;
         touched.sort_unstable();
         touched.dedup_by_key(|(stream, _)| *stream);
@@ -75,7 +138,7 @@ impl Node {
         let total = sizes.filter(|bytes| *bytes < UNSHARED_BYTES).sum();
         let mut batch = BytesMut::with_capacity(total);
         for (candidate, leaf) in wanted.into_iter().zip(hashes.iter().copied()) {
-            if !self.forgery_limiter.admits(candidate.source) {
+            if !self.forgery_limiter.admits(candidate.hop.source) {
                 self.stats.reject(Reject::Forged);
                 continue;
             }
@@ -89,11 +152,11 @@ impl Node {
                 Ok(()) => {
                     let stream = candidate.packet.header.stream;
                     if touched.last().is_none_or(|(last, _)| *last != stream) {
-                        touched.push((stream, candidate.from));
+                        touched.push((stream, candidate.hop.from));
                     }
                 }
                 Err(reject) => {
-                    self.forgery_limiter.note(candidate.source, reject);
+                    self.forgery_limiter.note(candidate.hop.source, reject);
                     self.refuse_packet(candidate, reject);
                 }
             }
@@ -105,7 +168,7 @@ impl Node {
         self.stats.reject(reject);
         if reject == Reject::UnknownSender {
             let StreamId { sender, .. } = candidate.packet.header.stream;
-            self.ask_who_is(None, candidate.from, alloc::vec![sender]);
+            self.ask_who_is(None, candidate.hop.from, alloc::vec![sender]);
         }
     }
 }

@@ -6,9 +6,8 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
 
-use smallvec::SmallVec;
-
 use super::Node;
+use super::sealer::{Sealer, Taken};
 use super::transmit::{INTRODUCTION_BYTES, RUN_BYTES_MAX};
 use crate::config::Dissemination;
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
@@ -16,18 +15,20 @@ use crate::id::{MemberId, StreamId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::interest::rating::PacketKey;
 use crate::members::Introductions;
-use crate::multicast::{Cx, Held, INTRODUCED_PACKETS, Multicast};
-use crate::security::crypto::Crypto;
+use crate::multicast::{Cx, HeldRef, INTRODUCED_PACKETS, Multicast};
 use crate::time::Instant;
 use crate::transport::{FlowId, Publisher, Queued, Sent, cost};
+use crate::wire::Put as _;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort, Role};
 use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
-use crate::wire::link::{Link, OVERHEAD_BYTES};
+use crate::wire::link::OVERHEAD_BYTES;
 use crate::wire::outbox::{Content, Route, Run, Way};
 
 /// Packets from which a run may fill a queue.
 const BURST_PACKETS: u64 = 4;
+/// So many separate repairs for one member show that it is catching up.
+const SCATTERED_RUNS: usize = 12;
 
 /// Packets that are about to be sent.
 #[derive(Debug, Clone, Copy)]
@@ -54,21 +55,6 @@ enum Source {
     Stream(u64, u64),
     /// The queue of a path, up to the packet that exceeds these bytes.
     Queue(SocketAddr, u64),
-}
-
-/// The packets that a send has taken of its source.
-#[derive(Debug, Default)]
-struct Taken {
-    packets: u64,
-    bytes: u64,
-    /// The frames of a small packet that has yet to be sealed for each destination.
-    unsealed: Option<Vec<u8>>,
-}
-
-impl Taken {
-    const fn one(packet_bytes: usize) -> Self {
-        Self { packets: 1, bytes: cost(packet_bytes), unsealed: None }
-    }
 }
 
 impl Node {
@@ -113,7 +99,17 @@ impl Node {
                 let all = members.iter().chain(full.iter().map(|(to, _)| to));
                 all.for_each(|to| windows.grant_window(*to, now));
             }
-            let closed = members.extract_if(.., |to| !windows.admits(*to, before, now));
+            // A path's queue joins scattered repairs into one send, and lets new packets go first.
+            let is_scattered = self.outbox.begins_with_repairs(SCATTERED_RUNS);
+            // It also keeps a member that stalls from deciding the form for its siblings.
+            let has_clean = members.iter().any(|to| windows.takes_fragments(*to, now));
+            let closed = members.extract_if(.., |to| {
+                !windows.admits(*to, before, now)
+                    || is_scattered
+                    || has_clean
+                        && !windows.takes_fragments(*to, now)
+                        && windows.needs_substitute(*to, now)
+            });
             full.extend(closed.map(|to| (to, Role::Forwarder)));
             open.clone_from(members);
         }
@@ -182,6 +178,8 @@ impl Node {
     ) -> Option<Transmit> {
         let port = windows!(self).flow(to, &flow)?.port;
         let bytes = bytes.clamp(1, RUN_BYTES_MAX as u64);
+        // The queue counts the packets with their proofs, which add a fifth.
+        let bytes = if self.takes_fragments(to, flow, now) { bytes + bytes / 5 } else { bytes };
         let (is_forwarded, source) = (flow.kind() == PacketKind::Spread, Source::Queue(to, bytes));
         let role = windows!(self).role(to, &flow);
         let batch = Batch { flow, port, is_forwarded, role, source, segments_max };
@@ -260,13 +258,13 @@ impl Node {
             return (Some(self.write_introduction(unintroduced, sender, None, buffer)), nothing);
         }
         let Some((text, packet)) =
-            text.and_then(|it| Some((it, self.first_packet(batch)?.clone())))
+            text.and_then(|it| Some((it, self.first_packet(batch)?.shared())))
         else {
-            return self.write_packets(batch, to, buffer);
+            return self.write_packets(batch, to, now, buffer);
         };
         let begun = self.link.begin(false, buffer);
         Frame::Topic(&text).encode(buffer);
-        frame::put_packet_parts(batch.frame_kind(), packet.parts(), buffer);
+        frame::put_packet_with(batch.frame_kind(), buffer, |body| packet.encode(body));
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.count_packets(flow.kind(), sender == self.own.id(), 1, buffer.len() as u64, &to);
         let taken = Taken::one(packet.len());
@@ -283,7 +281,7 @@ impl Node {
     ) -> Option<Taken> {
         let (windows, sender) = (self.path_table.windows()?, batch.flow.stream.sender);
         let Destinations::Members(members) = to else { return None };
-        let is_small = |packet: &&Held| packet.len() <= self.small_packet_bytes_max();
+        let is_small = |packet: &HeldRef<'_>| packet.len() <= self.small_packet_bytes_max();
         let packet = self.first_packet(batch).filter(is_small)?;
         // A reply port is no member's address.
         if !members.iter().any(|to| windows.is_congested_link(*to, now))
@@ -292,7 +290,7 @@ impl Node {
             return None;
         }
         let (mut frames, is_own) = (Vec::new(), sender == self.own.id());
-        frame::put_packet_parts(batch.frame_kind(), packet.parts(), &mut frames);
+        frame::put_packet_with(batch.frame_kind(), &mut frames, |body| packet.encode(body));
         let (taken, bytes) = (Taken::one(packet.len()), (OVERHEAD_BYTES + frames.len()) as u64);
         self.count_packets(batch.flow.kind(), is_own, 1, bytes, to);
         Some(Taken { unsealed: Some(frames), ..taken })
@@ -310,13 +308,19 @@ impl Node {
         self.members.text(flow.stream.topic).filter(|it| (1..=room).contains(&it.len())).cloned()
     }
 
-    fn first_packet(&self, Batch { flow, source, .. }: Batch) -> Option<&Held> {
+    fn first_packet(&self, Batch { flow, source, .. }: Batch) -> Option<HeldRef<'_>> {
         match source {
             Source::Stream(from, _) => self.multicast.packets(&flow.stream)(from),
             Source::Queue(to, _) => {
-                Some(&self.path_table.windows()?.flow(to, &flow)?.packets.front()?.packet)
+                Some(self.path_table.windows()?.flow(to, &flow)?.packets.front()?.packet.borrowed())
             }
         }
+    }
+
+    /// Whether a flow's runs go in fragments on a path.
+    fn takes_fragments(&self, to: SocketAddr, flow: FlowId, now: Instant) -> bool {
+        flow == FlowId::new(flow.stream, PacketKind::Spread)
+            && self.path_table.windows().is_some_and(|windows| windows.takes_fragments(to, now))
     }
 
     /// Writes datagrams of equal size with the first packets of a batch.
@@ -324,22 +328,28 @@ impl Node {
         &mut self,
         Batch { flow, role, source, segments_max, .. }: Batch,
         to: Destinations,
+        now: Instant,
         buffer: &mut Vec<u8>,
     ) -> (Option<Transmit>, Taken) {
         let kind = flow.kind();
         let is_spread = kind == PacketKind::Spread;
         let bundle_bytes =
             if is_spread && self.jumbo_reaches(&to) { JUMBO_DATAGRAM_BYTES } else { 0 };
+        let takes_fragments = |to: &SocketAddr| self.takes_fragments(*to, flow, now);
+        let is_clean = matches!(&to, Destinations::Members(all) if all.iter().all(takes_fragments));
+        let fragment_bytes = is_clean.then_some(self.config.get().link.datagram_bytes);
         let (link, crypto) = (&mut self.link, &mut *self.crypto);
-        let mut sealer = Sealer { link, crypto, kind: (kind, role), bundle_bytes, segments_max };
+        let mut sealer =
+            Sealer { link, crypto, kind: (kind, role), bundle_bytes, segments_max, fragment_bytes };
         let ((segment_bytes, taken), waiting) = match source {
             Source::Stream(from, until) => {
-                let packets = (from..until).map_while(self.multicast.packets(&flow.stream));
-                (sealer.seal(packets, buffer), until - from)
+                let held = self.multicast.packets(&flow.stream);
+                (sealer.seal((from..until).map_while(&held), buffer), until - from)
             }
             Source::Queue(to, bytes) => {
                 let flow = self.path_table.windows().and_then(|windows| windows.flow(to, &flow));
-                let packets = flow.into_iter().flat_map(|it| it.first(bytes)).map(|it| &it.packet);
+                let packets =
+                    flow.into_iter().flat_map(|it| it.first(bytes)).map(|it| it.packet.borrowed());
                 (sealer.seal(packets, buffer), flow.map_or(0, |it| it.packets.len() as u64))
             }
         };
@@ -372,7 +382,7 @@ impl Node {
             members.iter().for_each(|to| windows.on_introduction(*to, buffer.len() as u64));
         }
         if let Some((kind, packet)) = packet {
-            frame::put_packet_parts(kind, [packet], buffer);
+            frame::put_packet_with(kind, buffer, |body| body.put(packet));
         }
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.stats.introductions += 1;
@@ -447,56 +457,6 @@ impl Node {
     }
 }
 
-/// Seals packets into the datagrams of one send.
-struct Sealer<'a> {
-    link: &'a mut Link,
-    crypto: &'a mut dyn Crypto,
-    kind: (PacketKind, Role),
-    /// The size up to which a datagram takes further packets.
-    bundle_bytes: usize,
-    segments_max: usize,
-}
-
-impl Sealer<'_> {
-    /// Seals as many packets as fit. Returns the datagrams' size.
-    fn seal<'p>(
-        &mut self,
-        packets: impl Iterator<Item = &'p Held>,
-        buffer: &mut Vec<u8>,
-    ) -> (usize, Taken) {
-        let (mut packets, mut taken, mut segment_bytes) = (packets.peekable(), Taken::default(), 0);
-        for segment in 0..self.segments_max {
-            let Some(first) = packets.next() else { break };
-            let mut bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + first.len();
-            let mut more = SmallVec::<[_; JUMBO_PACKETS]>::new();
-            while let Some(packet) =
-                packets.next_if(|it| bytes + FRAME_HEADER_BYTES + it.len() <= self.bundle_bytes)
-            {
-                bytes += FRAME_HEADER_BYTES + packet.len();
-                more.push(packet);
-            }
-            if segment == 0 {
-                segment_bytes = bytes;
-            } else if bytes > segment_bytes || buffer.len() + bytes > RUN_BYTES_MAX {
-                break;
-            }
-            let link = &mut *self.link;
-            let begun =
-                if more.is_empty() { link.begin(false, buffer) } else { link.begin_jumbo(buffer) };
-            for packet in core::iter::once(&first).chain(&more) {
-                frame::put_packet_parts(self.kind, packet.parts(), buffer);
-                (taken.packets, taken.bytes) =
-                    (taken.packets + 1, taken.bytes + cost(packet.len()));
-            }
-            link.seal(&begun, buffer, self.crypto);
-            if bytes < segment_bytes {
-                break;
-            }
-        }
-        (segment_bytes, taken)
-    }
-}
-
 /// Those of some packets that are held, for a path to keep.
 fn queued(
     multicast: &Multicast,
@@ -505,7 +465,7 @@ fn queued(
     now: Instant,
 ) -> impl Iterator<Item = Queued> {
     let held = multicast.packets(&stream);
-    sequences.filter_map(move |sequence| Some(Queued::new(sequence, held(sequence)?.clone(), now)))
+    sequences.filter_map(move |sequence| Some(Queued::new(sequence, held(sequence)?.shared(), now)))
 }
 
 /// Directs packets to the port at which their destinations want them.

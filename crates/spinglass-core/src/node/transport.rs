@@ -157,7 +157,7 @@ impl Node {
         pending: &[Candidate<'_>],
         now: Instant,
     ) {
-        let pending = pending.iter().filter(|candidate| candidate.from == from.id);
+        let pending = pending.iter().filter(|candidate| candidate.hop.from == from.id);
         let received = windows!(self).received(from.id, now) + total_cost(pending.clone());
         let cx = &mut cx!(self, now, Some(from));
         let subtree = request.stream.map(|(id, delay)| {
@@ -169,6 +169,7 @@ impl Node {
         let delay = request.stream.map(|(_, delay)| delay).unwrap_or_default();
         let delayed = request.stream.filter(|(_, delay)| delay.is_long);
         let needed_from = delayed.map_or(0, |(id, _)| self.multicast.needed_from(&id));
+        let invites_fragments = self.multicast.invites_fragments();
         let missing = request.runs.iter().map(|run| {
             let headers = pending.clone().map(|candidate| &candidate.packet.header);
             let arrived = headers
@@ -181,6 +182,7 @@ impl Node {
             received,
             subtree,
             is_busy,
+            invites_fragments,
             needed_from,
             missing: missing.collect(),
         };
@@ -199,6 +201,7 @@ impl Node {
             if named.is_some() && windows.is_congested_link(from.address, now) {
                 self.detector.on_acknowledgment(RowKey::of_hash(Hash(from.id.0)), &mut self.table);
             }
+            windows.on_invitation(from.address, number, ack.invites_fragments);
             windows.resend(from.address, number, &ack.missing, now);
         }
         self.on_ack(from, Answer { number, counts: Some((received, subtree)), is_busy }, now);
@@ -212,10 +215,10 @@ impl Node {
     /// Counts a batch of packets for their senders' windows.
     pub(super) fn count_received(&mut self, candidates: &[Candidate<'_>]) {
         let Some(windows) = self.path_table.windows_mut() else { return };
-        for run in candidates.chunk_by(|a, b| a.from == b.from) {
+        for run in candidates.chunk_by(|a, b| a.hop.from == b.hop.from) {
             run.first()
                 .into_iter()
-                .for_each(|it| windows.on_received(it.from, total_cost(run.iter())));
+                .for_each(|it| windows.on_received(it.hop.from, total_cost(run.iter())));
         }
     }
 }

@@ -106,6 +106,9 @@ pub trait Crypto: Send {
     /// Whether `signature` is `signer`'s, by strict verification.
     fn verify(&mut self, signer: &PublicKey, message: &[u8], signature: &Signature) -> bool;
 
+    /// Notes that many more signatures of `signer` are likely to follow. It changes no result.
+    fn expect_signatures(&mut self, _signer: &PublicKey) {}
+
     /// Hashes one message.
     fn hash(&mut self, domain: Domain, message: &[u8]) -> Hash;
 

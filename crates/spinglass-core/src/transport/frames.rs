@@ -72,6 +72,8 @@ pub(crate) struct Ack {
     pub(crate) subtree: Subtree,
     /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
     pub(crate) is_busy: bool,
+    /// Whether the member wants runs in fragments.
+    pub(crate) invites_fragments: bool,
     /// The member needs no earlier packet of the stream that the request names.
     pub(crate) needed_from: u64,
     /// A mask of the missing packets for each run of the request. Its lowest bit is the first.
@@ -135,9 +137,10 @@ impl Ack {
         let mut reader = Reader::new(body);
         let (number, received) = (reader.u64()?, reader.u64()?);
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
-        let (is_busy, missing) = (reader.u8()? != 0, parse_list(&mut reader, Reader::varint)?);
+        let (flags, missing) = (reader.u8()?, parse_list(&mut reader, Reader::varint)?);
+        let (is_busy, invites_fragments) = (flags & 1 != 0, flags & 2 != 0);
         let needed_from = if reader.is_empty() { 0 } else { reader.varint()? };
-        Ok(Self { number, received, subtree, is_busy, needed_from, missing })
+        Ok(Self { number, received, subtree, is_busy, invites_fragments, needed_from, missing })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -145,7 +148,7 @@ impl Ack {
         buffer.put_u64(self.received);
         buffer.put_u32(self.subtree.subscribers);
         buffer.put_u32(self.subtree.blocked);
-        buffer.put_u8(u8::from(self.is_busy));
+        buffer.put_u8(u8::from(self.is_busy) | u8::from(self.invites_fragments) << 1);
         put_list(&self.missing, |mask, buffer| buffer.put_varint(*mask), buffer);
         if self.needed_from > 0 {
             buffer.extend(self.missing.is_empty().then_some(0));

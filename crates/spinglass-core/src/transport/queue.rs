@@ -105,7 +105,7 @@ impl Flow {
     }
 
     /// The first packets with that role, up to the one that reaches so many bytes.
-    pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> {
+    pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> + Clone {
         let (mut total, role) = (0, self.role());
         self.packets.iter().take_while(move |queued| {
             let before = total;

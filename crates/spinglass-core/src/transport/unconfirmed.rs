@@ -157,7 +157,7 @@ mod tests {
 
     fn push(unconfirmed: &mut Unconfirmed, topic: usize, sequence: u64) -> StreamId {
         let stream = StreamId { topic: TopicId([topic as u8; 8]), ..StreamId::default() };
-        unconfirmed.push(stream, Queued::new(sequence, Held::filled(0, 100), Instant::START));
+        unconfirmed.push(stream, Queued::new(sequence, Held::filled(0, 200), Instant::START));
         stream
     }
 

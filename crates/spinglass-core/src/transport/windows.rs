@@ -402,6 +402,7 @@ impl Windows {
             };
             window.next_flow() == Some(flow)
                 && !self.is_limited(window)
+                && window.takes_fragments(now) == self.takes_fragments(to, now)
                 && window.allowance(now) * 2 > bytes.min(total)
                 && window.queue.flow(&flow).is_some_and(is_same)
         };
@@ -489,6 +490,16 @@ impl Windows {
         Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
     }
 
+    /// Notes whether the answer to a request invites fragments.
+    pub(crate) fn on_invitation(&mut self, from: SocketAddr, number: u64, is_invited: bool) {
+        self.windows.entry(from).and_modify(|window| window.on_invitation(number, is_invited));
+    }
+
+    /// Whether a path is so clean that runs may go in fragments, and its receiver invites them.
+    pub(crate) fn takes_fragments(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.takes_fragments(now))
+    }
+
     /// The stream that an open request names.
     pub(crate) fn named_stream(&self, to: SocketAddr, number: u64) -> Option<StreamId> {
         self.get(to)?.flight.named_stream(number)
@@ -556,6 +567,11 @@ impl Windows {
         self.get(to).is_some_and(|window| window.answers(now))
     }
 
+    /// The highest recent delivery rate of a path; 0 if its receiver does not count bytes.
+    pub(crate) fn delivery_rate(&self, to: SocketAddr) -> u64 {
+        self.get(to).filter(|it| it.has_acks).map_or(0, |it| it.controller().bandwidth())
+    }
+
     pub(crate) fn burst_bytes(&self, to: SocketAddr, stream: StreamId) -> Option<u64> {
         Some(self.get(to)?.burst_bytes(stream))
     }
@@ -574,6 +590,13 @@ impl Windows {
 
     pub(crate) fn is_full(&self, to: SocketAddr, stream: StreamId, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.is_full(stream, now))
+    }
+
+    /// Whether a receiver lags although it is not paused, and its link is not full.
+    pub(crate) fn falls_behind(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|it| {
+            it.lags(now) && !it.controller().is_limiting(now) && !self.has_stalled(it, now)
+        })
     }
 
     /// Whether a queue stands at a path's receiver.

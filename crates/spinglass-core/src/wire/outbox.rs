@@ -261,6 +261,13 @@ impl Outbox {
         self.runs.front().copied()
     }
 
+    /// Whether so many runs in a row are repairs of one stream for one member.
+    pub(crate) fn begins_with_repairs(&self, runs: usize) -> bool {
+        let Some(first @ Run { way: Way::Repair(_), .. }) = self.runs.front() else { return false };
+        let is_alike = |run: &&Run| (run.stream, run.way) == (first.stream, first.way);
+        self.runs.iter().take(runs).take_while(is_alike).count() == runs
+    }
+
     /// Notes that the first run was sent up to this packet, or that no member takes it so far.
     pub(crate) fn sent(&mut self, until: u64) {
         if let Some(run) = self.runs.front_mut() {

@@ -5,17 +5,17 @@ use spinglass_core::link::SHORT_HEADER_BYTES;
 
 use super::*;
 
-const MS: Duration = Duration::from_millis(1);
+pub(super) const MS: Duration = Duration::from_millis(1);
 
 /// A group in which node 0 publishes, and all others subscribe.
-struct Stream {
-    group: Group,
-    topic: TopicId,
-    sent: Vec<Bytes>,
+pub(super) struct Stream {
+    pub(super) group: Group,
+    pub(super) topic: TopicId,
+    pub(super) sent: Vec<Bytes>,
 }
 
 impl Stream {
-    fn new(count: usize, batch: usize) -> Self {
+    pub(super) fn new(count: usize, batch: usize) -> Self {
         let config = Config { fixed_pace: true, ..Config::lan() };
         let mut group = Group { batch, ..Group::new(count, &config, 0) };
         let topic = group.nodes[0].0.node_mut().topic("news");
@@ -29,7 +29,7 @@ impl Stream {
         stream
     }
 
-    fn publish(&mut self, size: usize) {
+    pub(super) fn publish(&mut self, size: usize) {
         let payload: Bytes = (self.sent.len()..).take(size).map(|it| (it % 251) as u8).collect();
         let now = self.group.now();
         self.group.nodes[0].0.publish(now, self.topic, payload.clone().into()).unwrap();
@@ -37,31 +37,43 @@ impl Stream {
     }
 
     /// Publishes so many messages of 1 KB every 20 ms.
-    fn bursts(&mut self, times: usize, messages: usize) {
+    pub(super) fn bursts(&mut self, times: usize, messages: usize) {
         for _ in 0..times {
             (0..messages).for_each(|_| self.publish(1024));
             self.group.run(20 * MS);
         }
     }
 
-    fn stats(&self, index: usize) -> Stats {
+    pub(super) fn stats(&self, index: usize) -> Stats {
         self.group.nodes[index].0.node().stats()
     }
 
-    fn assert_complete(&mut self, index: usize) {
+    pub(super) fn assert_complete(&mut self, index: usize) {
         self.group.run(2000 * MS);
         assert_eq!(self.group.gaps(index), 0, "at {index}");
         assert!(self.group.messages(index) == self.sent, "at {index}");
     }
 
-    /// Packets per datagram at node 1, in half a second of a fast stream.
+    /// Packets per datagram at node 1, rounded, in half a second of a fast stream.
     fn packets_per_datagram(&mut self) -> u64 {
         let before = self.stats(1);
         self.bursts(25, 64);
         let after = self.stats(1);
         let datagrams = after.datagrams_received - before.datagrams_received;
-        (after.packets_received - before.packets_received).div_ceil(datagrams)
+        (after.packets_received - before.packets_received + datagrams / 2) / datagrams
     }
+}
+
+/// Changes the frames of a datagram in flight, as a member with the link's key can.
+pub(super) fn reseal(group: &mut Group, at: usize, change: impl FnOnce(&mut [u8])) {
+    let (_, from, datagram) = &mut group.flying[at];
+    let sealer = usize::from(from.port()) - 1000;
+    let key = mix(mix(0, &group.nodes[sealer].0.node().id().0), &[sealer as u8; 16]);
+    let (header, rest) = datagram.split_at_mut(SHORT_HEADER_BYTES);
+    let (frames, tag) = rest.split_last_chunk_mut().unwrap();
+    change(frames);
+    let counter = u64::from_le_bytes(*header.last_chunk().unwrap()) >> 16;
+    *tag = Checksum { own: 0, keys: [(0, key)].into() }.seal(LinkKey(0), counter, header, frames);
 }
 
 #[test]
@@ -112,20 +124,18 @@ fn messages_that_span_the_packets_of_a_run_are_not_copied() {
 fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
     for batch in [1, 3, 64] {
         let mut stream = Stream::new(2, batch);
-        let key = mix(mix(0, &stream.group.nodes[0].0.node().id().0), &[0; 16]);
-        let mut relay = Checksum { own: 0, keys: [(0, key)].into() };
+        // Without segmentation offload, each packet has its own proof.
+        stream.group.nodes[0].1.lacks_offload = true;
         // From the end: the signature, four hashes, content.
         for (from_end, victim) in (3..150).zip((0..11).cycle()) {
             let before = stream.stats(1);
             stream.publish(10_500);
             stream.group.drain(0);
-            let flying = stream.group.flying.iter_mut().rev();
-            let mut packets = flying.filter(|(.., bytes)| bytes.len() > 200).take(11);
-            let (header, rest) = packets.nth(victim).unwrap().2.split_at_mut(SHORT_HEADER_BYTES);
-            let (frames, tag) = rest.split_last_chunk_mut().unwrap();
-            frames[frames.len() - from_end] ^= 1;
-            let counter = u64::from_le_bytes(*header.last_chunk().unwrap()) >> 16;
-            *tag = relay.seal(LinkKey(0), counter, header, frames);
+            let flying = &stream.group.flying;
+            let mut packets =
+                (0..flying.len()).rev().filter(|at| flying[*at].2.len() > 200).take(11);
+            let at = packets.nth(victim).unwrap();
+            reseal(&mut stream.group, at, |frames| frames[frames.len() - from_end] ^= 1);
             stream.group.receive_batches();
             let after = stream.stats(1);
             assert!(after.packet_bytes_received - before.packet_bytes_received > 12_800);
@@ -188,4 +198,26 @@ fn jumbo_datagrams_follow_the_path_and_starve_nobody() {
         stream.assert_complete(1);
         stream.assert_complete(2);
     }
+}
+
+/// Otherwise the new stream would lose its young packets, and its receivers report an overload.
+#[test]
+fn a_stream_that_has_filled_the_buffers_makes_room_for_a_new_one() {
+    let mut config = Config { fixed_pace: true, ..Config::lan() };
+    config.multicast.buffer_bytes_max = 1 << 20;
+    let mut group = Group::new(3, &config, 0);
+    let topic = group.topic();
+    group.run(4000 * MS);
+    for (times, messages) in [(50, [20, 0]), (40, [1, 10])] {
+        for _ in 0..times {
+            for (sender, count) in messages.into_iter().enumerate() {
+                let (now, driver) = (group.now(), &mut group.nodes[sender].0);
+                (0..count).for_each(|_| driver.publish(now, topic, vec![0; 1024].into()).unwrap());
+            }
+            group.run(20 * MS);
+        }
+    }
+    let stats = group.nodes[2].0.node().stats();
+    assert!(stats.buffered_bytes > 1_000_000 && group.messages(2).len() == 1440);
+    assert_eq!(stats.strained_rounds, 0);
 }

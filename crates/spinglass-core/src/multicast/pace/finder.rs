@@ -24,6 +24,11 @@ const BYTES_PER_POLL: u64 = 128 << 10;
 const BEHIND_MAX: u8 = 1;
 /// An overload is mild if the answer that reports it takes no longer than this.
 const MILD_DELAY: Duration = Duration::from_millis(30);
+/// The same while windows limit several senders. Each has its own bytes in flight, so receivers'
+/// sockets never run empty, but neither do they fill up.
+const SHARED_MILD_DELAY: Duration = Duration::from_millis(300);
+/// Rounds after a loss at most receivers in which their sockets count as too small for that.
+const LOSSY_ROUNDS: u32 = 300;
 /// Bytes in the last ten rounds from which a sender asks at all: a slower one troubles nobody.
 const BUSY_BYTES: u64 = 32 << 10;
 /// Rounds of a check of how much of the rate is used. If it is less than a quarter, what was learnt
@@ -50,6 +55,10 @@ pub(super) struct Finder {
     /// The votes of the last round, and the rate after it.
     last: (Votes, u64),
     unguided: u64,
+    /// This sender's share of the rate that its paths have delivered; 0 without windows.
+    delivered: u64,
+    has_competitors: bool,
+    lossy_rounds: u32,
     /// Whether there is at most one receiver, or most don't know the question: then the rate is at
     /// least the unguided one, unless that receiver says that it is too much.
     is_free: bool,
@@ -143,6 +152,9 @@ impl Finder {
             feedback: Feedback::new(rng),
             loss: Loss::default(),
             unguided,
+            delivered: 0,
+            has_competitors: false,
+            lossy_rounds: 0,
             is_free: is_alone,
             bound: START,
             published: 0,
@@ -224,6 +236,23 @@ impl Finder {
         !self.is_free && self.controller.may_search() && self.rate() < 2 * START
     }
 
+    /// Whether the rate has met no limit yet, and is not high.
+    pub(super) const fn is_searching(&self) -> bool {
+        self.controller.may_search() && self.rate() < FAST
+    }
+
+    /// Notes the rate that most paths have delivered, and how many `senders` are busy.
+    pub(super) fn on_delivery_rate(&mut self, rate: Option<u64>, senders: u64) {
+        (self.delivered, self.has_competitors) = (rate.unwrap_or(0) / senders, senders > 1);
+    }
+
+    /// A search that has just grown from `before` skips the rates that acknowledgments have proved.
+    fn skip_ahead(&mut self, before: u64) {
+        if self.is_searching() && self.rate() > before {
+            self.controller.set(self.rate().max(self.delivered.min(FAST)));
+        }
+    }
+
     /// Notes how many `senders` are busy. Returns whether they share the initial rate.
     pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
         self.controller.share_floor(senders);
@@ -268,8 +297,10 @@ impl Finder {
             self.controller.is_ahead_of(votes.mean) && self.tracker.is_near_limit(self.rate());
         let may_grow = was_held && !yields && !self.controller.is_at_ceiling();
         let feeders = self.feedback.feeders_of_most();
-        let rate = self.tracker.adjust(self.rate(), may_grow, &feeders, now);
+        let before = self.rate();
+        let rate = self.tracker.adjust(before, may_grow, &feeders, now);
         self.controller.set(if self.is_free { rate.max(self.unguided) } else { rate });
+        self.skip_ahead(before);
         if self.tracker.is_draining() {
             self.lag_rounds = LAG_ROUNDS;
         }
@@ -294,11 +325,7 @@ impl Finder {
         now: Instant,
     ) -> bool {
         let lost_before = self.feedback.lost_at(from);
-        // A short queue that stands is the tracker's to drain. A vote would cut the rate far more.
-        let is_mild = report.strains == UNREAD
-            && self.rate() > FAST
-            && !self.polls.are_off
-            && self.feedback.was_asked_since(report.mark, now - MILD_DELAY);
+        let is_mild = self.is_mild(report, now);
         let vote = if is_mild { PaceReport { strains: 0, level: 0, ..*report } } else { *report };
         if !self.feedback.on_report(from, &vote, now) {
             return false;
@@ -317,6 +344,18 @@ impl Finder {
         true
     }
 
+    /// Whether a report shows only a queue that the tracker drains, or that windows bound. A vote
+    /// would cut the rate far more than needed.
+    fn is_mild(&self, report: &PaceReport, now: Instant) -> bool {
+        let came_within = |time| self.feedback.was_asked_since(report.mark, now - time);
+        let is_tracked = self.rate() > FAST && !self.polls.are_off && came_within(MILD_DELAY);
+        let is_bounded = self.has_competitors
+            && self.delivered > 0
+            && (self.lossy_rounds, report.lost, report.behind) == (0, 0, 0)
+            && came_within(SHARED_MILD_DELAY);
+        report.strains == UNREAD && (is_tracked || is_bounded)
+    }
+
     /// Updates the rate by the answers that have come.
     pub(super) fn on_round(&mut self, pulse: Pulse) -> Outcome {
         let before = self.rate();
@@ -326,6 +365,9 @@ impl Finder {
         }
         let lags = outcome.fell || outcome.votes.behind > 0;
         self.lag_rounds = if lags { LAG_ROUNDS } else { self.lag_rounds.saturating_sub(1) };
+        let has_lost = outcome.votes.lost > 0;
+        self.lossy_rounds =
+            if has_lost { LOSSY_ROUNDS } else { self.lossy_rounds.saturating_sub(1) };
         self.last = (outcome.votes, self.rate());
         self.polls.count = 0;
         self.polls.are_off =
@@ -383,6 +425,7 @@ impl Finder {
         if (!is_tracked || before <= FAST) && self.controller.is_settled(&votes, round) {
             self.loss.on_round(votes.lost);
         }
+        self.skip_ahead(before);
         if is_new {
             self.feedback.forget();
         }

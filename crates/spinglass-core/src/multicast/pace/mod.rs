@@ -82,9 +82,9 @@ const BURST_BYTES_MIN: usize = 32 << 10;
 /// A backlog gathers what the rate brings in 1/250 s for one signature, and at least this.
 const SIGNATURES_PER_SECOND: u64 = 250;
 const SIGNED_BYTES_MIN: usize = 16 << 10;
-/// It waits for up to 1/125 s to fill a burst: each costs every receiver a signature check and a
+/// It waits for up to 1/60 s to fill a burst: each costs every receiver a signature check and a
 /// wake-up.
-const FULL_BURSTS_PER_SECOND: u64 = 125;
+const FULL_BURSTS_PER_SECOND: u64 = 60;
 
 /// This member's part in finding senders' paces.
 #[derive(Debug, Default)]
@@ -159,6 +159,11 @@ impl Pace {
     /// Whether this member is a long-term bufferer of all its own packets. When it overruns its
     /// receivers, all the usual bufferers may miss a packet.
     pub(super) fn buffers_own(&self) -> bool {
+        self.was_held_lately()
+    }
+
+    /// Whether messages have waited for the pace or for full paths within the last second.
+    pub(super) fn was_held_lately(&self) -> bool {
         self.finder.as_ref().is_some_and(|finder| finder.was_held_lately())
     }
 
@@ -218,9 +223,9 @@ impl Multicast {
             soon = soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.packet_bytes));
         }
         if finder.was_blocked() {
-            // An acknowledgment may admit two bursts at once, and both should be full.
+            // The burst that the next acknowledgment admits should be full.
             let drained = usize::try_from(finder.bytes_per_round() / BACKLOG_PART);
-            soon = soon.max(drained.unwrap_or(usize::MAX).min(2 * self.burst_bytes));
+            soon = soon.max(drained.unwrap_or(usize::MAX).min(self.burst_bytes));
         }
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
@@ -272,6 +277,9 @@ impl Multicast {
         if is_due {
             if finder.is_starting() {
                 self.share_rate(&mut finder, cx.now);
+            }
+            if finder.is_searching() {
+                finder.on_delivery_rate(self.delivery_rate(cx), self.busy_senders());
             }
             let asks_feeder = finder.poll(cx.now, self.config.round);
             self.set_rate(finder.rate(), cx.now);
@@ -333,6 +341,7 @@ impl Multicast {
         }
         let Some(mut finder) = self.pace.finder.take() else { return };
         if finder.is_busy() {
+            finder.on_delivery_rate(self.delivery_rate(cx), self.busy_senders());
             self.share_rate(&mut finder, cx.now);
         }
         let drawn = self.draw_subscribers(&mut finder, cx);

@@ -33,7 +33,7 @@ mod serve;
 mod source;
 mod store;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod tree;
 mod window;
 

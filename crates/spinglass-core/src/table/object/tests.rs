@@ -8,7 +8,7 @@ use crate::security::crypto::{Domain, Epoch, Hash, LinkKey, PublicKey, Salt, Sig
 
 /// Cryptography that can only hash: a checksum by domain.
 #[derive(Debug)]
-struct Checksum;
+pub(crate) struct Checksum;
 
 impl Crypto for Checksum {
     fn public_key(&self) -> PublicKey {

@@ -2,6 +2,7 @@
 //! acknowledgment.
 
 mod backpressure;
+mod fragments;
 mod lag;
 mod macroflow;
 mod overload;
@@ -135,6 +136,7 @@ pub(super) struct Window {
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
     unconfirmed: Unconfirmed,
+    fragments: fragments::Record,
     congested_until: Instant,
     stalled_until: Instant,
     slow_until: Instant,
@@ -183,6 +185,7 @@ impl Window {
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
             unconfirmed: Unconfirmed::new(datagram),
+            fragments: fragments::Record::default(),
             congested_until: Instant::START,
             stalled_until: Instant::START,
             slow_until: Instant::START,
@@ -424,6 +427,7 @@ impl Window {
         let Answer { number, counts, is_busy } = answer;
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
+        self.fragments.on_sample(&sample);
         self.note_stall(&sample, is_busy, now);
         (self.retries, self.has_acks) = (0, counts.is_some());
         self.unconfirmed.relist(|number| self.flight.is_open(number));

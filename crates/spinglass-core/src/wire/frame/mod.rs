@@ -10,13 +10,13 @@ use alloc::vec::Vec;
 use core::num::NonZeroU16;
 
 use self::types::{
-    CERTIFICATE, DIGEST, EXHIBIT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD, SPREAD_TO_LEAF,
-    SPREAD_TO_SUBSTITUTE, TAIL,
+    CERTIFICATE, DIGEST, EXHIBIT, FRAGMENT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD,
+    SPREAD_TO_LEAF, SPREAD_TO_SUBSTITUTE, TAIL,
 };
 pub use crate::compat::Frame;
 pub use crate::compat::put_frame::*;
 use crate::members::RECORDS_PER_DATAGRAM;
-use crate::multicast::PacketRef;
+use crate::multicast::{Fragment, PacketRef};
 use crate::security::identity::Chain;
 use crate::wire::{Malformed, Put as _, Reader};
 
@@ -43,37 +43,45 @@ pub enum PacketKind {
 pub(crate) enum Role {
     /// Its children in the packet's tree.
     #[default]
-    Forwarder,
+    Forwarder = 0,
     /// None, since it has a substitute.
-    Leaf,
+    Leaf = 1,
     /// Its children and its siblings, in place of their parent.
-    Substitute,
+    Substitute = 2,
 }
 
 /// Appends a packet frame.
 pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
-    put_packet_parts((kind, Role::Forwarder), [packet], buffer);
+    put_packet_with((kind, Role::Forwarder), buffer, |buffer| buffer.put(packet));
 }
 
-/// The packet of a datagram that has no other frame, unless it is a repair.
-pub(crate) fn sole_packet(frames: &[u8]) -> Option<(PacketRef<'_>, Role)> {
+/// A frame that carries a stream's data.
+#[derive(Debug)]
+pub(crate) enum Data<'a> {
+    Packet(PacketRef<'a>, PacketKind, Role),
+    Fragment(Fragment<'a>),
+}
+
+/// The data of a datagram that has no other frame.
+pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
     let mut reader = Reader::new(frames);
     let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
     let role = match kind {
         _ if body.len() != length.into() => return None,
+        FRAGMENT => return Fragment::parse(body).ok().map(Data::Fragment),
         SPREAD => Role::Forwarder,
         SPREAD_TO_LEAF => Role::Leaf,
         SPREAD_TO_SUBSTITUTE => Role::Substitute,
         _ => return None,
     };
-    Some((PacketRef::parse(body).ok()?, role))
+    Some(Data::Packet(PacketRef::parse(body).ok()?, PacketKind::Spread, role))
 }
 
-/// Appends the frame of a packet that is stored in parts.
-pub(crate) fn put_packet_parts<const N: usize>(
+/// Appends a packet frame, whose body `body` writes.
+pub(crate) fn put_packet_with(
     kind: (PacketKind, Role),
-    parts: [&[u8]; N],
     buffer: &mut Vec<u8>,
+    body: impl FnOnce(&mut Vec<u8>),
 ) {
     let kind = match kind {
         (PacketKind::Spread, Role::Forwarder) => SPREAD,
@@ -81,7 +89,7 @@ pub(crate) fn put_packet_parts<const N: usize>(
         (PacketKind::Spread, Role::Substitute) => SPREAD_TO_SUBSTITUTE,
         (PacketKind::Repair, _) => REPAIR,
     };
-    put(kind, buffer, |buffer| parts.into_iter().for_each(|part| buffer.put(part)));
+    put(kind, buffer, body);
 }
 
 /// Appends a digest or tail frame, whose body `body` writes.

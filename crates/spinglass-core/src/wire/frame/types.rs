@@ -9,7 +9,7 @@ use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::members::UnverifiedRecord;
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
-use crate::multicast::{Digest, PaceAsk, PaceReport, PacketRef, Position, Solicit};
+use crate::multicast::{Digest, Fragment, PaceAsk, PaceReport, PacketRef, Position, Solicit};
 use crate::node::{SignedDirect, SignedSignal};
 use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::security::equivocation::{Body, ExhibitRef, Proven};
@@ -147,6 +147,8 @@ frames! {
         SPREAD_TO_LEAF = 55: SpreadToLeaf(PacketRef<'a>),
         /// A new packet, which its receiver also forwards to its siblings.
         SPREAD_TO_SUBSTITUTE = 56: SpreadToSubstitute(PacketRef<'a>),
+        /// A part of a run of new packets.
+        FRAGMENT = 57: Fragment(Fragment<'a>),
         /// A message of the host about paths, unverified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
     }

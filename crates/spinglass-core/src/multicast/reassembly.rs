@@ -1,0 +1,148 @@
+//! Reassembles runs from their [fragments](super::fragment), in the buffers that then hold them.
+//!
+//! Fragments are not signed, so any member can send false ones, or fill this table. After any
+//! failure this member stops inviting fragments, and again gets packets that it can verify alone.
+
+use alloc::vec::Vec;
+
+use smallvec::SmallVec;
+
+use super::fragment::{Fragment, RunHeader};
+use super::held::HeldRun;
+use super::packet::{LEAF_HEADER_BYTES, PacketHeader};
+use super::pool::Pool;
+use super::proof::RunProof;
+use super::receive::Hop;
+use super::run::{RunRef, Shape};
+use crate::security::crypto::{Crypto, Domain, Hash, Signature};
+use crate::wire::Malformed;
+
+/// Maximum number of incomplete runs, of up to 64 KiB each. When full, the oldest is dropped.
+const PARTIAL_MAX: usize = 64;
+/// The round of this member at which an incomplete run is dropped, counted from its last fragment.
+const TIMEOUT_ROUNDS: u8 = 3;
+/// Rounds after a failure in which no fragments are invited.
+const REFUSAL_ROUNDS: u8 = 100;
+/// Leaves that are hashed at once: as many as there are SIMD lanes, which fit the first cache.
+const HASHED_AT_ONCE: usize = 16;
+
+#[derive(Debug, Default)]
+pub(super) struct Reassembly {
+    /// The oldest first.
+    partial: Vec<Partial>,
+    refusal_rounds: u8,
+}
+
+#[derive(Debug)]
+struct Partial {
+    hop: Hop,
+    header: RunHeader,
+    wire_bytes: usize,
+    /// A bit for each fragment that has arrived.
+    received: u64,
+    idle_rounds: u8,
+    buffer: Vec<u8>,
+}
+
+/// A complete run, whose packets are well formed. Its signature has not been checked.
+#[derive(Debug)]
+pub(crate) struct Reassembled {
+    pub(crate) first: PacketHeader,
+    pub(crate) packets: HeldRun,
+    pub(super) proof: RunProof,
+}
+
+impl Reassembly {
+    pub(super) const fn invites_fragments(&self) -> bool {
+        self.refusal_rounds == 0
+    }
+
+    pub(super) const fn on_failure(&mut self) {
+        self.refusal_rounds = REFUSAL_ROUNDS;
+    }
+
+    pub(super) fn on_round(&mut self) {
+        self.refusal_rounds = self.refusal_rounds.saturating_sub(1);
+        self.partial.iter_mut().for_each(|run| run.idle_rounds += 1);
+        if self.partial.extract_if(.., |run| run.idle_rounds >= TIMEOUT_ROUNDS).count() > 0 {
+            self.on_failure();
+        }
+        self.partial.shrink_to_fit();
+    }
+
+    /// Adds a fragment. Returns its run if that is now complete.
+    pub(super) fn add(
+        &mut self,
+        (hop, fragment): (&Hop, &Fragment<'_>),
+        pool: &mut Pool,
+        round: u32,
+        crypto: &mut dyn Crypto,
+    ) -> Result<Option<Reassembled>, Malformed> {
+        let Fragment { run: header, number, bytes, .. } = *fragment;
+        let known = self.partial.iter().rposition(|it| it.header == header && it.hop == *hop);
+        let at = known.unwrap_or_else(|| self.begin(*hop, header, pool));
+        let run = self.partial.get_mut(at).ok_or(Malformed)?;
+        let room = run.buffer.get_mut(header.bytes_of(number, run.wire_bytes));
+        let is_new = run.received >> number & 1 == 0;
+        let Some(room) = room.filter(|room| is_new && room.len() == bytes.len()) else {
+            self.on_failure();
+            return Err(Malformed);
+        };
+        room.copy_from_slice(bytes);
+        (run.received, run.idle_rounds) = (run.received | 1 << number, 0);
+        if run.received.trailing_ones() as usize * usize::from(header.fragment_bytes)
+            < run.wire_bytes
+        {
+            return Ok(None);
+        }
+        let run = parse(self.partial.remove(at).buffer, header.shape, round, crypto);
+        run.map(Some).inspect_err(|_| self.on_failure())
+    }
+
+    /// Adds an empty run, and returns its position.
+    fn begin(&mut self, hop: Hop, header: RunHeader, pool: &mut Pool) -> usize {
+        if self.partial.len() >= PARTIAL_MAX {
+            pool.recycle(self.partial.remove(0).buffer.into());
+            self.on_failure();
+        }
+        let (wire_bytes, buffer) =
+            (header.shape.wire_bytes(), pool.take(header.shape.stored_bytes()));
+        self.partial.push(Partial { hop, header, wire_bytes, received: 0, idle_rounds: 0, buffer });
+        self.partial.len() - 1
+    }
+}
+
+/// Checks the headers of a run's wire form, and computes the hashes that it leaves out.
+fn parse(
+    mut buffer: Vec<u8>,
+    shape: Shape,
+    round: u32,
+    crypto: &mut dyn Crypto,
+) -> Result<Reassembled, Malformed> {
+    let run = RunRef { shape, bytes: &buffer };
+    let first = PacketHeader::of_leaf(&run.header(0), shape.content_bytes(0))?;
+    let mut edges = (0..).map(|position| Hash(*run.hash(position)));
+    let (leaves, signature) = (hash_leaves(run, crypto)?, Signature(*run.signature()));
+    let proof = RunProof::new(shape.span, leaves, |_, _| edges.next(), signature, crypto);
+    let (stored, _) = buffer.split_at_mut(shape.hashes_at()).1.as_chunks_mut();
+    stored.iter_mut().zip(proof.hashes_of(shape.span)).for_each(|(slot, hash)| *slot = hash.0);
+    let packets = HeldRun::compact(first.sequence.0, buffer.into(), shape, round);
+    Ok(Reassembled { first, packets, proof })
+}
+
+/// Hashes the leaves. One that would not parse as a packet of its own is an error.
+fn hash_leaves(run: RunRef<'_>, crypto: &mut dyn Crypto) -> Result<Vec<Hash>, Malformed> {
+    let (packets, size) = (run.shape.packets(), LEAF_HEADER_BYTES + usize::from(run.shape.stride));
+    let mut hashes = Vec::with_capacity(packets + 2);
+    let mut joined = Vec::with_capacity(HASHED_AT_ONCE.min(packets) * size);
+    for start in (0..packets).step_by(HASHED_AT_ONCE) {
+        joined.clear();
+        (start..packets).take(HASHED_AT_ONCE).for_each(|at| run.put_leaf(at, &mut joined));
+        let leaves: SmallVec<[_; HASHED_AT_ONCE]> = joined.chunks(size).collect();
+        crypto.hash_many(Domain::Leaf, &leaves, &mut hashes);
+        for (header, content) in leaves.iter().filter_map(|leaf| leaf.split_first_chunk()) {
+            PacketHeader::of_leaf(header, content.len())?;
+        }
+    }
+    Ok(hashes)
+}

@@ -1,0 +1,51 @@
+//! Whether a path carries runs in fragments, without each packet's proof.
+
+use core::time::Duration;
+
+use super::{REQUEST_INTERVAL, Window};
+use crate::time::Instant;
+use crate::transport::flight::Sample;
+use crate::transport::rtt::RTT_WITHOUT_QUEUE;
+
+/// The datagrams that a path must have delivered since its last loss. A lost fragment costs up to
+/// 64 packets, so under 2 % are lost that way at any rate of random loss.
+const CLEAN_DATAGRAMS: u64 = 4096;
+/// The same for a short path that has never lost any.
+const FIRST_DATAGRAMS: u64 = 256;
+/// The time for which an invitation holds. A released agent may take the receiver's place.
+const INVITATION_TTL: Duration = REQUEST_INTERVAL;
+
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    /// Whether the last acknowledgment has invited fragments.
+    is_invited: bool,
+    has_lost: bool,
+    clean_bytes: u64,
+}
+
+impl Record {
+    pub(super) const fn on_sample(&mut self, sample: &Sample) {
+        let has_lost = sample.lost > 0 || sample.unanswered > 0;
+        self.has_lost |= has_lost;
+        self.clean_bytes = if has_lost { 0 } else { self.clean_bytes + sample.acknowledged };
+    }
+}
+
+impl Window {
+    /// Notes whether the answer to a request invites fragments.
+    pub(in crate::transport) fn on_invitation(&mut self, number: u64, is_invited: bool) {
+        if self.flight.is_open(number) {
+            self.fragments.is_invited = is_invited;
+        }
+    }
+
+    pub(in crate::transport) fn takes_fragments(&self, now: Instant) -> bool {
+        let Record { is_invited, has_lost, clean_bytes } = self.fragments;
+        let is_short = self.credit.is_local || self.bbr.min_rtt() <= RTT_WITHOUT_QUEUE;
+        let least = if is_short && !has_lost { FIRST_DATAGRAMS } else { CLEAN_DATAGRAMS };
+        is_invited
+            && self.has_acks
+            && clean_bytes >= least * self.datagram
+            && now.since(self.last_ack()) < INVITATION_TTL
+    }
+}
