@@ -139,6 +139,10 @@ impl Crypto for RealCrypto {
         self.signers.verify(signer, message, signature)
     }
 
+    fn expect_signatures(&mut self, signer: &PublicKey) {
+        self.signers.expect(signer);
+    }
+
     fn hash(&mut self, domain: Domain, message: &[u8]) -> Hash {
         hash(domain, message)
     }

@@ -34,6 +34,10 @@ const TABLES_MAX: usize = 4;
 const SPAN_CHECKS: u32 = 1024;
 /// Checks in one span that earn a signer a table: a quarter of all.
 const BUSY_CHECKS: u32 = SPAN_CHECKS / 4;
+/// The same for a signer of which more signatures are expected, and the steps by which its table
+/// then grows with each.
+const EXPECTED_CHECKS: u32 = 16;
+const EXPECTED_STEPS: usize = 16;
 
 /// The signers seen so far.
 #[derive(Debug, Default)]
@@ -89,6 +93,19 @@ impl Signers {
             self.add_table(key);
         }
         true
+    }
+
+    /// Builds a signer's table early, unless that would displace another one.
+    pub(crate) fn expect(&mut self, key: &PublicKey) {
+        let Some(signer) = self.signers.get_mut(key) else { return };
+        match &mut signer.table {
+            Some(table) if table.multiples.is_whole() => (),
+            Some(table) => (0..EXPECTED_STEPS).for_each(|_| table.grow()),
+            None if signer.checks >= EXPECTED_CHECKS && self.busy.len() < TABLES_MAX => {
+                self.add_table(key);
+            }
+            None => (),
+        }
     }
 
     fn count(&mut self) {
@@ -203,6 +220,21 @@ mod tests {
             prop_assert!(!table.verify(&message, &twin));
             prop_assert!(!by_library(&public, &message, &twin));
         }
+    }
+
+    #[test]
+    fn expected_signers_get_their_tables_early_and_displace_none() {
+        let mut signers = Signers::default();
+        let has_table = [1, 2, 3, 4, 5].map(|seed| {
+            let key = SigningKey::from_seed([seed; 32]);
+            let (public, signature) = (key.public_key(), key.sign(b"burst"));
+            for _ in 0..32 {
+                assert!(signers.verify(&public, b"burst", &signature));
+                signers.expect(&public);
+            }
+            signers.signers[&public].table.as_ref().is_some_and(|it| it.multiples.is_whole())
+        });
+        assert_eq!(has_table, [true, true, true, true, false]);
     }
 
     /// Adds two little-endian numbers, and drops the last carry.
