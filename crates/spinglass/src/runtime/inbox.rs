@@ -140,6 +140,8 @@ struct State {
     parked: Vec<TopicId>,
     commands: VecDeque<Command>,
     commands_taken: u64,
+    /// Whether a publisher has found the queue full since messages were last taken.
+    has_backlog: bool,
     /// The sleeping task.
     task: Option<Waker>,
     closed: bool,
@@ -278,6 +280,7 @@ impl Inbox {
         } else {
             state.messages.add(topic, draft, most)
         };
+        state.has_backlog |= added.is_err() && by == Caller::Blocking;
         if added.is_err() || !state.gathers(topic, bytes) {
             wake(state);
         }
@@ -380,6 +383,12 @@ impl Inbox {
         ready
     }
 
+    /// Whether a publisher waits for room, and the core has room for more than what is queued.
+    pub(crate) fn may_refill(&self, capacity: Capacity) -> bool {
+        let State { has_backlog, messages, urgent, commands, .. } = &*self.lock();
+        *has_backlog && messages.bytes < capacity.bytes && urgent.bytes == 0 && commands.is_empty()
+    }
+
     /// Makes waiting publishers try again.
     pub(crate) fn wake_publishers(&self) {
         self.space.notify_waiters();
@@ -398,6 +407,7 @@ impl Inbox {
         let left = state.urgent.take(capacity.urgent(), messages);
         let bytes = left.bytes.saturating_sub(capacity.urgent_bytes);
         state.messages.take(Capacity { bytes, ..left }, messages);
+        state.has_backlog &= messages.is_empty();
         drop(state);
         if !messages.is_empty() {
             self.space.notify_waiters();

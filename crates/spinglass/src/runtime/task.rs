@@ -50,6 +50,8 @@ const SWEEP_EVERY: Duration = Duration::from_secs(1);
 const EMPTIED_EVERY: Duration = Duration::from_millis(10);
 /// The initial capacity for a turn's datagrams: as many as one run of segments has.
 const DATAGRAMS_PER_TURN: usize = 64;
+/// How often publishers may refill the inbox before a turn: enough to fill the core's queue.
+const REFILLS_MAX: usize = 4;
 
 /// The locks on the member's state and on its identity.
 type Locks = (Option<Arc<File>>, Option<IdentityLock>);
@@ -198,7 +200,9 @@ impl Task {
                 // Otherwise, subscribers on the same thread would wait for a lull. A task that only
                 // wakes itself runs 61 times before the future of `block_on` does.
                 tokio::task::yield_now().await;
-            } else if self.turn(ready) == Turn::Stop {
+            } else if ready.inbox && self.refill().await == Turn::Stop
+                || self.turn(ready) == Turn::Stop
+            {
                 break;
             }
         }
@@ -219,6 +223,23 @@ impl Task {
                 let _ = caller.send(unsent);
             }
         }
+    }
+
+    /// Lets waiting publishers fill the core's queue before it signs a burst. Each costs every
+    /// receiver a signature check and a wake-up.
+    async fn refill(&mut self) -> Turn {
+        for _ in 0..REFILLS_MAX {
+            if !self.exchange.inbox.may_refill(self.capacity()) {
+                break;
+            }
+            let now = self.clock.now();
+            if self.take_inbox(now) == Turn::Stop {
+                self.stop(now);
+                return Turn::Stop;
+            }
+            tokio::task::yield_now().await;
+        }
+        Turn::Again
     }
 
     // --- waiting
