@@ -259,6 +259,29 @@ async fn a_slow_subscriber_hears_of_its_gap_and_others_hear_everything() {
 }
 
 #[tokio::test]
+async fn messages_that_arrive_together_count_singly_against_a_subscription_limit() {
+    for (events, bytes) in [(50, 1 << 20), (1 << 20, 500)] {
+        let nodes =
+            members(2, |_, builder: Builder| builder.subscription_limits(events, bytes)).await;
+        let mut slow = subscribe(&nodes[1]).await;
+        nodes[0].group("news").publish("first").await.unwrap();
+        next_message(&mut slow).await;
+        for batches in 1..=10 {
+            (0..8).for_each(|_| nodes[0].group("news").try_publish("ten bytes.").unwrap());
+            patiently(async {
+                while nodes[1].stats().await.protocol.messages_delivered <= 8 * batches {
+                    tokio::task::yield_now().await;
+                }
+            })
+            .await;
+        }
+        let mut read = Vec::new();
+        assert_eq!(slow.next_batch(&mut read).await, 51);
+        assert!(matches!(read[50], Event::Lagged(lagged) if lagged.messages == 30), "{read:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_restart_is_a_new_life() {
     let state = file("state");
     let key = || SigningKey::from_seed([7; 32]);

@@ -2,6 +2,7 @@
 
 pub(crate) mod causal;
 pub(crate) mod counter_header;
+pub(crate) mod delivery;
 pub(crate) mod dispatch;
 pub(crate) mod event;
 pub(crate) mod group;

@@ -9,8 +9,9 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use futures_core::Stream;
-use spinglass_core::{MemberId, Rating, StreamId, TopicId};
+use spinglass_core::{MemberId, MessageBatch, Rating, StreamId, TopicId};
 
+use crate::pubsub::delivery::Delivery;
 use crate::pubsub::event::{Event, Lagged};
 use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
@@ -46,7 +47,9 @@ pub(crate) struct Queue {
 
 #[derive(Default)]
 struct State {
-    events: VecDeque<Event>,
+    events: VecDeque<Delivery>,
+    /// The messages in its batches, beyond one for each.
+    batched: usize,
     bytes: usize,
     lagged: BTreeMap<StreamId, Lagged>,
     members: BTreeMap<MemberId, Event>,
@@ -83,17 +86,28 @@ impl Queue {
     /// The same for events of a topic whose text stays known until they have been read.
     pub(crate) fn extend_named(
         &self,
-        events: impl Iterator<Item = Event>,
+        events: impl Iterator<Item = impl Into<Delivery>>,
         name: Option<&Name>,
     ) -> Option<u64> {
         let mut state = self.lock();
         if state.closed {
             return None;
         }
-        let events = events.filter(|event| self.wanted.has(event));
-        let mut push = |event| u64::from(!state.push(event, self.limits, &self.wanted));
         let (mut count, mut dropped) = (0, 0);
-        events.for_each(|event| (count, dropped) = (count + 1, dropped + push(event)));
+        for delivery in events.map(Into::into) {
+            if let Delivery::Batch(batch) = &delivery
+                && !self.wanted.is_selective()
+                && state.reserve(batch, self.limits)
+            {
+                count += 1;
+                state.events.push_back(delivery);
+                continue;
+            }
+            delivery.into_events().filter(|event| self.wanted.has(event)).for_each(|event| {
+                count += 1;
+                dropped += u64::from(!state.push(event, self.limits, &self.wanted));
+            });
+        }
         // Each waiting event, and each count of dropped ones, may be of another topic.
         let has_room = state.names.len() < state.events.len() + state.lagged.len();
         if let Some(name) = name.filter(|_| count > 0 && has_room) {
@@ -130,7 +144,7 @@ impl Queue {
     }
 
     /// Moves all waiting events to the end of `events`.
-    fn poll_take(&self, events: &mut VecDeque<Event>, cx: &Context<'_>) -> Poll<bool> {
+    fn poll_take(&self, events: &mut VecDeque<Delivery>, cx: &Context<'_>) -> Poll<bool> {
         let mut state = self.lock();
         state.report_dropped();
         state.taken_names = std::mem::take(&mut state.names);
@@ -143,7 +157,7 @@ impl Queue {
             }
             return Poll::Pending;
         }
-        state.bytes = 0;
+        (state.bytes, state.batched) = (0, 0);
         state.latest.clear();
         state.compact();
         if events.is_empty() {
@@ -160,6 +174,18 @@ impl State {
         Self { closed: true, ..Self::default() }
     }
 
+    /// Counts a batch, if all of it fits and no report of dropped events must precede it.
+    fn reserve(&mut self, batch: &MessageBatch, limits: Limits) -> bool {
+        let fits = self.events.len() + self.batched + batch.len() <= limits.events
+            && self.bytes + batch.payload_bytes() <= limits.bytes
+            && self.lagged.is_empty();
+        if fits {
+            self.batched += batch.len() - 1;
+            self.bytes += batch.payload_bytes();
+        }
+        fits
+    }
+
     /// Adds an event, or notes that there was no space. Returns false if it was a message that was
     /// dropped.
     fn push(&mut self, mut event: Event, limits: Limits, wanted: &Wanted) -> bool {
@@ -173,7 +199,7 @@ impl State {
             | Event::Quarantined { .. }
             | Event::FalseSummary { .. } => (None, 0),
         };
-        let waiting = self.events.len() - self.superseded.len();
+        let waiting = self.events.len() + self.batched - self.superseded.len();
         let full = waiting >= limits.events || waiting > 0 && self.bytes + bytes > limits.bytes;
         let supersedes = key.as_ref().is_some_and(|key| self.supersede(key, bytes, limits));
         if full && !supersedes {
@@ -183,7 +209,7 @@ impl State {
             && !self.lagged.is_empty()
             && let Some(lagged) = stream.and_then(|stream| self.lagged.remove(&stream))
         {
-            self.events.push_back(Event::Lagged(lagged));
+            self.events.push_back(Event::Lagged(lagged).into());
         }
         self.bytes += bytes;
         if let Event::Message(message) = &mut event
@@ -196,7 +222,7 @@ impl State {
             // A copy, since the key outlives the message that it is a part of.
             self.latest.insert(Bytes::copy_from_slice(&key), self.events.len());
         }
-        self.events.push_back(event);
+        self.events.push_back(event.into());
         true
     }
 
@@ -205,7 +231,9 @@ impl State {
     fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
         let is_alone = self.events.len() - self.superseded.len() == 1;
         let Some(slot) = self.latest.get(key).copied() else { return false };
-        let Some(Event::Message(old)) = self.events.get_mut(slot) else { return false };
+        let Some(Delivery::One(Event::Message(old))) = self.events.get_mut(slot) else {
+            return false;
+        };
         let others = self.bytes - old.payload.len();
         if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
             return false;
@@ -266,9 +294,9 @@ impl State {
     /// Appends reports of the dropped events that are not reported yet.
     fn report_dropped(&mut self) {
         let lagged = std::mem::take(&mut self.lagged);
-        self.events.extend(lagged.into_values().map(Event::Lagged));
+        self.events.extend(lagged.into_values().map(Event::Lagged).map(Delivery::One));
         let members = std::mem::take(&mut self.members);
-        self.events.extend(members.into_values());
+        self.events.extend(members.into_values().map(Delivery::One));
     }
 }
 
@@ -286,7 +314,7 @@ impl fmt::Debug for Queue {
 #[derive(Debug)]
 pub struct Subscription {
     queue: SharedQueue,
-    taken: VecDeque<Event>,
+    taken: VecDeque<Delivery>,
 }
 
 impl Subscription {
@@ -307,7 +335,7 @@ impl Subscription {
         if self.taken.is_empty() {
             poll_fn(|cx| self.queue.poll_take(&mut self.taken, cx)).await;
         }
-        events.extend(self.taken.drain(..));
+        self.taken.drain(..).for_each(|delivery| delivery.append_to(events));
         events.len() - before
     }
 
@@ -317,7 +345,9 @@ impl Subscription {
         events: &mut VecDeque<Event>,
         cx: &Context<'_>,
     ) -> Poll<bool> {
-        self.queue.poll_take(events, cx)
+        let is_open = self.queue.poll_take(&mut self.taken, cx);
+        self.taken.drain(..).for_each(|delivery| delivery.append_to(events));
+        is_open
     }
 
     /// Whether the node is gone.
@@ -326,10 +356,18 @@ impl Subscription {
     }
 
     fn poll_event(&mut self, cx: &Context<'_>) -> Poll<Option<Event>> {
-        if let Some(event) = self.taken.pop_front() {
+        if let Some(event) = self.pop() {
             return Poll::Ready(Some(event));
         }
-        self.queue.poll_take(&mut self.taken, cx).map(|_| self.taken.pop_front())
+        self.queue.poll_take(&mut self.taken, cx).map(|_| self.pop())
+    }
+
+    /// The next event that was taken. It leaves no empty batch behind.
+    fn pop(&mut self) -> Option<Event> {
+        match self.taken.front_mut()? {
+            Delivery::Batch(batch) if batch.len() > 1 => batch.next().map(Event::Message),
+            _ => self.taken.pop_front()?.into_events().next(),
+        }
     }
 }
 
@@ -380,7 +418,7 @@ mod tests {
     fn read(queue: &Queue) -> Vec<Event> {
         let mut events = VecDeque::new();
         let _ = queue.poll_take(&mut events, &Context::from_waker(Waker::noop()));
-        events.into()
+        events.into_iter().flat_map(Delivery::into_events).collect()
     }
 
     #[test]

@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use spinglass_core::link::JUMBO_DATAGRAM_BYTES;
 use spinglass_core::query::{Answer, QuestionId};
-use spinglass_core::{Destinations, Event, Gap, Host, Now, Sighting, Start, TopicId, Transmit};
+use spinglass_core::{
+    Destinations, Event, Gap, Host, MessageBatch, Now, Sighting, Start, TopicId, Transmit,
+};
 
 use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
@@ -239,6 +241,10 @@ impl Host for RuntimeHost {
 
     fn deliver(&mut self, event: Event) {
         self.hub.gather(event);
+    }
+
+    fn deliver_batch(&mut self, batch: MessageBatch) {
+        self.hub.gather_batch(batch);
     }
 
     fn matched(&mut self, topic: TopicId, text: &Arc<str>) {

@@ -11,12 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use spinglass_core::{
-    Event as CoreEvent, Gap, Pattern, Rating, Sequence, Start, StreamId, TopicId,
+    Event as CoreEvent, Gap, MessageBatch, Pattern, Rating, Sequence, Start, StreamId, TopicId,
 };
 
 use self::echo::Echo;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
+use crate::pubsub::delivery::Delivery;
 use crate::pubsub::event::Event;
 use crate::pubsub::names::{Name, Names};
 use crate::pubsub::subscription::SharedQueue;
@@ -67,7 +68,7 @@ struct Topic {
     is_pending: bool,
     /// Each with the packets that it has been offered before the current replays.
     readers: Vec<(Reader, Floors)>,
-    events: Vec<Event>,
+    events: Vec<Delivery>,
     /// The packets that precede live delivery, for readers that join during a replay.
     live: Floors,
 }
@@ -243,9 +244,18 @@ impl Hub {
             | CoreEvent::Quarantined { .. }
             | CoreEvent::FalseSummary { .. } => return self.broadcast(event),
         };
+        Event::of(event).into_iter().for_each(|event| self.gather_on(id, event.into()));
+    }
+
+    pub(crate) fn gather_batch(&mut self, batch: MessageBatch) {
+        self.gathered = true;
+        self.gather_on(batch.stream().topic.plain(), Delivery::Batch(batch));
+    }
+
+    fn gather_on(&mut self, id: TopicId, delivery: Delivery) {
         // The last subscriber may be gone while the core still delivers.
         if let Some(topic) = self.topics.get_mut(&id) {
-            topic.events.extend(Event::of(event));
+            topic.events.push(delivery);
             self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
         }
     }
@@ -381,8 +391,11 @@ impl Topic {
             let lost = if left == 0 && floors.is_empty() {
                 // The last one gets the events themselves.
                 queue.extend_named(events.drain(..), name)
+            } else if floors.is_empty() {
+                queue.extend_named(events.iter().cloned(), name)
             } else {
-                queue.extend_named(events.iter().filter_map(|it| floors.clip(it)), name)
+                let events = events.iter().cloned().flat_map(Delivery::into_events);
+                queue.extend_named(events.filter_map(|it| floors.clip(&it)), name)
             };
             dropped += lost.unwrap_or(0);
             lost.is_some()
