@@ -113,7 +113,9 @@ const AGENTS: &[Figure] = &[
     report("http_msgs_per_s", "/ours/2/messages_per_second"),
     DELIVERED,
 ];
+const AT_HALF_RATE: Figure = at_least("at_half_rate", "/ours/*/healthy_over_offered", 0.99);
 const ASLEEP: &[Figure] = &[
+    AT_HALF_RATE,
     at_least("over_calm", "/ours/*/asleep_over_calm", 0.99),
     at_most("missed", "/ours/*/sleeper_missed_share", 0.05),
     at_most("untold", "/ours/*/sleeper_untold", 0.0),
@@ -238,8 +240,16 @@ pub(super) const BARS: &[Bar] = &[
     },
     Bar {
         name: "speed.asleep",
-        about: "one of 32 members sleeps 80 %: the others get as much as before, and it catches up",
-        runs: &[run("", beside!("asleep --network bridge --members 32"), ASLEEP, ASLEEP_CONTEXT)],
+        about: "one or eight of 32 members sleep 80 %: the others get as much as before",
+        runs: &[
+            run("", beside!("asleep --network bridge --members 32"), ASLEEP, ASLEEP_CONTEXT),
+            run(
+                "quarter",
+                Spinglass("lab opponents asleep --network bridge --members 32 --sleepers 8"),
+                &[at_least("over_calm", "/ours/*/asleep_over_calm", 0.9), AT_HALF_RATE],
+                ASLEEP_CONTEXT,
+            ),
+        ],
     },
     Bar {
         name: "speed.loopback",

@@ -1,5 +1,5 @@
-//! One member is stopped most of the time: do the others get as much as before, and what does it
-//! get itself?
+//! Some members are stopped most of the time: do the others get as much as before, and what do the
+//! sleepers get?
 //!
 //! First, eager senders publish to a calm group and to one with a sleeper, in turn. Then a steady
 //! one publishes half of our calm rate, the same to every system. After each step the sleeper wakes
@@ -25,7 +25,7 @@ const ASLEEP: f64 = 0.8;
 /// The seed of its times.
 const SEED: u64 = 1;
 /// Runs of each eager sender. The number is odd, so that the median is one of them.
-const PAIRS: usize = 3;
+const PAIRS: usize = 5;
 /// Time for the sleeper to catch up after it has woken.
 const CATCH_UP_TIME: Duration = Duration::from_secs(10);
 
@@ -35,7 +35,8 @@ struct Run {
     #[serde(flatten)]
     system: System,
     members: usize,
-    /// Messages per second at the slowest healthy member: while nobody sleeps, and while one does.
+    sleepers: usize,
+    /// Messages per second at the slowest healthy member: while nobody sleeps, and while some do.
     calm_per_second: f64,
     asleep_per_second: f64,
     asleep_over_calm: f64,
@@ -43,7 +44,9 @@ struct Run {
     offered_per_second: f64,
     /// The lowest share of these messages at a healthy member.
     healthy_share: f64,
-    /// The share that the sleeper lacks in the end.
+    /// The rate of the slowest healthy member over the offered one.
+    healthy_over_offered: f64,
+    /// The share that the worst sleeper lacks in the end.
     sleeper_missed_share: f64,
     /// The number of messages of which it then knows neither that they came nor that they are lost.
     #[serde(rename = "sleeper_untold")]
@@ -77,7 +80,11 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
 /// Measures all systems in turn, and adds their runs.
 async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result<Verdict> {
     for members in &options.members {
-        ensure!(*members > 2, "it takes 3 members or more: one sends, and one sleeps");
+        let least = usize::from(options.sleepers) + 2;
+        ensure!(
+            *members >= least,
+            "it takes {least} members or more: one sends, and one stays awake"
+        );
         let testbed = Testbed::build(options.network, *members)?;
         for _ in 0..options.runs {
             let mut offered = None;
@@ -101,39 +108,43 @@ async fn one(
     let mut group = contender.start(testbed).await?;
     let (processes, members) = (&mut group.processes, testbed.members());
     let (size, seconds) = (options.size(), options.seconds());
+    let sleepers = usize::from(options.sleepers);
     let (mut calm, mut asleep) = (Vec::new(), Vec::new());
     // The first run teaches the sender the group's rate, and does not count.
-    step(processes, Load::eager(seconds, size), 0.0).await?;
+    step(processes, Load::eager(seconds, size), sleepers, 0.0).await?;
     for _ in 0..PAIRS {
         for (share, rates) in [(0.0, &mut calm), (ASLEEP, &mut asleep)] {
-            let measured = step(processes, Load::eager(seconds, size), share).await?;
-            rates.push(measured.rate_of(healthy(&measured)));
+            let measured = step(processes, Load::eager(seconds, size), sleepers, share).await?;
+            rates.push(measured.rate_of(healthy(&measured, sleepers)));
         }
     }
     let (calm_per_second, asleep_per_second) = (median(calm), median(asleep));
     let offered_per_second = offered.unwrap_or(calm_per_second / 2.0).max(1.0);
     let load = Load::for_seconds(seconds, size, offered_per_second);
-    let measured = step(processes, load, ASLEEP).await?;
-    let sleeper = processes.tallies_of(&[members - 1]).await?.remove(0);
+    let measured = step(processes, load, sleepers, ASLEEP).await?;
+    let slept = processes.tallies_of(&Vec::from_iter(members - sleepers..members)).await?;
     group.processes.end().await;
     let published = measured.load.count.max(1) as f64;
-    let worst = healthy(&measured).iter().map(|tally| tally.messages).min().unwrap_or(0);
+    let healthy = healthy(&measured, sleepers);
+    let worst = |tallies: &[Tally]| tallies.iter().map(|tally| tally.messages).min().unwrap_or(0);
     Ok(Run {
         system: group.system,
         members,
+        sleepers,
         calm_per_second,
         asleep_per_second,
         asleep_over_calm: asleep_per_second / calm_per_second,
         offered_per_second,
-        healthy_share: worst as f64 / published,
-        sleeper_missed_share: 1.0 - sleeper.messages as f64 / published,
-        sleeper_unreported: unreported(&sleeper, measured.load.count),
+        healthy_share: worst(healthy) as f64 / published,
+        healthy_over_offered: measured.rate_of(healthy) / offered_per_second,
+        sleeper_missed_share: 1.0 - worst(&slept) as f64 / published,
+        sleeper_unreported: slept.iter().map(|it| unreported(it, measured.load.count)).sum(),
     })
 }
 
-/// The receivers but for the sleeper, which is the last.
-fn healthy(measured: &Measured) -> &[Tally] {
-    measured.receivers.split_last().map_or(&[][..], |(_, healthy)| healthy)
+/// The receivers but for the sleepers, which are the last.
+fn healthy(measured: &Measured, sleepers: usize) -> &[Tally] {
+    &measured.receivers[..measured.receivers.len().saturating_sub(sleepers)]
 }
 
 /// Messages of `published` that are missing without a gap that says so.
@@ -142,12 +153,17 @@ fn unreported(sleeper: &Tally, published: u64) -> u64 {
     sleeper.missing_untold + after_last
 }
 
-/// Publishes while the last member sleeps in this share of all slots, and then lets it catch up.
-async fn step(processes: &mut Processes, load: Load, asleep: f64) -> Result<Measured> {
-    let last = processes.count() - 1;
-    let watched: Vec<usize> = (1..last).collect();
+/// Publishes while the last members sleep in this share of all slots, and then lets them catch up.
+async fn step(
+    processes: &mut Processes,
+    load: Load,
+    sleepers: usize,
+    asleep: f64,
+) -> Result<Measured> {
+    let awake = processes.count() - sleepers;
+    let watched: Vec<usize> = (1..awake).collect();
     let stop =
-        |processes: &Processes| Sleepers::start(processes.pids().split_off(last), asleep, SEED);
+        |processes: &Processes| Sleepers::start(processes.pids().split_off(awake), asleep, SEED);
     let measured = measure::run_while(processes, load, BIN, SETTLE_TIME, &watched, stop).await?;
     tokio::time::sleep(if asleep > 0.0 { CATCH_UP_TIME } else { REST_TIME }).await;
     Ok(measured)
@@ -155,10 +171,11 @@ async fn step(processes: &mut Processes, load: Load, asleep: f64) -> Result<Meas
 
 fn describe(run: &Run) -> String {
     format!(
-        "{}: {:.0} messages/s, {:.0} while one of {} sleeps; of {:.0} a second it misses {:.1} %",
+        "{}: {:.0} messages/s, {:.0} with {} of {} asleep; of {:.0} a second one misses {:.1} %",
         run.system.name,
         run.calm_per_second,
         run.asleep_per_second,
+        run.sleepers,
         run.members,
         run.offered_per_second,
         run.sleeper_missed_share * 100.0
@@ -171,7 +188,7 @@ fn as_table(report: &Report) -> String {
         "messages are",
         "members",
         "calm/s",
-        "one asleep/s",
+        "asleep/s",
         "offered/s",
         "healthy get",
         "it misses",

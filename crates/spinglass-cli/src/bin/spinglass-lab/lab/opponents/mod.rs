@@ -81,6 +81,9 @@ pub(crate) struct Opponents {
     /// Messages per second, in cost
     #[arg(long, default_value_t = 200.0, value_parser = positive)]
     rate: f64,
+    /// Members that are stopped, in asleep
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..))]
+    sleepers: u16,
     /// Seconds of a run, or of a step of the search [default: 2 in rate and eager, else 10]
     #[arg(long, value_parser = positive)]
     seconds: Option<f64>,
@@ -110,7 +113,7 @@ enum What {
     Eager,
     /// Latency and processor time of a steady sender at a given rate
     Cost,
-    /// One member is stopped in 80 % of all slots of 100 ms: what do the others get, and it?
+    /// Members are stopped in 80 % of all slots of 100 ms: what do the others get, and they?
     Asleep,
 }
 
@@ -209,6 +212,7 @@ impl Opponents {
     /// Refuses options that can't work, before a measurement of minutes begins.
     fn check(&self) -> Result<()> {
         ensure!(!self.all_send || self.what == What::Eager, "--all-send is only for eager");
+        ensure!(self.sleepers == 1 || self.what == What::Asleep, "--sleepers is only for asleep");
         if self.through.iter().any(|through| *through != Through::Library) {
             ensure!(self.network == Network::Bridge, "--through agents needs --network bridge");
             ensure!(
