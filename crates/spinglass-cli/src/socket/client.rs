@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use clap::Args;
 use spinglass::MESSAGE_BYTES_MAX;
 use spinglass::agent_socket::AgentSocket;
@@ -18,10 +18,11 @@ use tokio::io::{
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 
-use super::delivery::{Delivery, DeliveryKind};
+use super::delivery::Delivery;
+use super::delivery_codec::{Decoder, LINE_BYTES_MAX};
 use super::endpoint::{Socket, unexpected};
 use super::protocol::{AgentInfo, Answer, Request};
-use super::server::streams::Publication;
+use super::server::streams::{BATCH_BYTES, Publication};
 use super::subscription::SubscribeOptions;
 use crate::error::Code;
 
@@ -29,8 +30,6 @@ use crate::error::Code;
 const READ_BYTES: usize = 64 << 10;
 /// How long an agent may take to begin a stream.
 const BEGIN_WITHIN: Duration = Duration::from_secs(10);
-/// The longest line of an event: its headers and topic, escaped.
-const LINE_BYTES_MAX: u64 = 1 << 20;
 /// Limits on messages, and on their bytes, that the agent has not acknowledged.
 const UNTAKEN_MAX: usize = 1024;
 const UNTAKEN_BYTES_MAX: usize = 4 << 20;
@@ -137,7 +136,13 @@ impl Client {
     ) -> Result<Connected<Subscription>> {
         Ok(match self.begin(&Request::Subscribe(choice.clone())).await? {
             Connected::Agent((stream, socket)) => {
-                Connected::Agent(Subscription { stream, path: socket.path().into() })
+                let (input, decoder) = (BytesMut::new(), Some(Decoder::default()));
+                Connected::Agent(Subscription {
+                    stream,
+                    input,
+                    decoder,
+                    path: socket.path().into(),
+                })
             }
             Connected::Older => Connected::Older,
             Connected::NoAgent => Connected::NoAgent,
@@ -177,7 +182,7 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
     let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
     stream.get_mut().write_all(line.as_bytes()).await?;
     let mut answer = String::new();
-    stream.take(LINE_BYTES_MAX).read_line(&mut answer).await?;
+    stream.take(LINE_BYTES_MAX as u64).read_line(&mut answer).await?;
     Ok(serde_json::from_str(&answer)?)
 }
 
@@ -185,6 +190,9 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
 #[derive(Debug)]
 pub(crate) struct Subscription {
     stream: BufReader<UnixStream>,
+    input: BytesMut,
+    /// `None` after invalid input.
+    decoder: Option<Decoder>,
     path: PathBuf,
 }
 
@@ -193,22 +201,24 @@ impl Subscription {
         &self.path
     }
 
-    /// The next event, or `None` if the agent is gone. Not cancel-safe.
+    /// The next event, or `None` if the agent is gone. Cancel-safe.
     pub(crate) async fn next(&mut self) -> Option<Delivery> {
-        let mut line = String::new();
-        (&mut self.stream).take(LINE_BYTES_MAX).read_line(&mut line).await.ok()?;
-        let (incarnation, what) = serde_json::from_str::<(u64, DeliveryKind)>(&line).ok()?;
-        let mut payload = Vec::new();
-        if let DeliveryKind::Message { bytes, .. } = &what {
-            (*bytes <= MESSAGE_BYTES_MAX).then(|| payload.resize(*bytes, 0))?;
-            self.stream.read_exact(&mut payload).await.ok()?;
+        loop {
+            if let Some(delivery) = self.try_next() {
+                return Some(delivery);
+            }
+            self.decoder.as_ref()?;
+            if self.input.capacity() - self.input.len() < READ_BYTES {
+                self.input.reserve(BATCH_BYTES);
+            }
+            self.stream.read_buf(&mut self.input).await.ok().filter(|bytes| *bytes > 0)?;
         }
-        Some(Delivery { what, incarnation, payload: payload.into() })
     }
 
-    /// Whether more data has already arrived.
-    pub(crate) fn has_more(&self) -> bool {
-        !self.stream.buffer().is_empty()
+    /// The next event, if it has been read already.
+    pub(crate) fn try_next(&mut self) -> Option<Delivery> {
+        let decoded = self.decoder.as_mut()?.decode(&mut self.input);
+        decoded.inspect_err(|_| self.decoder = None).ok()?
     }
 }
 
@@ -242,7 +252,8 @@ impl Publisher {
         // The first confirmation may have been read together with the start of the stream.
         let buffered = Cursor::new(stream.buffer().to_vec());
         let (answers, out) = stream.into_inner().into_split();
-        let (answers, out) = (BufReader::new(buffered.chain(answers)), BufWriter::new(out));
+        let (answers, out) =
+            (BufReader::new(buffered.chain(answers)), BufWriter::with_capacity(BATCH_BYTES, out));
         let (line, untaken) = (Vec::new(), VecDeque::new());
         Self { answers, out, line, untaken, bytes: 0, taken: 0, flushed: None }
     }
@@ -254,6 +265,18 @@ impl Publisher {
 
     /// Sends a message. If the agent is gone, only [`listen`](Self::listen) reports it.
     pub(crate) async fn send(&mut self, message: Bytes) -> Result<()> {
+        self.feed(message).await?;
+        self.flush().await;
+        Ok(())
+    }
+
+    /// Writes the buffered messages.
+    pub(crate) async fn flush(&mut self) {
+        let _ = self.out.flush().await;
+    }
+
+    /// Like [`send`](Self::send), but the message may wait for a [`flush`](Self::flush).
+    pub(crate) async fn feed(&mut self, message: Bytes) -> Result<()> {
         ensure!(
             message.len() <= MESSAGE_BYTES_MAX,
             "a message has at most {MESSAGE_BYTES_MAX} bytes, and this one more"
@@ -263,8 +286,7 @@ impl Publisher {
         let length = u32::try_from(message.len())?;
         let written = async {
             self.out.write_u32(length).await?;
-            self.out.write_all(&message).await?;
-            self.out.flush().await
+            self.out.write_all(&message).await
         };
         let _ = written.await;
         Ok(())

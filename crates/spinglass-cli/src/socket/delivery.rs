@@ -1,7 +1,10 @@
 //! A subscription's events, as a command prints them and as an agent sends them to a command.
 
 use std::borrow::Cow;
+use std::fmt;
 use std::io::{self, Write};
+use std::ops::Deref;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -45,6 +48,61 @@ impl Form {
     }
 }
 
+/// Text that many events share.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(from = "String")]
+pub(crate) struct SharedText(Arc<str>);
+
+impl<Text: Into<Arc<str>>> From<Text> for SharedText {
+    fn from(text: Text) -> Self {
+        Self(text.into())
+    }
+}
+
+impl Deref for SharedText {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for SharedText {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(formatter)
+    }
+}
+
+impl Serialize for SharedText {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self)
+    }
+}
+
+/// Names the streams of a batch of events.
+pub(crate) struct StreamNames<'a> {
+    /// The subscription's topic, or its pattern.
+    filter: &'a str,
+    node: &'a Node,
+    last: Option<(StreamId, (SharedText, SharedText))>,
+}
+
+impl<'a> StreamNames<'a> {
+    pub(crate) const fn new(filter: &'a str, node: &'a Node) -> Self {
+        Self { filter, node, last: None }
+    }
+
+    /// The topic and the sender of a stream.
+    fn of(&mut self, stream: &StreamId) -> &(SharedText, SharedText) {
+        self.last.take_if(|(last, _)| last != stream);
+        let (_, names) = self.last.get_or_insert_with(|| {
+            let topic = self.node.topic_text(stream.topic).unwrap_or_else(|| self.filter.into());
+            (*stream, (topic.into(), stream.sender.to_string().into()))
+        });
+        names
+    }
+}
+
 /// An event, with a message's bytes.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Delivery {
@@ -59,8 +117,8 @@ pub(crate) struct Delivery {
 #[serde(rename_all = "snake_case", tag = "event")]
 pub(crate) enum DeliveryKind {
     Message {
-        topic: String,
-        from: String,
+        topic: SharedText,
+        from: SharedText,
         first: u64,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         for_all: bool,
@@ -69,16 +127,16 @@ pub(crate) enum DeliveryKind {
         headers: Map<String, Json>,
     },
     Gap {
-        topic: String,
-        from: String,
+        topic: SharedText,
+        from: SharedText,
         first: u64,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         for_all: bool,
         packets: u64,
     },
     Lagged {
-        topic: String,
-        from: String,
+        topic: SharedText,
+        from: SharedText,
         messages: u64,
     },
     MemberUp {
@@ -113,19 +171,16 @@ struct Line<'a> {
 }
 
 impl Delivery {
-    /// Converts an event of a subscription to `filter`, a topic or a pattern of topics.
-    pub(crate) fn of(event: &Event, filter: &str, node: &Node) -> Self {
-        let topic = |stream: &StreamId| {
-            node.topic_text(stream.topic).map_or_else(|| filter.into(), |text| text.to_string())
-        };
+    /// Converts an event of a subscription.
+    pub(crate) fn of(event: &Event, names: &mut StreamNames<'_>) -> Self {
         let (mut incarnation, mut payload) = (0, Bytes::new());
         let what = match event {
             Event::Message(message) => {
                 incarnation = message.stream.incarnation.0;
                 payload = message.payload.clone();
                 DeliveryKind::Message {
-                    topic: topic(&message.stream),
-                    from: message.stream.sender.to_string(),
+                    topic: names.of(&message.stream).0.clone(),
+                    from: names.of(&message.stream).1.clone(),
                     first: message.first.0,
                     for_all: message.stream.topic.is_for_all(),
                     bytes: payload.len(),
@@ -135,16 +190,16 @@ impl Delivery {
             Event::Gap(gap) => {
                 incarnation = gap.stream.incarnation.0;
                 DeliveryKind::Gap {
-                    topic: topic(&gap.stream),
-                    from: gap.stream.sender.to_string(),
+                    topic: names.of(&gap.stream).0.clone(),
+                    from: names.of(&gap.stream).1.clone(),
                     first: gap.from.0,
                     for_all: gap.stream.topic.is_for_all(),
                     packets: gap.packets,
                 }
             }
             Event::Lagged(lagged) => DeliveryKind::Lagged {
-                topic: topic(&lagged.stream),
-                from: lagged.stream.sender.to_string(),
+                topic: names.of(&lagged.stream).0.clone(),
+                from: names.of(&lagged.stream).1.clone(),
                 messages: lagged.messages,
             },
             Event::MemberUp(member) => DeliveryKind::MemberUp {
@@ -174,6 +229,17 @@ impl Delivery {
             | DeliveryKind::Lagged { topic, .. } => Some(topic),
             _ => None,
         }
+    }
+
+    /// Whether both are messages of one stream, with equal headers.
+    pub(super) fn continues(&self, previous: &Self) -> bool {
+        let [own, other] = [self, previous].map(|it| match &it.what {
+            DeliveryKind::Message { topic, from, for_all, headers, .. } => {
+                Some((it.incarnation, for_all, topic, from, headers))
+            }
+            _ => None,
+        });
+        own.is_some() && own == other
     }
 
     pub(crate) const fn is_message(&self) -> bool {

@@ -2,6 +2,7 @@
 
 pub(crate) mod client;
 pub(crate) mod delivery;
+mod delivery_codec;
 pub(crate) mod endpoint;
 pub(crate) mod guard;
 mod hex;

@@ -9,7 +9,7 @@ use spinglass::{Event, Filter, PATTERNS_MAX, Pattern, PatternError, Rating, Want
 use spinglass_agent::Agent;
 use tokio::sync::mpsc;
 
-use super::delivery::Delivery;
+use super::delivery::{Delivery, StreamNames};
 
 /// Maximum number of batches that wait for their reader.
 const BATCHES_MAX: usize = 4;
@@ -32,6 +32,9 @@ pub(crate) struct SubscribeOptions {
     pub(crate) latest: Option<u8>,
     /// The share of each sender's messages, as text.
     pub(crate) rating: String,
+    /// Whether the client understands [continuations](super::delivery_codec).
+    #[serde(default)]
+    pub(crate) continuations: bool,
 }
 
 impl SubscribeOptions {
@@ -82,7 +85,8 @@ impl SubscribeOptions {
                     };
                     let Some(node) = agent.node().ok().filter(|_| is_open) else { return };
                     events.retain(|event| index == 0 || is_of_topic(event));
-                    let batch = events.drain(..).map(|event| Delivery::of(&event, &topic, &node));
+                    let mut names = StreamNames::new(&topic, &node);
+                    let batch = events.drain(..).map(|event| Delivery::of(&event, &mut names));
                     let is_new =
                         |delivery: &Delivery| !delivery.topic().is_some_and(|it| others.has(it));
                     let batch = batch.filter(is_new).collect();

@@ -119,13 +119,16 @@ async fn listen(node: &AdHoc, choice: &SubscribeOptions, agent: &Client) -> Resu
     while let Some(Delivery { what, payload, .. }) = agent.next().await {
         match what {
             DeliveryKind::Message { topic, from, headers, .. } if !headers.contains_key(ORIGIN) => {
-                let sender = MemberId(Hex(from).bytes()?.as_slice().try_into()?);
+                let sender = MemberId(Hex(from.to_string()).bytes()?.as_slice().try_into()?);
                 if let Err(error) = node.publish_for(Some(sender), &topic, &payload).await {
-                    tracing::warn!(topic, "a message of the fleet does not cross: {error}");
+                    tracing::warn!(
+                        topic = &*topic,
+                        "a message of the fleet does not cross: {error}"
+                    );
                 }
             }
             DeliveryKind::Gap { topic, .. } | DeliveryKind::Lagged { topic, .. } => {
-                tracing::warn!(topic, "the bridge has missed messages of the fleet");
+                tracing::warn!(topic = &*topic, "the bridge has missed messages of the fleet");
             }
             _ => (),
         }

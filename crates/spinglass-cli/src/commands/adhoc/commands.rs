@@ -71,7 +71,14 @@ pub(super) async fn publish(
 
 /// All messages of these topics.
 pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
-    SubscribeOptions { topics, buffered, only: None, latest: None, rating: "1".into() }
+    SubscribeOptions {
+        topics,
+        buffered,
+        only: None,
+        latest: None,
+        rating: "1".into(),
+        continuations: true,
+    }
 }
 
 pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Verdict> {

@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::socket::delivery::{Delivery, DeliveryKind};
+use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
 
 /// Maximum number of remembered streams. When full, the first one by name is forgotten.
 const STREAMS_MAX: usize = 1 << 16;
 
 /// A sender's stream: the topic, whether it is the stream for all, the sender, and its incarnation.
-type Stream = (String, bool, String, u64);
+type Stream = (SharedText, bool, SharedText, u64);
 /// A packet, and how many messages have started in it so far.
 type Position = (u64, u64);
 
@@ -40,11 +40,14 @@ impl Positions {
             }
             _ => return None,
         };
-        let position = match self.0.get(&stream) {
-            Some((packet, before)) if *packet == first && is_message => (first, before + 1),
-            _ => (first, u64::from(is_message)),
-        };
-        self.note(stream.clone(), position);
+        let mut position = (first, u64::from(is_message));
+        match self.0.get_mut(&stream) {
+            Some(known) => {
+                position.1 += if known.0 == first && is_message { known.1 } else { 0 };
+                *known = position;
+            }
+            None => self.note(stream.clone(), position),
+        }
         Some((stream, position))
     }
 
@@ -71,10 +74,11 @@ impl Dedup {
     /// Whether an event is new. `source` holds the positions that its source has reached.
     pub(super) fn is_new(&mut self, delivery: &Delivery, source: &mut Positions) -> bool {
         let Some((stream, position)) = source.next(delivery) else { return true };
-        if self.passed.0.get(&stream).is_some_and(|known| position <= *known) {
-            return false;
+        match self.passed.0.get_mut(&stream) {
+            Some(known) if position <= *known => return false,
+            Some(known) => *known = position,
+            None => self.passed.note(stream, position),
         }
-        self.passed.note(stream, position);
         true
     }
 }

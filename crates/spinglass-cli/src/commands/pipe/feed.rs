@@ -82,10 +82,8 @@ impl Source {
             let read = async {
                 while let Some(first) = subscription.next().await {
                     let mut batch = vec![first];
-                    while subscription.has_more() && batch.len() < BATCH_EVENTS_MAX {
-                        let Some(next) = subscription.next().await else { break };
-                        batch.push(next);
-                    }
+                    let more = std::iter::from_fn(|| subscription.try_next());
+                    batch.extend(more.take(BATCH_EVENTS_MAX - 1));
                     if sender.send(batch).await.is_err() {
                         return;
                     }
@@ -227,15 +225,14 @@ impl<'a> Feed<'a> {
 
     /// Filters the agent's events. Holds back those of senders that the command's member has
     /// already received from.
-    fn of_agent(&mut self, batch: Vec<Delivery>) -> Vec<Delivery> {
+    fn of_agent(&mut self, mut batch: Vec<Delivery>) -> Vec<Delivery> {
         let Self { own, agent: Some(agent), dedup, held, .. } = self else { return batch };
         let is_from_own_member = |delivery: &Delivery| {
             own.as_ref().is_some_and(|own| own.source.positions.has_stream_of(delivery))
         };
-        let (later, now): (Vec<Delivery>, Vec<Delivery>) =
-            batch.into_iter().partition(is_from_own_member);
-        held.extend(later);
-        now.into_iter().filter(|delivery| dedup.is_new(delivery, &mut agent.positions)).collect()
+        held.extend(batch.extract_if(.., |delivery| is_from_own_member(delivery)));
+        batch.retain(|delivery| dedup.is_new(delivery, &mut agent.positions));
+        batch
     }
 
     /// Waits for an agent that is gone to come back.

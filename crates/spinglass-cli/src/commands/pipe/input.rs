@@ -1,7 +1,7 @@
 //! Standard input as messages, read ahead on a thread of its own: reading it cannot be cancelled.
 
 use std::collections::VecDeque;
-use std::io::{self, BufRead as _, Read as _};
+use std::io::{self, BufRead, BufReader, Read as _};
 use std::thread;
 
 use anyhow::{Context as _, Result, bail};
@@ -11,29 +11,32 @@ use tokio::sync::mpsc;
 
 use crate::error::Code;
 
-/// Maximum number of messages read ahead.
-const READ_AHEAD: usize = 256;
+/// Maximum bytes of one read, and the number of batches that are read ahead.
+const READ_BYTES: usize = 128 << 10;
+const READ_AHEAD: usize = 2;
+
+type Batch = VecDeque<Bytes>;
 
 /// Messages to send.
 #[derive(Debug)]
 pub(crate) struct Input {
-    read: mpsc::Receiver<Result<Bytes>>,
-    /// Messages to send first: they were sent before, but perhaps not received.
-    again: VecDeque<Bytes>,
+    read: mpsc::Receiver<Result<Batch>>,
+    /// The messages that were put back, and the rest of the last batch.
+    ready: Batch,
 }
 
 impl Input {
     /// Reads all input as one message, or each line as a message.
     pub(crate) fn new(whole: bool) -> Self {
         let (sender, read) = mpsc::channel(READ_AHEAD);
-        thread::spawn(move || read_all(whole, &sender));
-        Self { read, again: VecDeque::new() }
+        thread::spawn(move || read_all(io::stdin().lock(), whole, &sender));
+        Self { read, ready: VecDeque::new() }
     }
 
     /// One message, instead of standard input.
     pub(crate) fn single(message: Bytes) -> Self {
         let (_, read) = mpsc::channel(1);
-        Self { read, again: [message].into() }
+        Self { read, ready: [message].into() }
     }
 
     /// The next message, or `None` at the end. Cancel-safe.
@@ -41,34 +44,52 @@ impl Input {
     /// # Errors
     /// Standard input can't be read, or the message is too large.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
-        if let Some(message) = self.again.pop_front() {
-            return Ok(Some(message));
+        if self.ready.is_empty() {
+            self.ready = self.read.recv().await.transpose()?.unwrap_or_default();
         }
-        self.read.recv().await.transpose()
+        Ok(self.try_next())
+    }
+
+    /// The next message, if it was read together with the last one.
+    pub(crate) fn try_next(&mut self) -> Option<Bytes> {
+        self.ready.pop_front()
     }
 
     /// Puts messages back, so that they come next.
     pub(crate) fn put_back(&mut self, mut messages: VecDeque<Bytes>) {
-        messages.append(&mut self.again);
-        self.again = messages;
+        messages.append(&mut self.ready);
+        self.ready = messages;
     }
 }
 
-fn read_all(whole: bool, sender: &mpsc::Sender<Result<Bytes>>) {
-    let mut input = io::stdin().lock();
-    for line in 1.. {
-        let Some(message) = read_message(&mut input, (!whole).then_some(line)).transpose() else {
-            return;
-        };
-        let is_last = whole || message.is_err();
-        if sender.blocking_send(message).is_err() || is_last {
+fn read_all(input: impl io::Read, whole: bool, sender: &mpsc::Sender<Result<Batch>>) {
+    let (mut input, mut line) = (BufReader::with_capacity(READ_BYTES, input), 1);
+    while let Some(first) = read_message(&mut input, (!whole).then_some(line)).transpose() {
+        let batch = first.map(|first| with_buffered_lines(first, &mut input));
+        line += batch.as_ref().map_or(0, |batch| batch.len() as u64);
+        let is_last = whole || batch.is_err();
+        if sender.blocking_send(batch).is_err() || is_last {
             return;
         }
     }
 }
 
+/// Adds the complete lines that need no further read, which might block.
+fn with_buffered_lines(first: Bytes, input: &mut BufReader<impl io::Read>) -> Batch {
+    let end = input.buffer().iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+    let (mut lines, mut batch) =
+        (Bytes::copy_from_slice(&input.buffer()[..end]), Batch::from([first]));
+    input.consume(end);
+    while let Ok(length @ 1..) = (&lines[..]).skip_until(b'\n') {
+        let mut line = lines.split_to(length);
+        line.truncate(length - 1);
+        batch.push_back(line);
+    }
+    batch
+}
+
 /// Reads the line with this number or, without a number, all the input.
-fn read_message(input: &mut io::StdinLock<'_>, line: Option<u64>) -> Result<Option<Bytes>> {
+fn read_message(input: &mut impl BufRead, line: Option<u64>) -> Result<Option<Bytes>> {
     // The extra byte is the newline, or shows that the message is too large.
     let (mut input, mut message) = (input.take(MESSAGE_BYTES_MAX as u64 + 1), Vec::new());
     let read = match line {
@@ -85,4 +106,31 @@ fn read_message(input: &mut io::StdinLock<'_>, line: Option<u64>) -> Result<Opti
         bail!(Code::Invalid.with(text));
     }
     Ok(Some(message.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn batches(input: impl io::Read) -> Vec<Result<Batch>> {
+        let (sender, mut read) = mpsc::channel(16);
+        read_all(input, false, &sender);
+        std::iter::from_fn(|| read.try_recv().ok()).collect()
+    }
+
+    #[test]
+    fn each_read_yields_its_complete_lines_as_one_batch() {
+        let read = batches(b"a\n\nb\r\nc".chain(&b"d\ne\nf"[..]));
+        let read: Vec<Batch> = read.into_iter().map(Result::unwrap).collect();
+        assert_eq!(read, [&["a", "", "b\r"][..], &["cd", "e"], &["f"]]);
+    }
+
+    #[test]
+    fn a_line_that_is_too_large_is_reported_by_number_after_those_before_it() {
+        let [Ok(first), Err(error)] = &batches(b"a\nb\nc\n".chain(io::repeat(b'x')))[..] else {
+            panic!("expected one batch and one error");
+        };
+        assert_eq!(*first, ["a", "b", "c"]);
+        assert!(error.to_string().starts_with("line 4 is too large"), "{error}");
+    }
 }

@@ -133,6 +133,7 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         only: options.only.clone(),
         latest: options.latest,
         rating: options.rating.to_string(),
+        continuations: true,
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
     let mut left = options.count.unwrap_or(u64::MAX);

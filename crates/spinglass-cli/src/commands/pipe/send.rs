@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use bytes::Bytes;
 use clap::Args;
 use serde::Serialize;
 use spinglass::{Draft, Keep, Pattern, Row, Value};
@@ -235,10 +236,7 @@ impl Sending<'_> {
             let can_send = agent.has_capacity() && !has_ended;
             tokio::select! {
                 message = self.input.next(), if can_send => match message? {
-                    Some(message) => {
-                        self.count(message.len());
-                        agent.send(message).await?;
-                    }
+                    Some(message) => self.send_batch(message, &mut agent).await?,
                     None => {
                         has_ended = true;
                         agent.finish().await;
@@ -254,6 +252,18 @@ impl Sending<'_> {
                 },
             }
         }
+    }
+
+    /// Writes a message to the agent, together with those that were read with it.
+    async fn send_batch(&mut self, first: Bytes, agent: &mut Publisher) -> Result<()> {
+        let mut next = Some(first);
+        while let Some(message) = next {
+            self.count(message.len());
+            agent.feed(message).await?;
+            next = if agent.has_capacity() { self.input.try_next() } else { None };
+        }
+        agent.flush().await;
+        Ok(())
     }
 
     /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.

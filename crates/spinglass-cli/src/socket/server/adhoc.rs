@@ -57,7 +57,7 @@ async fn serve(
         Ok(())
     };
     tokio::select! {
-        sent = send_deliveries(connection.into_inner(), batches) => sent,
+        sent = send_deliveries(connection.into_inner(), batches, false) => sent,
         read = read => read,
     }
 }
@@ -105,7 +105,7 @@ async fn answer(
 fn delivery(event: Event) -> Delivery {
     let (Event::Message(Message { source, .. }) | Event::Gap(Gap { source, .. })) = &event;
     let Source { origin, topic, stream: incarnation, bridged } = Source::clone(source);
-    let (from, for_all) = (origin.to_string(), false);
+    let (topic, from, for_all) = (topic.into(), origin.to_string().into(), false);
     match event {
         Event::Message(Message { sequence, age, payload, .. }) => {
             let mut headers = Map::from_iter([("age_ms".into(), (age.as_millis() as u64).into())]);

@@ -8,6 +8,8 @@
 //!       ◀── the message's bytes ───────────                ◀── {"taken": count} ───────────
 //! ```
 //!
+//! [`delivery_codec`] has a shorter form for consecutive messages of one stream.
+//!
 //! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
 //! faster than the agent's pace waits.
 
@@ -23,13 +25,14 @@ use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Row};
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{
-    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+    AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
 };
 use tokio::net::UnixStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::error::Code;
 use crate::socket::delivery::Delivery;
+use crate::socket::delivery_codec;
 use crate::socket::endpoint::{unexpected, write_line};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
@@ -41,8 +44,8 @@ pub(crate) const UNACKNOWLEDGED_MAX: u64 = 64;
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping agent may take from closing its node to its exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
-/// The size of the write buffer.
-const WRITE_BYTES: usize = 64 << 10;
+/// Maximum bytes of one read or write of a stream: a full burst.
+pub(crate) const BATCH_BYTES: usize = 128 << 10;
 
 /// How to publish a stream's messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -120,7 +123,7 @@ pub(crate) struct Stream {
 #[derive(Debug)]
 enum Kind {
     /// A subscription's events.
-    Subscribed(mpsc::Receiver<Vec<Delivery>>),
+    Subscribed { batches: mpsc::Receiver<Vec<Delivery>>, continuations: bool },
     /// Messages to publish, each with these headers.
     Published { publisher: Publisher, headers: Row, confirms: bool },
 }
@@ -138,7 +141,10 @@ impl Streams {
             Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some"))
         })?;
         let kind = match request {
-            Request::Subscribe(options) => Kind::Subscribed(options.subscribe(agent)?),
+            Request::Subscribe(options) => Kind::Subscribed {
+                batches: options.subscribe(agent)?,
+                continuations: options.continuations,
+            },
             Request::Publish(options) => {
                 let (publisher, headers) = options.begin(agent)?;
                 Kind::Published { publisher, headers, confirms: options.confirms }
@@ -175,7 +181,9 @@ impl Stream {
     pub(crate) async fn run(self, mut connection: BufReader<UnixStream>) -> Result<()> {
         reply(&mut connection, &Answer::Begun).await?;
         match self.kind {
-            Kind::Subscribed(batches) => send_deliveries(connection.into_inner(), batches).await,
+            Kind::Subscribed { batches, continuations } => {
+                send_deliveries(connection.into_inner(), batches, continuations).await
+            }
             Kind::Published { publisher, headers, confirms } => {
                 let ended = publish(&mut connection, &publisher, &headers, confirms).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
@@ -193,9 +201,10 @@ pub(crate) async fn reply(connection: &mut BufReader<UnixStream>, answer: &Answe
 pub(crate) async fn send_deliveries(
     connection: UnixStream,
     mut batches: mpsc::Receiver<Vec<Delivery>>,
+    continuations: bool,
 ) -> Result<()> {
     let (mut client, out) = connection.into_split();
-    let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
+    let mut out = BufWriter::with_capacity(BATCH_BYTES, out);
     let mut nothing = [0];
     loop {
         let batch = tokio::select! {
@@ -204,9 +213,13 @@ pub(crate) async fn send_deliveries(
             _ = client.read(&mut nothing) => None,
         };
         let Some(batch) = batch else { return Ok(out.flush().await?) };
-        for Delivery { what, incarnation, payload } in &batch {
-            out.write_all((serde_json::to_string(&(incarnation, what))? + "\n").as_bytes()).await?;
-            out.write_all(payload).await?;
+        let (mut head, mut previous) = (Vec::new(), None);
+        for delivery in &batch {
+            head.clear();
+            let previous = previous.replace(delivery).filter(|_| continuations);
+            delivery_codec::encode(delivery, previous, &mut head)?;
+            out.write_all(&head).await?;
+            out.write_all(&delivery.payload).await?;
         }
         if batches.is_empty() {
             out.flush().await?;
@@ -221,11 +234,12 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     flushing: Option<&Publisher>,
     publish: impl Fn(Bytes) -> F,
 ) -> Result<()> {
+    let mut connection = BufReader::with_capacity(BATCH_BYTES, connection);
     let (mut taken, mut acknowledged) = (0_u64, 0);
     let flush = |count| async move { flushing?.flush().await.ok().map(|()| count) }.fuse();
     let (mut pending, mut requested) = (pin!(Fuse::terminated()), 0);
     if flushing.is_some() {
-        reply(connection, &Answer::Flushed(0)).await?;
+        reply(connection.get_mut(), &Answer::Flushed(0)).await?;
     }
     loop {
         if pending.is_terminated() && requested < acknowledged {
@@ -235,28 +249,20 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
         tokio::select! {
             biased;
             Some(count) = &mut pending => {
-                reply(connection, &Answer::Flushed(count)).await?;
+                reply(connection.get_mut(), &Answer::Flushed(count)).await?;
                 continue;
             }
             _ = connection.fill_buf() => (),
         }
-        // The read fails after the last message.
-        let Ok(length) = connection.read_u32().await else { return Ok(()) };
-        ensure!(
-            length as usize <= MESSAGE_BYTES_MAX,
-            "a message has at most {MESSAGE_BYTES_MAX} bytes"
-        );
-        let mut payload = Vec::new();
-        let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
-        ensure!(read == length as usize, "the last message was cut off");
-        if let Err(error) = publish(payload.into()).await {
+        let Some(payload) = read_message(&mut connection).await? else { return Ok(()) };
+        if let Err(error) = publish(payload).await {
             if flushing.is_some()
                 && error.downcast_ref().map(Error::kind) == Some(ErrorKind::Closed)
             {
                 // The agent is stopping. The client sends the rest once it is back.
-                reply(connection, &Answer::Taken(taken)).await?;
+                reply(connection.get_mut(), &Answer::Taken(taken)).await?;
                 if let Some(count) = flush(taken).await {
-                    reply(connection, &Answer::Flushed(count)).await?;
+                    reply(connection.get_mut(), &Answer::Flushed(count)).await?;
                 }
                 tokio::time::sleep(EXIT_TIMEOUT).await;
             }
@@ -264,13 +270,27 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
         }
         taken += 1;
         if connection.buffer().is_empty() || taken - acknowledged >= UNACKNOWLEDGED_MAX {
-            reply(connection, &Answer::Taken(taken)).await?;
+            reply(connection.get_mut(), &Answer::Taken(taken)).await?;
             acknowledged = taken;
         }
     }
 }
 
-/// The same for a topic of the agent; it then waits until they are sent.
+/// Reads a message behind its length. `None` after the last one.
+async fn read_message(input: &mut BufReader<impl AsyncRead + Unpin>) -> Result<Option<Bytes>> {
+    let Ok(length) = input.read_u32().await.map(|length| length as usize) else { return Ok(None) };
+    ensure!(length <= MESSAGE_BYTES_MAX, "a message has at most {MESSAGE_BYTES_MAX} bytes");
+    if let Some(payload) = input.buffer().get(..length).map(Bytes::copy_from_slice) {
+        input.consume(length);
+        return Ok(Some(payload));
+    }
+    let mut payload = Vec::with_capacity(length.min(BATCH_BYTES));
+    let read = input.take(length as u64).read_to_end(&mut payload).await?;
+    ensure!(read == length, "the last message was cut off");
+    Ok(Some(payload.into()))
+}
+
+/// Publishes the messages that come on a topic of the agent, and waits until they are sent.
 async fn publish(
     connection: &mut BufReader<UnixStream>,
     publisher: &Publisher,
