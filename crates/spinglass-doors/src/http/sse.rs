@@ -9,14 +9,17 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use futures_util::StreamExt as _;
 use futures_util::stream::{self, Stream};
+use futures_util::{FutureExt as _, StreamExt as _};
 use tokio::time::timeout;
 
 /// The time without an event after which a comment is sent. It keeps proxies from closing the
 /// connection as dead: nginx waits 60 s.
 const COMMENT_AFTER: Duration = Duration::from_secs(15);
 const COMMENT: &[u8] = b":\n\n";
+
+/// The size from which a chunk takes no further event.
+const CHUNK_BYTES: usize = 64 << 10;
 
 /// An event.
 #[derive(Debug)]
@@ -50,11 +53,22 @@ impl SseEvent {
     }
 }
 
+/// One chunk with an event and those that follow it without a wait.
+fn with_ready_events(first: String, events: &mut (impl Stream<Item = SseEvent> + Unpin)) -> Bytes {
+    let mut chunk = first + "\n";
+    while chunk.len() < CHUNK_BYTES
+        && let Some(Some(SseEvent(text))) = events.next().now_or_never()
+    {
+        chunk.extend([&text, "\n"]);
+    }
+    chunk.into()
+}
+
 /// An answer that lasts as long as the stream of events.
 pub(super) fn answer(events: impl Stream<Item = SseEvent> + Send + 'static) -> Response {
-    let written = stream::unfold(events.boxed(), |mut events| async {
+    let written = stream::unfold(events.fuse().boxed(), |mut events| async {
         let bytes = match timeout(COMMENT_AFTER, events.next()).await {
-            Ok(Some(SseEvent(text))) => Bytes::from(text + "\n"),
+            Ok(Some(SseEvent(text))) => with_ready_events(text, &mut events),
             Ok(None) => return None,
             Err(_) => Bytes::from_static(COMMENT),
         };
@@ -72,6 +86,15 @@ pub(super) fn answer(events: impl Stream<Item = SseEvent> + Send + 'static) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn waiting_events_share_chunks_of_a_bounded_size() {
+        let text = "x".repeat(1024 - "data: \n\n".len());
+        let events = stream::repeat_with(move || SseEvent::message(&text)).take(100);
+        let body = answer(events.chain(stream::pending())).into_body().into_data_stream();
+        let sizes: Vec<usize> = body.take(2).map(|chunk| chunk.unwrap().len()).collect().await;
+        assert_eq!(sizes, [64 << 10, 36 << 10]);
+    }
 
     #[test]
     fn events_are_written_as_browsers_read_them() {

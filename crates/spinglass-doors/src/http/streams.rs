@@ -113,7 +113,9 @@ pub(super) async fn topic(
         loop {
             let event = subscription.next().await?;
             let Some(mut frame) = of_event(&event) else { continue };
-            if let Event::Message(message) = &event {
+            if let Event::Message(message) = &event
+                && (options.json || is_pattern)
+            {
                 let topic = subscription.topic_of(&message.stream);
                 if options.json {
                     frame = SseEvent::message(&as_json(message, topic.as_deref()).to_string());

@@ -11,6 +11,7 @@
 //! Without `json=true` every data frame is a message. A gap is therefore reported in a ping, which
 //! no program takes for a message. A client receives the messages of all others, but not its own.
 
+use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use axum::extract::{Path, Query, Request, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::stream::{self, BoxStream, SplitSink, SplitStream};
-use futures_util::{SinkExt as _, StreamExt as _};
+use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
 use hyper_util::rt::TokioIo;
 use serde_json::json;
 use spinglass::Event;
@@ -186,7 +187,7 @@ async fn serve_connection<S>(
 /// Sends messages, and pings in between. Ends when nothing more can be written.
 async fn write_frames<S>(
     sink: &mut SplitSink<WebSocketStream<S>, Message>,
-    (mut events, form): (BoxStream<'_, Event>, Form),
+    (events, form): (BoxStream<'_, Event>, Form),
     shared: &Shared,
 ) -> Option<Closing>
 where
@@ -195,6 +196,7 @@ where
     let mut pings = interval(shared.timeouts.ping_every);
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     pings.reset();
+    let mut events = pin!(events.peekable());
     loop {
         let frame = tokio::select! {
             event = events.next() => match event {
@@ -203,9 +205,16 @@ where
             },
             _ = pings.tick() => Some(Message::Ping(Bytes::new())),
         };
-        let Some(frame) = frame else { continue };
-        shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
-        match timeout(shared.timeouts.silence_max, sink.send(frame)).await {
+        // Frames that wait share a write. The sink writes by itself when its buffer is full.
+        let has_more = events.as_mut().peek().now_or_never().flatten().is_some();
+        let write = async {
+            if let Some(frame) = frame {
+                shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
+                sink.feed(frame).await?;
+            }
+            if has_more { Ok(()) } else { sink.flush().await }
+        };
+        match timeout(shared.timeouts.silence_max, write).await {
             Ok(Ok(())) => (),
             Ok(Err(_)) => return None,
             Err(_) => return Some(Closing(CloseCode::Away, "nothing was read for long".into())),
