@@ -45,7 +45,8 @@ impl Multicast {
             self.limit_stats_mut().retained_dropped += u64::from(is_retained);
             let Some(stream) = self.streams.get_mut(&id) else { continue };
             while self.buffered.bytes > target {
-                let released = stream.release_oldest(self.buffered.bytes - target, &mut self.pool);
+                let pool = &mut self.runs.get_or_insert_default().pool;
+                let released = stream.release_oldest(self.buffered.bytes - target, pool);
                 if released.packets == 0 {
                     break;
                 }
@@ -64,7 +65,8 @@ impl Multicast {
         let streams = self.streams.active_mut().filter(|it| !it.newest.is_retained());
         if let Some(stream) = streams.max_by_key(|it| it.held_bytes()) {
             while self.buffered.bytes > target && is_old(stream) {
-                let released = stream.release_oldest(self.buffered.bytes - target, &mut self.pool);
+                let pool = &mut self.runs.get_or_insert_default().pool;
+                let released = stream.release_oldest(self.buffered.bytes - target, pool);
                 self.buffered.packets -= released.packets;
                 self.buffered.bytes -= released.bytes;
             }
@@ -106,7 +108,8 @@ impl Multicast {
                 }
             }
             let excess = self.buffered.bytes.saturating_sub(usual);
-            let released = stream.release_oldest(excess, &mut self.pool);
+            let pool = &mut self.runs.get_or_insert_default().pool;
+            let released = stream.release_oldest(excess, pool);
             if released.packets == 0 {
                 // Everything held waits for a hole. Without room to catch up, it is reported as a
                 // gap when the batch is delivered.

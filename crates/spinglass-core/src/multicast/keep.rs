@@ -334,7 +334,8 @@ impl Multicast {
                 continue;
             }
             // The stream stays, so that a later subscriber gets a gap.
-            let all = core::iter::repeat_with(|| stream.release_oldest(usize::MAX, &mut self.pool));
+            let pool = &mut self.runs.get_or_insert_default().pool;
+            let all = core::iter::repeat_with(|| stream.release_oldest(usize::MAX, pool));
             for released in all.take_while(|released| released.packets > 0) {
                 self.buffered.packets -= released.packets;
                 self.buffered.bytes -= released.bytes;

@@ -48,7 +48,8 @@ impl Multicast {
             subtree.subscribers > 1
                 && cx.paths.windows().is_some_and(|it| it.falls_behind(to, cx.now))
         });
-        let until = if is_behind { self.allowance.wait(cx.now) } else { None };
+        let allowance = &mut self.runs.get_or_insert_default().allowance;
+        let until = if is_behind { allowance.wait(cx.now) } else { None };
         until.inspect(|until| cx.timers.set_earlier(Timer::Pace, *until)).is_some()
     }
 }

@@ -179,6 +179,14 @@ pub(crate) struct PacketCapacity {
     pub(crate) introduction_bytes: usize,
 }
 
+/// The state for storing, receiving and publishing runs, which all streams share.
+#[derive(Debug, Default)]
+struct RunState {
+    pool: Pool,
+    reassembly: Reassembly,
+    allowance: LagAllowance,
+}
+
 /// The multicast of one member, over all topics.
 #[derive(Debug)]
 pub(crate) struct Multicast {
@@ -216,8 +224,8 @@ pub(crate) struct Multicast {
     responses_left: u16,
     audience: Audience,
     bursts: VerifiedBursts,
-    pool: Pool,
-    reassembly: Reassembly,
+    /// Boxed, since many members have no stream.
+    runs: Option<Box<RunState>>,
     peers: Peers,
     ledger: Ledger,
     catch_up: CatchUp,
@@ -245,7 +253,6 @@ pub(crate) struct Multicast {
     exhausted_round: u32,
     /// The same for the largest stream.
     balanced_round: u32,
-    allowance: LagAllowance,
     /// Counters of ended streams.
     past: Past,
     /// Proofs against senders that were found since the last `take_proofs`.
@@ -292,8 +299,7 @@ impl Multicast {
             responses_left: RESPONSES_PER_ROUND,
             audience: Audience::default(),
             bursts: VerifiedBursts::default(),
-            pool: Pool::default(),
-            reassembly: Reassembly::default(),
+            runs: None,
             peers: Peers::default(),
             ledger,
             catch_up: CatchUp::default(),
@@ -313,7 +319,6 @@ impl Multicast {
             buffered: Released::default(),
             exhausted_round: 0,
             balanced_round: 0,
-            allowance: LagAllowance::default(),
             past: Past::default(),
             proofs: Vec::new(),
             rng,
@@ -369,8 +374,10 @@ impl Multicast {
         }
         self.update_cap(cx);
         self.age(cx);
-        self.pool.on_round();
-        self.reassembly.on_round();
+        if let Some(runs) = &mut self.runs {
+            runs.pool.on_round();
+            runs.reassembly.on_round();
+        }
         self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
@@ -481,7 +488,8 @@ impl Multicast {
             }
             let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
-            let released = stream.release(round, holding, &mut self.pool, |sequence, load| {
+            let pool = &mut self.runs.get_or_insert_default().pool;
+            let released = stream.release(round, holding, pool, |sequence, load| {
                 let key = PacketKey { stream: id, sequence, load };
                 sequence >= own_from || duty.covers(&key, cx.members)
             });

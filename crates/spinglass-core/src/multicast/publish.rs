@@ -322,7 +322,8 @@ impl Multicast {
         let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
         let before = sender.waiting();
-        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut self.pool, cx);
+        let pool = &mut self.runs.get_or_insert_default().pool;
+        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, pool, cx);
         self.queue.update(topic, before, sender.waiting());
         if !self.latest_topics.contains(&topic) {
             self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);

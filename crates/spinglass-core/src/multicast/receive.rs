@@ -80,13 +80,13 @@ impl Candidate<'_> {
 
 impl Multicast {
     /// Whether this member's acknowledgments invite runs in fragments.
-    pub(crate) const fn invites_fragments(&self) -> bool {
-        self.reassembly.invites_fragments()
+    pub(crate) fn invites_fragments(&self) -> bool {
+        self.runs.as_ref().is_none_or(|runs| runs.reassembly.invites_fragments())
     }
 
     /// Notes that packets which came in fragments were refused.
-    pub(crate) const fn on_refused_fragments(&mut self) {
-        self.reassembly.on_failure();
+    pub(crate) fn on_refused_fragments(&mut self) {
+        self.runs.get_or_insert_default().reassembly.on_failure();
     }
 
     /// Takes a fragment. Returns its run if that is now complete.
@@ -96,7 +96,8 @@ impl Multicast {
         fragment: &Fragment<'_>,
         crypto: &mut dyn Crypto,
     ) -> Result<Option<Reassembled>, Reject> {
-        let run = self.reassembly.add((hop, fragment), &mut self.pool, self.round, crypto);
+        let runs = self.runs.get_or_insert_default();
+        let run = runs.reassembly.add((hop, fragment), &mut runs.pool, self.round, crypto);
         run.map_err(|_| Reject::Malformed)
     }
 
@@ -127,7 +128,8 @@ impl Multicast {
         if !self.bursts.verify_run((id, &proof), &key, checks, cx.crypto) {
             return false;
         }
-        for run in HeldRun::pack(first, &leaves, &proof, &mut self.pool, self.round) {
+        let pool = &mut self.runs.get_or_insert_default().pool;
+        for run in HeldRun::pack(first, &leaves, &proof, pool, self.round) {
             self.accept_run(id, hop, run, cx);
         }
         true
