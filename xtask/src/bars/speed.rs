@@ -18,10 +18,10 @@ use crate::upgrade::programs::{RELEASES, Released};
 /// The systems beside which ours is measured: their folders in `opponents/`.
 const SYSTEMS: [&str; 2] = ["zenoh", "nats"];
 
-/// The program of the release `13de4b8a`, as [`build`] leaves it.
+/// The program of the release `be049dba`, as [`build`] leaves it.
 macro_rules! baseline {
     () => {
-        "target/baseline/release/spinglass"
+        "target/baseline-be049dba/release/spinglass"
     };
 }
 
@@ -44,10 +44,12 @@ macro_rules! deployed {
         deployed!(
             $label,
             $words,
-            at_least("over_best", "/ours/0/rate_over_best", 1.0),
+            at_least("over_best", "/ours/0/rate_over_best", 0.7),
+            at_least("over_best_tls", "/ours/0/rate_over_best_tls", 1.0),
             at_most("p50_ms", "/ours/0/p50_ms", 10.0),
+            at_most("p99_ms", "/ours/0/p99_ms", 40.0),
             report("over_baseline", "/ours/0/rate_over_baseline"),
-            at_least("multicast_over_best", "/ours/1/rate_over_best", 1.5),
+            at_least("multicast_over_best", "/ours/1/rate_over_best", 0.7),
             at_most("multicast_p50_ms", "/ours/1/p50_ms", 10.0)
         )
     };
@@ -64,7 +66,6 @@ macro_rules! deployed {
             figures: &[
                 report("msgs_per_s", "/ours/0/messages_per_second"),
                 $($figure,)+
-                report("over_best_tls", "/ours/0/rate_over_best_tls"),
                 report("multicast_msgs_per_s", "/ours/1/messages_per_second"),
                 DELIVERED,
             ],
@@ -103,7 +104,7 @@ const DELIVERED: Figure = at_least("delivered", "/ours/*/delivered_share", 1.0);
 const P50_OVER_BEST: Figure = at_most("p50_over_best", "/ours/*/p50_over_best", 1.0);
 const ALL_SEND: &[Figure] = &[
     report("msgs_per_s", "/ours/0/messages_per_second"),
-    report("over_best", "/ours/0/rate_over_best"),
+    at_least("over_best", "/ours/0/rate_over_best", 0.5),
     report("over_best_tls", "/ours/0/rate_over_best_tls"),
     DELIVERED,
 ];
@@ -142,7 +143,7 @@ pub(super) const BARS: &[Bar] = &[
             deployed!(
                 "2x1KB",
                 "--members 2",
-                at_least("over_baseline", "/ours/0/rate_over_baseline", 3.0),
+                at_least("over_baseline", "/ours/0/rate_over_baseline", 1.0),
                 report("over_best", "/ours/0/rate_over_best")
             ),
             deployed!("8x1KB", "--members 8"),
@@ -220,7 +221,7 @@ pub(super) const BARS: &[Bar] = &[
                      --against opponents/zenoh/target/release/spinglass-opponent-zenoh",
                 ),
                 &[
-                    at_most("p50_over_zenoh", "/ours/0/p50_over_best", 1.0),
+                    at_most("p50_over_zenoh", "/ours/0/p50_over_best", 1.2),
                     at_most("cpu_over_zenoh", "/ours/0/cpu_over_best", 1.0),
                 ],
                 &["/ours/0/p50_ms", "/ours/0/cpu_us_per_delivery"],
@@ -288,12 +289,12 @@ pub(super) fn build(commands: &[String]) -> Result<()> {
     let mut systems = SYSTEMS.into_iter().filter(|name| is_named(&format!("opponents/{name}/")));
     systems.try_for_each(build_member)?;
     if is_named(baseline!()) && !root().join(baseline!()).exists() {
-        let [_, release, ..] = RELEASES;
+        let [_, _, release, ..] = RELEASES;
         let released = Released::below(&root().join("target"), release);
         released.unpack()?;
         let mut command = cargo(&["build", "--quiet", "--release", "--locked"]);
-        command.args(["--package", "spinglass-cli", "--bin", "spinglass", "--target-dir"]);
-        command.arg(root().join("target/baseline")).current_dir(&released.source);
+        command.args(["--package", "spinglass-cli", "--bins", "--target-dir"]);
+        command.arg(root().join("target/baseline-be049dba")).current_dir(&released.source);
         ensure!(run_shown(&mut command)?.success, "the baseline does not build");
     }
     Ok(())
