@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Start, TopicId};
+use spinglass_sim::scenario::pace;
 use spinglass_sim::{Machine, Network, Observer, Setup, World};
 
 /// Two of them forward to eight others each.
@@ -91,7 +92,7 @@ impl Group {
 fn an_eager_publisher_stays_a_few_bursts_ahead_of_its_subscribers() {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, MEMBERS);
-        let periods = [group.publish(&[]), group.publish(&[])];
+        let periods = [(); 4].map(|()| group.publish(&[]));
         assert!(periods[1].messages > 5_000, "seed {seed}: {periods:?}");
         let is_steady = |it: &Period| it.lag < 1_000 && it.repairs < it.messages / 20;
         assert!(periods.iter().all(is_steady), "seed {seed}: {periods:?}");
@@ -114,7 +115,8 @@ fn assert_steady(subscribers: usize, count: usize, disturb: fn(&mut World, usize
         disturbed.iter().for_each(|member| disturb(&mut group.world, *member));
         let [first, later] = [group.publish(&disturbed), group.publish(&disturbed)];
         let context = format!("seed {seed}: {calm:?}, then {first:?} and {later:?}");
-        assert!(later.messages > calm.messages * 3 / 4, "{context}");
+        assert!(later.messages > calm.messages * 9 / 10, "{context}");
+        assert!(later.lag < later.messages / 10, "{context}");
         assert!(later.repairs < later.messages / 20, "{context}");
         group.world.run(Duration::from_secs(2), &mut group.received);
         for member in group.healthy(&disturbed) {
@@ -136,6 +138,40 @@ fn a_fast_stream_is_routed_around_sleepers_that_take_turns_at_forwarding() {
 #[test]
 fn a_fast_stream_is_routed_around_a_slow_forwarder() {
     assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED / 2.0));
+}
+
+#[test]
+fn a_forwarder_that_is_a_little_slower_keeps_up_with_an_assistant() {
+    assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED * 0.85));
+}
+
+/// Their requests use up the budgets of repairs, and the forwarders' small sockets overflow.
+#[test]
+fn healthy_members_have_no_gaps_beside_many_hostile_ones() {
+    for seed in spinglass_testbed::seeds(1..2) {
+        let parameters = pace::Parameters {
+            members: 32,
+            senders: 1,
+            stagger_seconds: 0.0,
+            bytes: 1_024,
+            multicast: false,
+            cores: 0,
+            speed: 0.01,
+            socket_bytes: 212_992,
+            network: pace::Conditions::default(),
+            trouble: pace::Trouble { hostile: 0.3, ..pace::Trouble::default() },
+            fall: None,
+            offers: vec![0.0],
+            seconds: 20,
+            beside: pace::Beside::Nothing,
+            seed,
+        };
+        let run = &pace::run(&parameters, &mut |_| ()).runs[0];
+        assert!(
+            run.gaps == 0 && run.untold == 0 && run.stall_seconds < 3.0,
+            "seed {seed}: {run:?}"
+        );
+    }
 }
 
 #[test]

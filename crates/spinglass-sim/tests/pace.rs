@@ -178,7 +178,9 @@ fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {
 fn an_eager_sender_reaches_its_rate_within_a_second_in_full_bursts() {
     let (rates, packets) = eager(4, 0.2, Config::lan());
     let last = rates[5..].iter().sum::<u64>() / 5;
-    assert!(last >= 40 && rates[4] * 10 >= last * 9, "{rates:?}");
+    // Single periods vary by a tenth.
+    let early = rates[2..5].iter().sum::<u64>() / 3;
+    assert!(last >= 40 && early * 10 >= last * 9, "{rates:?}");
     assert!(packets >= 110, "{packets} packets per signature");
 }
 

@@ -218,6 +218,17 @@ impl Members {
         self.view.others_below(&heap, heap.above(self.view.own()))
     }
 
+    /// Those of them that follow this agent.
+    pub(crate) fn later_siblings(
+        &mut self,
+        packet: &PacketKey,
+        shape: TreeShape,
+    ) -> Vec<SocketAddr> {
+        let (heap, own) = (self.region_heap(packet, shape), self.view.own());
+        let all = heap.above(own).into_iter().flat_map(|parent| heap.below(parent));
+        all.skip_while(|node| *node != own).skip(1).filter_map(|node| self.view.at(node)).collect()
+    }
+
     fn region_heap(&mut self, packet: &PacketKey, shape: TreeShape) -> Heap {
         let (root, subscribers) = (self.tree(packet, shape).root, self.subscribers_of(packet));
         let cut = subscribers.cut(packet, shape.arity).map(|cut| (&*subscribers, cut));

@@ -11,6 +11,7 @@ use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use super::delegation::REPORT_ROUNDS;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::request_backoff::is_local;
@@ -145,8 +146,15 @@ impl Multicast {
     fn count_below(&self, packet: &PacketKey, cx: &mut Cx<'_>) -> Subtree {
         // A lag is over before a report of it would reach the publisher.
         let is_own = packet.stream.sender == self.own;
-        let children = self.subtrees(packet, cx).into_iter().map(|(to, subtree)| {
-            let lags = is_own && cx.paths.windows().is_some_and(|it| it.lags(to, cx.now));
+        let subtrees = self.subtrees(packet, cx);
+        let windows = cx.paths.windows().filter(|_| is_own);
+        let lags = |to| windows.is_some_and(|it| it.lags(to, cx.now));
+        let is_at_limit = subtrees.iter().any(|(to, it)| it.subscribers > 1 && lags(*to));
+        let children = subtrees.into_iter().map(|(to, subtree)| {
+            // Assistants are a reserve for catching up, which a higher rate would use up.
+            let is_assisted =
+                subtree.subscribers > 1 && windows.is_some_and(|it| it.would_lag(to, cx.now));
+            let lags = lags(to) || is_at_limit && is_assisted;
             Subtree { blocked: if lags { subtree.subscribers } else { subtree.blocked }, ..subtree }
         });
         children.fold(Subtree::default(), |sum, child| Subtree {
@@ -258,6 +266,10 @@ impl Multicast {
     /// The report to a child on a stream. A queue between regions delays the whole region, so its
     /// report is passed on. Within a region, others may have what a slow parent lacks.
     pub(crate) fn delay(&self, id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> Delay {
+        // Its assistant must stop before a publisher stops counting it as lagging.
+        let is_behind = cx.paths.windows().is_some_and(|windows| {
+            windows.is_behind(to, cx.now + self.config.round * REPORT_ROUNDS)
+        });
         // The backlog of a member that was paused says nothing about its child's link.
         if let Some(windows) = cx.paths.windows().filter(|_| !self.has_just_slept())
             && let Some(drops) = windows.delays(to, id)
@@ -266,6 +278,7 @@ impl Multicast {
                 rounds: DELAY_ROUNDS,
                 drops,
                 is_long: windows.has_long_wait(to, cx.now),
+                is_behind,
             };
         }
         let stream = self.streams.get(&id).filter(|_| !cx.members.is_near(id.sender));
@@ -276,6 +289,7 @@ impl Multicast {
             rounds: u8::try_from(rounds).unwrap_or(0),
             drops: upstream.drops(self.round),
             is_long: self.round < upstream.long_until,
+            is_behind,
         }
     }
 
@@ -292,6 +306,9 @@ impl Multicast {
         }
         if delay.drops {
             upstream.dropping_until = upstream.dropping_until.max(until);
+        }
+        if delay.is_behind {
+            self.begin_delegating();
         }
     }
 

@@ -64,7 +64,9 @@ impl Multicast {
 
 fn choose(candidates: &[SocketAddr], cx: &Cx<'_>) -> Option<SocketAddr> {
     let windows = cx.paths.windows()?;
-    candidates.iter().copied().find(|it| windows.may_substitute(*it, cx.now))
+    let able = candidates.iter().copied().filter(|it| windows.may_substitute(*it, cx.now));
+    // The present one stays, since each change needs repairs.
+    able.rev().max_by_key(|it| windows.last_forwarded(*it))
 }
 
 /// Asks new candidates for an acknowledgment, which shows that they run and know the roles.

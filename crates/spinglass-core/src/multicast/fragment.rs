@@ -69,6 +69,7 @@ impl<'a> Fragment<'a> {
             0 => Role::Forwarder,
             1 => Role::Leaf,
             2 => Role::Substitute,
+            3 => Role::Assistant,
             _ => return Err(Malformed),
         };
         let (tag, [index, packets, count]) = (reader.array()?, reader.array()?);

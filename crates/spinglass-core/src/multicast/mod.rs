@@ -28,6 +28,7 @@ mod backpressure;
 mod cap;
 mod catch_up;
 mod claims;
+mod delegation;
 mod deliver;
 pub(crate) mod delivery;
 mod detour;
@@ -41,7 +42,7 @@ mod held;
 mod held_runs;
 mod idle;
 mod keep;
-mod lag_allowance;
+mod ledger;
 mod loss;
 mod own;
 pub(crate) mod pace;
@@ -101,13 +102,13 @@ use self::held::HeldRun;
 pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
 use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
-use self::lag_allowance::LagAllowance;
+use self::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
 use self::loss::LossMeter;
 use self::pace::Pace;
 use self::patience::round_trip_to;
 pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
-use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
+use self::peers::Peers;
 use self::pool::Pool;
 pub(crate) use self::publish::INTRODUCED_PACKETS;
 pub(crate) use self::reassembly::Reassembled;
@@ -184,7 +185,8 @@ pub(crate) struct PacketCapacity {
 struct RunState {
     pool: Pool,
     reassembly: Reassembly,
-    allowance: LagAllowance,
+    /// The round until which this member [delegates](delegation) some of its forwarding.
+    delegates_until: u32,
 }
 
 /// The multicast of one member, over all topics.

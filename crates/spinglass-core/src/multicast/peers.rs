@@ -1,20 +1,16 @@
-//! Gossip partners' rounds, and the repairs that were served in this round.
+//! Gossip partners' rounds, and whether they answer.
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use crate::id::{MemberId, StreamId};
+use crate::id::MemberId;
 use crate::rng::Prng;
 use crate::time::Instant;
 
 /// Partners remembered: those heard last. Enough to choose among, and the same in every group.
 const PEERS_MAX: usize = 64;
-/// Fewest requests for a packet in one round from which it is multicast to the region. Members
-/// choose at random whom to ask, so two may coincide if a few in thousands lack the packet, and a
-/// multicast would cost everybody. The larger the group and the loss, the more may coincide.
-pub(super) const MULTICAST_REQUESTS_MIN: u32 = 3;
 /// Rounds for which a partner's present round is estimated from the last one heard: clocks that
 /// drift by 1 % are then less than half a round apart.
 const CLOCK_TTL_ROUNDS: u32 = 50;
@@ -131,103 +127,5 @@ impl Peers {
 
     pub(super) fn forget(&mut self, id: MemberId) {
         self.recent.retain(|peer| peer.id != id);
-    }
-}
-
-/// The bytes that repair may still cost in this round, and the packets served.
-#[derive(Debug, Default)]
-pub(super) struct Ledger {
-    repair_bytes: usize,
-    /// Bytes that may still be asked for, and how many might at the round's beginning.
-    solicit_bytes: usize,
-    solicit_budget: usize,
-    served: BTreeSet<(SocketAddr, StreamId, u64)>,
-    /// How many members asked for a packet in this round.
-    requests: BTreeMap<(StreamId, u64), Requests>,
-}
-
-/// Members that asked for one packet in one round.
-#[derive(Debug, Clone, Copy, Default)]
-struct Requests {
-    count: u32,
-    multicast: bool,
-}
-
-/// The answer to a request for a packet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Verdict {
-    /// Sent to the member that asked.
-    Unicast,
-    /// Sent to the region, once: several members there lack it.
-    Multicast,
-    /// Not sent: this member or the region was served in this round.
-    Repeated,
-    /// Not sent: the round's bytes are spent.
-    OverBudget,
-}
-
-impl Ledger {
-    pub(super) fn begin_round(&mut self, repair_bytes: usize, solicit_bytes: usize) {
-        (self.repair_bytes, self.solicit_bytes) = (repair_bytes, solicit_bytes);
-        self.solicit_budget = solicit_bytes;
-        self.served.clear();
-        self.requests.clear();
-    }
-
-    /// Bytes of packets that may still be asked for.
-    pub(super) const fn solicit_bytes(&self) -> usize {
-        self.solicit_bytes
-    }
-
-    /// Bytes of packets that were asked for in this round, and how many might have been.
-    pub(super) const fn solicited(&self) -> (usize, usize) {
-        (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
-    }
-
-    /// Lowers this round's budget of requests.
-    pub(super) fn limit_solicit(&mut self, bytes: usize) {
-        self.solicit_bytes = self.solicit_bytes.min(bytes);
-        self.solicit_budget = self.solicit_budget.min(bytes);
-    }
-
-    pub(super) fn spend_solicit(&mut self, bytes: usize) {
-        self.solicit_bytes = self.solicit_bytes.saturating_sub(bytes);
-    }
-
-    /// Books a repair of an earlier round that still waits for its path, and may leave in this one.
-    pub(super) fn carry_over(&mut self, repair: (SocketAddr, StreamId, u64), bytes: usize) {
-        self.served.insert(repair);
-        self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
-    }
-
-    /// Books a repair of `bytes` for `to`. `reserve`: bytes that must be left for others.
-    /// `multicast_from`: number of requests from which the packet is multicast; `None` if there is
-    /// no IP multicast, or `to` is not near.
-    pub(super) fn book(
-        &mut self,
-        to: SocketAddr,
-        stream: StreamId,
-        sequence: u64,
-        bytes: usize,
-        reserve: usize,
-        multicast_from: Option<u32>,
-    ) -> Verdict {
-        if self.repair_bytes < bytes + reserve {
-            return Verdict::OverBudget;
-        }
-        let requests = self.requests.entry((stream, sequence)).or_default();
-        if requests.multicast {
-            return Verdict::Repeated;
-        }
-        if !self.served.insert((to, stream, sequence)) {
-            return Verdict::Repeated;
-        }
-        requests.count += 1;
-        self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
-        if Some(requests.count) == multicast_from {
-            requests.multicast = true;
-            return Verdict::Multicast;
-        }
-        Verdict::Unicast
     }
 }

@@ -288,7 +288,7 @@ impl Multicast {
         for is_urgent in [true, false] {
             for _ in 0..self.queue.len().min(TURNS_TRIED) {
                 let Some(topic) = self.queue.next_turn(is_urgent) else { break };
-                if !self.is_blocked(topic, cx) && !self.waits_for_forwarder(topic, cx) {
+                if !self.is_blocked(topic, cx) {
                     return Some(topic);
                 }
             }

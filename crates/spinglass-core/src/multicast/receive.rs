@@ -408,6 +408,7 @@ impl Multicast {
         match self.config.dissemination {
             Dissemination::Gossip => (),
             Dissemination::Trees if role == Role::Substitute => send(Way::Substitute),
+            Dissemination::Trees if role == Role::Assistant => send(Way::Assistant),
             Dissemination::Trees => send(Way::Tree { zones_only: role == Role::Leaf }),
             Dissemination::Both
                 if !cx.members.is_near(key.stream.sender)

@@ -580,6 +580,7 @@ impl Node {
             Frame::Spread(packet) => on_data(spread(packet, Role::Forwarder)),
             Frame::SpreadToLeaf(packet) => on_data(spread(packet, Role::Leaf)),
             Frame::SpreadToSubstitute(packet) => on_data(spread(packet, Role::Substitute)),
+            Frame::SpreadToAssistant(packet) => on_data(spread(packet, Role::Assistant)),
             Frame::Repair(packet) => on_data(Data::Packet(packet, PacketKind::Repair, Role::Leaf)),
             Frame::Fragment(fragment) => on_data(Data::Fragment(fragment)),
             Frame::Record(record) => {
@@ -670,6 +671,7 @@ impl Node {
             Frame::Spread(_)
             | Frame::SpreadToLeaf(_)
             | Frame::SpreadToSubstitute(_)
+            | Frame::SpreadToAssistant(_)
             | Frame::Repair(_)
             | Frame::Fragment(_)
             | Frame::Record(_)

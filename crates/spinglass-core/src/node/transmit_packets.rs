@@ -68,6 +68,7 @@ impl Node {
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
         self.members.follow_table(&self.table);
+        self.note_socket_state();
         let held = self.multicast.packets(&run.stream);
         // Packets that were released meanwhile are not sent.
         let first = (run.from..run.until).find_map(|it| Some((it, cost(held(it)?.len()))));
@@ -91,13 +92,19 @@ impl Node {
         }
         let (mut open, mut full) = (Vec::new(), Vec::new());
         if let Destinations::Members(members) = &mut to {
-            if matches!(run.way, Way::Tree { zones_only: false } | Way::Substitute) {
-                full = self.multicast.take_detours(members, &first, &mut cx!(self, now));
+            if matches!(run.way, Way::Tree { zones_only: false } | Way::Substitute | Way::Assistant)
+            {
+                let cx = &mut cx!(self, now);
+                full.extend(self.multicast.delegate(members, run.way, &first, cx));
+                full.extend(self.multicast.take_detours(members, &first, cx));
             }
             let (windows, before) = (windows!(self), (packets - 1) * packet_bytes);
             if kind == PacketKind::Spread {
                 let all = members.iter().chain(full.iter().map(|(to, _)| to));
-                all.for_each(|to| windows.grant_window(*to, now));
+                for to in all {
+                    windows.grant_window(*to, now);
+                    windows.note_lag(*to, now);
+                }
             }
             // A path's queue joins scattered repairs into one send, and lets new packets go first.
             let is_scattered = self.outbox.begins_with_repairs(SCATTERED_RUNS);
@@ -116,7 +123,8 @@ impl Node {
         let (flow, port) = (FlowId::new(run.stream, kind), run.port);
         let mut transmit = None;
         if !open.is_empty() || full.is_empty() {
-            let is_forwarded = matches!(run.way, Way::Tree { .. } | Way::Substitute | Way::Crown);
+            let is_forwarded =
+                matches!(run.way, Way::Tree { .. } | Way::Substitute | Way::Assistant | Way::Crown);
             let source = Source::Stream(from, run.until);
             let batch =
                 Batch { flow, port, is_forwarded, role: Role::Forwarder, source, segments_max };
@@ -447,6 +455,13 @@ impl Node {
             Way::Multicast => spread(members.tree(packet, shape).children(false)),
             Way::RepairMulticast => Some((Destinations::Multicast, PacketKind::Repair)),
             Way::Crown => spread(members.tree(packet, shape).crown.clone()),
+            Way::Assistant => spread(
+                [
+                    members.tree(packet, shape).children(false),
+                    members.later_siblings(packet, shape),
+                ]
+                .concat(),
+            ),
             Way::Substitute => spread(
                 [members.siblings(packet, shape), members.tree(packet, shape).children(false)]
                     .concat(),

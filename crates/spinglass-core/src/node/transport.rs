@@ -82,6 +82,7 @@ impl Node {
         if dropped > 0 {
             self.multicast.limit_stats_mut().packets_dropped += dropped;
         }
+        self.note_socket_state();
         let pace = &self.multicast.pace;
         let is_overloaded = pace.is_recovering() || pace.overload.is_busy();
         self.path_table.on_round(
@@ -209,7 +210,15 @@ impl Node {
 
     pub(super) fn on_ack(&mut self, from: &Peer, mut answer: Answer, now: Instant) {
         answer.is_busy |= self.multicast.pace.overload.is_busy();
+        self.note_socket_state();
         self.path_table.on_ack(from.address, answer, now);
+    }
+
+    /// Tells the windows whether answers may wait in this member's own socket.
+    pub(super) fn note_socket_state(&mut self) {
+        if let Some(windows) = self.path_table.windows_mut() {
+            windows.set_busy_since(self.multicast.pace.overload.busy_since());
+        }
     }
 
     /// Counts a batch of packets for their senders' windows.

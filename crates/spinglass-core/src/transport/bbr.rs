@@ -126,6 +126,8 @@ pub(super) struct Bbr {
     futile_samples: u8,
     /// Whether the overload test, which covers many rounds, finds the loss to be random.
     pub(super) is_loss_random: bool,
+    /// The time for which acknowledgments wait in this member's own socket.
+    pub(super) socket_delay: Duration,
     had_long_queue: bool,
     /// Whether the startup has ended because the path was full, and not only for a measurement.
     has_filled_path: bool,
@@ -153,6 +155,7 @@ impl Bbr {
             loss_ppm: None,
             futile_samples: 0,
             is_loss_random: false,
+            socket_delay: Duration::ZERO,
             had_long_queue: false,
             has_filled_path: false,
             limited: now,
@@ -223,7 +226,10 @@ impl Bbr {
 
     /// The window that the measured rate and round trip justify.
     pub(super) fn estimated_window(&self) -> u64 {
-        2 * self.product() + bytes_in(ACK_ALLOWANCE, self.bandwidth()).min(ALLOWANCE_BYTES_MAX)
+        // The estimate of that wait includes a link's queue, if all paths share one.
+        let wait = if self.has_much_loss() { Duration::ZERO } else { 2 * self.socket_delay };
+        2 * self.product()
+            + bytes_in(ACK_ALLOWANCE + wait, self.bandwidth()).min(ALLOWANCE_BYTES_MAX)
     }
 
     /// Notes that data waits although the pacing rate would let it leave.

@@ -217,6 +217,10 @@ impl Flight {
         self.requests.iter().find(|request| request.number == number)?.stream
     }
 
+    pub(super) fn sent_at(&self, number: u64) -> Option<Instant> {
+        self.requests.iter().find(|request| request.number == number).map(|request| request.at)
+    }
+
     pub(super) fn is_open(&self, number: u64) -> bool {
         self.requests.iter().any(|request| request.number == number)
     }

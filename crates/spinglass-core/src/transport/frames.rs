@@ -62,6 +62,8 @@ pub(crate) struct Delay {
     pub(crate) drops: bool,
     /// Whether some wait for so long that repairs overtake them.
     pub(crate) is_long: bool,
+    /// Whether they wait for the receiver itself, which should delegate some of its forwarding.
+    pub(crate) is_behind: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -114,7 +116,8 @@ impl AckRequest {
         }
         let stream = StreamId::parse(&mut reader)?;
         let (rounds, flags) = (reader.u8()?, reader.u8()?);
-        let delay = Delay { rounds, drops: flags & 1 != 0, is_long: flags & 2 != 0 };
+        let [drops, is_long, is_behind] = [1, 2, 4].map(|bit| flags & bit != 0);
+        let delay = Delay { rounds, drops, is_long, is_behind };
         Ok(Self {
             number,
             stream: Some((stream, delay)),
@@ -126,7 +129,12 @@ impl AckRequest {
         buffer.put_u64(self.number);
         if let Some((stream, delay)) = self.stream {
             stream.encode(buffer);
-            buffer.put(&[delay.rounds, u8::from(delay.drops) | u8::from(delay.is_long) << 1]);
+            buffer.put(&[
+                delay.rounds,
+                u8::from(delay.drops)
+                    | u8::from(delay.is_long) << 1
+                    | u8::from(delay.is_behind) << 2,
+            ]);
             put_list(&self.runs, Run::encode, buffer);
         }
     }

@@ -12,6 +12,7 @@ mod overload;
 mod path_table;
 mod queue;
 mod rtt;
+mod socket_delay;
 mod spacer;
 #[cfg(test)]
 mod tests;

@@ -13,6 +13,7 @@ use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
 use super::macroflow::{Kind, Macroflow};
 use super::queue::{Flow, FlowId, Queued, cost};
+use super::socket_delay::SocketDelay;
 use super::spacer::Spacer;
 use super::window::{ABSENCE, CONGESTION_TTL, PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
@@ -44,6 +45,7 @@ pub(crate) struct Windows {
     busy: BTreeSet<SocketAddr>,
     common: CommonLoss,
     pub(crate) spacer: Spacer,
+    socket_delay: SocketDelay,
     narrow_until: Instant,
     /// The paths of the macroflow whose data and gossip have left last.
     turns: [Option<SocketAddr>; 2],
@@ -98,6 +100,7 @@ impl Windows {
             busy: BTreeSet::new(),
             common: CommonLoss::default(),
             spacer: Spacer::default(),
+            socket_delay: SocketDelay::default(),
             narrow_until: Instant::START,
             turns: [None; 2],
             last_round: None,
@@ -145,6 +148,12 @@ impl Windows {
             let (window, common) = self.path(to, now);
             window.credit.grant_window(others as u64 + 1, common);
         }
+    }
+
+    /// Notes that new packets come for a path.
+    pub(crate) fn note_lag(&mut self, to: SocketAddr, now: Instant) {
+        let socket_delay = self.socket_delay.at_most(now);
+        self.windows.entry(to).and_modify(|window| window.note_lag(socket_delay, now));
     }
 
     /// Notes that other traffic has shown a path to be local.
@@ -513,10 +522,17 @@ impl Windows {
         now: Instant,
     ) -> Option<Instant> {
         let window = self.windows.get_mut(&from)?;
+        self.socket_delay.on_answer(window.flight.sent_at(answer.number).unwrap_or_default());
+        window.set_socket_delay(self.socket_delay.at_most(now));
         let (sample, dropped) = window.on_ack(answer, &mut self.common, now)?;
         self.dropped += dropped;
         self.busy.extend((!window.is_clear(now)).then_some(from));
         Some(sample.sent_at)
+    }
+
+    /// Notes since when this member's socket has not been empty.
+    pub(crate) const fn set_busy_since(&mut self, since: Option<Instant>) {
+        self.socket_delay.busy_since = since;
     }
 
     // --- backpressure
@@ -592,11 +608,14 @@ impl Windows {
         self.get(to).is_some_and(|window| window.is_full(stream, now))
     }
 
-    /// Whether a receiver lags although it is not paused, and its link is not full.
-    pub(crate) fn falls_behind(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| {
-            it.lags(now) && !it.controller().is_limiting(now) && !self.has_stalled(it, now)
-        })
+    /// Whether a forwarder keeps up only because it has an assistant.
+    pub(crate) fn would_lag(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.would_lag(now))
+    }
+
+    /// Whether a receiver has fallen behind lately, although its link is not full.
+    pub(crate) fn is_behind(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|window| window.is_behind(now))
     }
 
     /// Whether a queue stands at a path's receiver.
@@ -650,7 +669,12 @@ impl Windows {
             let measured = self.windows.values().filter(|it| it.has_data() && it.has_answered());
             2 * measured.clone().filter(|it| it.misses_answers()).count() > measured.count()
         };
-        window.has_stalled(most_miss_answers, now)
+        window.has_stalled(most_miss_answers, now - self.socket_delay.at_most(now))
+    }
+
+    /// When new packets last came for a path.
+    pub(crate) fn last_forwarded(&self, to: SocketAddr) -> Option<Instant> {
+        self.get(to).map(Window::last_forwarded)
     }
 
     pub(crate) fn is_unasked(&self, to: SocketAddr) -> bool {

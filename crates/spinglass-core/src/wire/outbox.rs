@@ -177,6 +177,8 @@ pub(crate) enum Way {
     Tree { zones_only: bool },
     /// The same, and to this member's siblings in place of their parent.
     Substitute,
+    /// The same, but only to the later siblings.
+    Assistant,
     /// To the top of the region's tree, whose head has missed them.
     Crown,
     /// To one member, as a repair.

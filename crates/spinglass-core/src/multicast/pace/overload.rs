@@ -76,6 +76,11 @@ impl Overload {
         self.unread.is_some()
     }
 
+    /// Since when they do.
+    pub(crate) const fn busy_since(&self) -> Option<Instant> {
+        self.unread
+    }
+
     /// Whether datagrams have waited to be read ever since this time.
     pub(super) fn is_unread_since(&self, time: Instant) -> bool {
         self.unread.is_some_and(|since| since <= time)

@@ -8,20 +8,57 @@ use core::time::Duration;
 
 use super::Window;
 use crate::time::Instant;
+use crate::transport::bbr::{bytes_in, rate_of, time_for};
 use crate::transport::flight::Sample;
 
 /// The queueing delay from which a receiver lags.
 const LAG_TIME: Duration = Duration::from_millis(10);
 /// The bytes that may be outstanding for any time, so that jitter does not slow a light stream.
 const LAG_BYTES: u64 = 256 << 10;
+/// The same for a receiver whose socket has overflowed lately.
+const SMALL_SOCKET_LAG_BYTES: u64 = LAG_BYTES / 4;
 /// A request follows this many bytes at the latest.
 pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
-/// The delay from which a receiver has stalled. One that keeps answering must also be behind by
-/// this many bytes.
+/// The delay from which a receiver has stalled.
 const STALL_TIME: Duration = Duration::from_millis(100);
-const SLOW_BYTES: u64 = 4 * LAG_BYTES;
-/// The time for which a receiver that has stalled is expected to stall again.
-const STALL_TTL: Duration = Duration::from_secs(10);
+/// A receiver that keeps answering is too slow to forward once it is behind by this many bytes.
+const SLOW_BYTES: u64 = 6 * LAG_BYTES;
+/// The time for which a receiver is expected to stall, be slow or overflow again.
+const RECORD_TTL: Duration = Duration::from_secs(10);
+/// The time for which one that has fallen behind has an assistant.
+const BEHIND_TTL: Duration = Duration::from_secs(2);
+/// The time constant of a mean rate.
+const RATE_TIME: Duration = Duration::from_millis(500);
+
+/// How a receiver has kept up lately.
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    stalled_until: Instant,
+    slow_until: Instant,
+    behind_until: Instant,
+    overflowed_until: Instant,
+    last_forwarded: Instant,
+    /// The mean rate of its data, and the same when it fell behind, in bytes per second.
+    rate: u64,
+    unassisted_rate: u64,
+    /// When it would have processed all data at that rate.
+    unassisted_until: Instant,
+}
+
+impl Record {
+    /// Counts data that leaves after a `pause`.
+    pub(super) fn on_sent(&mut self, bytes: u64, pause: Duration, now: Instant) {
+        let expired = rate_of(bytes_in(pause.min(RATE_TIME), self.rate), RATE_TIME);
+        self.rate = self.rate.saturating_sub(expired) + rate_of(bytes, RATE_TIME);
+        if now < self.behind_until {
+            let until = self.unassisted_until.max(now) + time_for(bytes, self.unassisted_rate);
+            self.unassisted_until = until.min(now + STALL_TIME);
+        } else {
+            // It has not kept up with the mean, which also varies with each burst.
+            self.unassisted_rate = self.rate / 8 * 7;
+        }
+    }
+}
 
 impl Window {
     const fn outstanding(&self) -> u64 {
@@ -30,7 +67,11 @@ impl Window {
 
     /// Whether so much is outstanding that the receiver may lag.
     pub(in crate::transport) fn is_far_ahead(&self) -> bool {
-        self.outstanding() > LAG_BYTES
+        self.outstanding() > self.lag_bytes()
+    }
+
+    fn lag_bytes(&self) -> u64 {
+        if self.last_ack() < self.lag.overflowed_until { SMALL_SOCKET_LAG_BYTES } else { LAG_BYTES }
     }
 
     /// Whether the receiver is behind by more than the round trip explains.
@@ -51,18 +92,52 @@ impl Window {
     /// Takes an acknowledgment. Loss does not make one late, so that shows a pause for certain. A
     /// receiver that `is_busy` may also fall behind the majority, which holds the publisher back.
     pub(super) fn note_stall(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
-        let is_slow =
-            self.outstanding() > SLOW_BYTES && sample.rtt > 2 * self.bbr.min_rtt() + STALL_TIME;
-        if is_busy && is_slow {
-            self.slow_until = now + STALL_TTL;
+        let wait = sample.rtt.saturating_sub(2 * (self.bbr.min_rtt() + self.bbr.socket_delay));
+        let (until, is_link_full) = (now + RECORD_TTL, self.bbr.is_limiting(now));
+        let has_overflowed = is_busy && wait > LAG_TIME && sample.lost > 0;
+        if has_overflowed {
+            self.lag.overflowed_until = until;
         }
-        if self.is_stall(sample.stall) {
-            self.stalled_until = now + STALL_TTL;
+        if (has_overflowed || is_busy && wait > STALL_TIME) && !is_link_full {
+            self.lag.behind_until = now + BEHIND_TTL;
+        }
+        // The window limits the wait in its socket, and the rest then waits here.
+        let is_late =
+            wait > STALL_TIME || wait > LAG_TIME && self.queue.bytes() > LAG_BYTES && !is_link_full;
+        if is_busy && is_late && self.outstanding() > SLOW_BYTES {
+            self.lag.slow_until = until;
+        }
+        if self.is_stall(sample.stall.min(sample.rtt.saturating_sub(self.bbr.socket_delay))) {
+            self.lag.stalled_until = until;
         }
     }
 
+    /// Notes that new packets come for the path. If it lags, their publisher has not waited for it.
+    pub(in crate::transport) fn note_lag(&mut self, socket_delay: Duration, now: Instant) {
+        self.lag.last_forwarded = now;
+        if self.outstanding() > 2 * self.lag_bytes()
+            && self.lags(now - socket_delay)
+            && !self.bbr.is_limiting(now)
+        {
+            self.lag.behind_until = now + BEHIND_TTL;
+        }
+    }
+
+    pub(in crate::transport) const fn last_forwarded(&self) -> Instant {
+        self.lag.last_forwarded
+    }
+
+    pub(in crate::transport) fn is_behind(&self, now: Instant) -> bool {
+        now < self.lag.behind_until
+    }
+
+    /// Whether the receiver gets data at least as fast as when it fell behind.
+    pub(in crate::transport) fn would_lag(&self, now: Instant) -> bool {
+        now < self.lag.unassisted_until
+    }
+
     pub(in crate::transport) fn was_slow(&self, now: Instant) -> bool {
-        now < self.slow_until
+        now < self.lag.slow_until
     }
 
     /// Whether the receiver was paused lately, or probably is now. A new path does not know its
@@ -73,7 +148,7 @@ impl Window {
         now: Instant,
     ) -> bool {
         let is_overdue = |since: Instant| self.is_stall(now.since(since.max(self.last_ack())));
-        now < self.stalled_until
+        now < self.lag.stalled_until
             || self.flight.waiting_since().is_some_and(is_overdue)
                 && !self.does_loss_explain_retries()
                 && !most_miss_answers()

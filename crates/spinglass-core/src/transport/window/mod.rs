@@ -138,8 +138,7 @@ pub(super) struct Window {
     unconfirmed: Unconfirmed,
     fragments: fragments::Record,
     congested_until: Instant,
-    stalled_until: Instant,
-    slow_until: Instant,
+    lag: lag::Record,
     /// Whether it has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
@@ -187,8 +186,7 @@ impl Window {
             unconfirmed: Unconfirmed::new(datagram),
             fragments: fragments::Record::default(),
             congested_until: Instant::START,
-            stalled_until: Instant::START,
-            slow_until: Instant::START,
+            lag: lag::Record::default(),
             has_data: false,
             is_turn_of_gossip: true,
             is_loss_common: false,
@@ -226,6 +224,11 @@ impl Window {
 
     pub(super) const fn controller(&self) -> &Bbr {
         &self.bbr
+    }
+
+    /// Takes the time for which the next acknowledgment has waited in this member's socket.
+    pub(super) const fn set_socket_delay(&mut self, delay: Duration) {
+        self.bbr.socket_delay = delay;
     }
 
     pub(super) const fn last_sent(&self) -> Instant {
@@ -353,6 +356,7 @@ impl Window {
             let start = self.paced_until.max(now - self.burst_time(rate));
             self.paced_until = start + time_for(bytes, rate);
         }
+        self.lag.on_sent(bytes, now.since(self.last_sent()), now);
         self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
         self.stream = stream.or(self.stream);
         self.overload.on_sent(bytes, self.datagram);

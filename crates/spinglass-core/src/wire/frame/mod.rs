@@ -11,7 +11,7 @@ use core::num::NonZeroU16;
 
 use self::types::{
     CERTIFICATE, DIGEST, EXHIBIT, FRAGMENT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD,
-    SPREAD_TO_LEAF, SPREAD_TO_SUBSTITUTE, TAIL,
+    SPREAD_TO_ASSISTANT, SPREAD_TO_LEAF, SPREAD_TO_SUBSTITUTE, TAIL,
 };
 pub use crate::compat::Frame;
 pub use crate::compat::put_frame::*;
@@ -48,6 +48,8 @@ pub(crate) enum Role {
     Leaf = 1,
     /// Its children and its siblings, in place of their parent.
     Substitute = 2,
+    /// Its children and its later siblings, so that their parent has less work.
+    Assistant = 3,
 }
 
 /// Appends a packet frame.
@@ -72,6 +74,7 @@ pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
         SPREAD => Role::Forwarder,
         SPREAD_TO_LEAF => Role::Leaf,
         SPREAD_TO_SUBSTITUTE => Role::Substitute,
+        SPREAD_TO_ASSISTANT => Role::Assistant,
         _ => return None,
     };
     Some(Data::Packet(PacketRef::parse(body).ok()?, PacketKind::Spread, role))
@@ -87,6 +90,7 @@ pub(crate) fn put_packet_with(
         (PacketKind::Spread, Role::Forwarder) => SPREAD,
         (PacketKind::Spread, Role::Leaf) => SPREAD_TO_LEAF,
         (PacketKind::Spread, Role::Substitute) => SPREAD_TO_SUBSTITUTE,
+        (PacketKind::Spread, Role::Assistant) => SPREAD_TO_ASSISTANT,
         (PacketKind::Repair, _) => REPAIR,
     };
     put(kind, buffer, body);

@@ -149,6 +149,8 @@ frames! {
         SPREAD_TO_SUBSTITUTE = 56: SpreadToSubstitute(PacketRef<'a>),
         /// A part of a run of new packets.
         FRAGMENT = 57: Fragment(Fragment<'a>),
+        /// A new packet, which its receiver also forwards to its later siblings.
+        SPREAD_TO_ASSISTANT = 58: SpreadToAssistant(PacketRef<'a>),
         /// A message of the host about paths, unverified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
     }

@@ -1,0 +1,61 @@
+//! A forwarder that has fallen behind delegates half of its copies to one of its children.
+//!
+//! ```text
+//!  forwarder ──▶ a, b, c, d, e, f        forwarder ──▶ a, b
+//!                                                  └─▶ c ──▶ d, e, f      as its assistant
+//! ```
+//!
+//! At full speed the forwarders are the limit, since they have the most work. One that is delayed
+//! for a moment, or is a little slower than the others, has no spare capacity to catch up, and its
+//! publisher does not wait for a minority. Its children have that capacity.
+//!
+//! The packets still pass through the forwarder, so none overtakes its backlog.
+
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::{Cx, Multicast};
+use crate::interest::rating::PacketKey;
+use crate::wire::frame::Role;
+use crate::wire::outbox::Way;
+
+/// Rounds for which a parent's report holds. A fast stream brings several in each.
+pub(super) const REPORT_ROUNDS: u32 = 4;
+
+impl Multicast {
+    /// Takes a parent's report that this member is behind.
+    pub(super) fn begin_delegating(&mut self) {
+        self.runs.get_or_insert_default().delegates_until =
+            self.round.saturating_add(REPORT_ROUNDS);
+    }
+
+    /// Removes an assistant and its later siblings from a packet's `children`, if this member is
+    /// behind. Returns the assistant.
+    pub(crate) fn delegate(
+        &self,
+        children: &mut Vec<SocketAddr>,
+        way: Way,
+        packet: &PacketKey,
+        cx: &mut Cx<'_>,
+    ) -> Option<(SocketAddr, Role)> {
+        if self.round >= self.runs.as_ref()?.delegates_until || packet.stream.sender == self.own {
+            return None;
+        }
+        let (shape, windows) = (self.config.tree_shape(), cx.paths.windows()?);
+        let siblings = match way {
+            Way::Substitute | Way::Assistant => cx.members.later_siblings(packet, shape),
+            _ => cx.members.tree(packet, shape).agents.clone(),
+        };
+        // Earlier children come first: they get packets from here, so their state is known.
+        let half = siblings.len() / 2;
+        let positions = (0..half).rev().chain(half..siblings.len().saturating_sub(1));
+        let (assistant, later) =
+            positions.filter_map(|at| siblings.get(at..)?.split_first()).find(|(it, _)| {
+                windows.may_substitute(**it, cx.now)
+                    && !windows.is_behind(**it, cx.now)
+                    && cx.members.children_of(**it, packet, shape).is_empty()
+            })?;
+        children.retain(|child| child != assistant && !later.contains(child));
+        Some((*assistant, Role::Assistant))
+    }
+}

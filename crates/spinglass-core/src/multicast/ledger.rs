@@ -1,0 +1,159 @@
+//! A round's budgets of repairs and requests.
+
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet};
+use core::net::SocketAddr;
+
+use crate::id::StreamId;
+
+/// Fewest requests for a packet in one round from which it is multicast to the region. Members
+/// choose at random whom to ask, so two may coincide if a few in thousands lack the packet, and a
+/// multicast would cost everybody. The larger the group and the loss, the more may coincide.
+pub(super) const MULTICAST_REQUESTS_MIN: u32 = 3;
+
+/// The bytes that repair may still cost in this round, and the packets served.
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    repair_bytes: usize,
+    /// Bytes that may still be asked for, and how many might at the round's beginning.
+    solicit_bytes: usize,
+    solicit_budget: usize,
+    served: BTreeSet<(SocketAddr, StreamId, u64)>,
+    /// How many members asked for a packet in this round.
+    requests: BTreeMap<(StreamId, u64), Requests>,
+    contention: Option<Box<Contention>>,
+}
+
+/// Shares a budget that several members exhaust. Each gets no more than is still left, as with the
+/// dynamic thresholds of switches (Choudhury and Hahne, IEEE/ACM ToN 6(2), 1998). So members that
+/// catch up leave room for one that lacks a few packets.
+#[derive(Debug, Default)]
+struct Contention {
+    /// Bytes that each member has got in this round.
+    served: BTreeMap<SocketAddr, usize>,
+    /// Whether a member was refused in this round, after another one was served.
+    has_refused: bool,
+}
+
+/// Members that asked for one packet in one round.
+#[derive(Debug, Clone, Copy, Default)]
+struct Requests {
+    count: u32,
+    multicast: bool,
+}
+
+/// The answer to a request for a packet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verdict {
+    /// Sent to the member that asked.
+    Unicast,
+    /// Sent to the region, once: several members there lack it.
+    Multicast,
+    /// Not sent: this member or the region was served in this round.
+    Repeated,
+    /// Not sent: the round's bytes are spent.
+    OverBudget,
+}
+
+impl Ledger {
+    pub(super) fn begin_round(&mut self, repair_bytes: usize, solicit_bytes: usize) {
+        (self.repair_bytes, self.solicit_bytes) = (repair_bytes, solicit_bytes);
+        self.solicit_budget = solicit_bytes;
+        self.served.clear();
+        self.requests.clear();
+        self.contention =
+            self.contention.take().filter(|it| it.has_refused).map(|_| Box::default());
+    }
+
+    /// Bytes of packets that may still be asked for.
+    pub(super) const fn solicit_bytes(&self) -> usize {
+        self.solicit_bytes
+    }
+
+    /// Bytes of packets that were asked for in this round, and how many might have been.
+    pub(super) const fn solicited(&self) -> (usize, usize) {
+        (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
+    }
+
+    /// Lowers this round's budget of requests.
+    pub(super) fn limit_solicit(&mut self, bytes: usize) {
+        self.solicit_bytes = self.solicit_bytes.min(bytes);
+        self.solicit_budget = self.solicit_budget.min(bytes);
+    }
+
+    pub(super) fn spend_solicit(&mut self, bytes: usize) {
+        self.solicit_bytes = self.solicit_bytes.saturating_sub(bytes);
+    }
+
+    /// Books a repair of an earlier round that still waits for its path, and may leave in this one.
+    pub(super) fn carry_over(&mut self, repair: (SocketAddr, StreamId, u64), bytes: usize) {
+        self.served.insert(repair);
+        self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
+    }
+
+    /// Books a repair of `bytes` for `to`. `reserve`: bytes that must be left for others.
+    /// `multicast_from`: number of requests from which the packet is multicast; `None` if there is
+    /// no IP multicast, or `to` is not near.
+    pub(super) fn book(
+        &mut self,
+        to: SocketAddr,
+        stream: StreamId,
+        sequence: u64,
+        bytes: usize,
+        reserve: usize,
+        multicast_from: Option<u32>,
+    ) -> Verdict {
+        let taken = self.contention.as_ref().map(|it| it.served.get(&to).copied().unwrap_or(0));
+        // A member that must leave a reserve gets half as much as the others.
+        let reserve = taken.map_or(reserve, |taken| taken + reserve.min(taken));
+        if self.repair_bytes < bytes + reserve {
+            let mut ends = self.served.first().into_iter().chain(self.served.last());
+            if ends.any(|(other, ..)| *other != to) {
+                self.contention.get_or_insert_default().has_refused = true;
+            }
+            return Verdict::OverBudget;
+        }
+        let requests = self.requests.entry((stream, sequence)).or_default();
+        if requests.multicast {
+            return Verdict::Repeated;
+        }
+        if !self.served.insert((to, stream, sequence)) {
+            return Verdict::Repeated;
+        }
+        requests.count += 1;
+        if let Some(contention) = &mut self.contention {
+            *contention.served.entry(to).or_default() += bytes;
+        }
+        self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
+        if Some(requests.count) == multicast_from {
+            requests.multicast = true;
+            return Verdict::Multicast;
+        }
+        Verdict::Unicast
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The packets that each member gets in a round, if they ask in turn for so many.
+    fn round(ledger: &mut Ledger, wanted: &[u64]) -> alloc::vec::Vec<usize> {
+        ledger.begin_round(256_000, 0);
+        let served = (1..).zip(wanted).map(|(port, count)| {
+            let to = SocketAddr::from(([10, 0, 0, 1], port));
+            let book = |sequence| ledger.book(to, StreamId::default(), sequence, 1_000, 0, None);
+            (0..*count).map(book).filter(|verdict| *verdict == Verdict::Unicast).count()
+        });
+        served.collect()
+    }
+
+    #[test]
+    fn members_that_catch_up_leave_room_for_one_that_lacks_little() {
+        let mut ledger = Ledger::default();
+        assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [256, 0, 0, 0]);
+        assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [128, 64, 32, 8]);
+        assert_eq!(round(&mut ledger, &[999]), [128]);
+        assert_eq!(round(&mut ledger, &[999]), [256], "a single member gets all");
+    }
+}
