@@ -16,6 +16,7 @@ mod caller;
 pub mod child;
 mod compat;
 pub mod duration;
+mod echoes;
 mod error;
 pub mod escape;
 pub mod events;

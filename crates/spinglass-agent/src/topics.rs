@@ -1,18 +1,13 @@
 //! Publish and subscribe.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use spinglass::{
-    Draft, Event, Group, Keep, MemberId, Node, Pattern, PublishError, StreamId, Subscription,
-    TopicId, Wanted,
+    Draft, Event, Group, Keep, Node, Pattern, PublishError, StreamId, Subscription, Wanted,
 };
 
+use crate::echoes::Echoes;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
-
-/// Maximum number of a client's messages whose echo is outstanding. Beyond that the oldest is
-/// forgotten.
-const ECHOES_MAX: usize = 4096;
 
 /// Checks that a name is a single topic.
 ///
@@ -32,7 +27,7 @@ impl Agent {
     /// Publishing is denied, or the name is a pattern.
     pub fn publisher(&self, caller: &Caller, topic: &str) -> Result<Publisher> {
         caller.authorize(Permission::Write)?;
-        Ok(Publisher { topic: self.writable_topic(topic)?, echoes: None })
+        Ok(Publisher { topic: self.writable_topic(topic)?, echoes: Weak::new() })
     }
 
     /// Checks that the agent may publish on a topic, for a front end that defers the message.
@@ -63,12 +58,7 @@ impl Agent {
         } else {
             node.group(filter).subscribe_to(wanted)
         };
-        Ok(Subscriber {
-            subscription,
-            own: node.id(),
-            node: Arc::downgrade(&node),
-            echoes: Vec::new(),
-        })
+        Ok(Subscriber { subscription, node: Arc::downgrade(&node) })
     }
 
     /// Checks a topic or a pattern without subscribing.
@@ -90,7 +80,7 @@ impl Agent {
 #[derive(Debug)]
 pub struct Publisher {
     topic: Group,
-    echoes: Option<Arc<Echoes>>,
+    echoes: Weak<Echoes>,
 }
 
 impl Publisher {
@@ -115,8 +105,8 @@ impl Publisher {
     /// The message is too large, the fleet's rules deny it, or the agent is shutting down.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<()> {
         let draft = message.into();
-        if let Some(echoes) = &self.echoes {
-            echoes.expect(&draft.payload);
+        if let Some(echoes) = self.echoes.upgrade() {
+            echoes.expect(&draft.payload, &self.topic).await;
         }
         Ok(self.topic.publish(draft).await?)
     }
@@ -140,77 +130,34 @@ impl Publisher {
 #[derive(Debug)]
 pub struct Subscriber {
     subscription: Subscription,
-    /// The agent's id, which is the sender of all its clients' messages.
-    own: MemberId,
     node: Weak<Node>,
-    echoes: Vec<(TopicId, Arc<Echoes>)>,
 }
 
 impl Subscriber {
     /// Hides a publisher's future messages from this subscriber (no-echo). A publisher can be
     /// hidden from one subscriber only.
     pub fn suppress_echo(&mut self, publisher: &mut Publisher) {
-        let echoes = publisher.echoes.insert(Arc::default());
-        self.echoes.push((publisher.topic.topic().plain(), Arc::clone(echoes)));
+        let (echoes, topic) = (Arc::<Echoes>::default(), publisher.topic.topic().plain());
+        publisher.echoes = Arc::downgrade(&echoes);
+        self.subscription
+            .hide_own(move |it| it.stream.topic.plain() == topic && echoes.take(&it.payload));
     }
 
     /// The next event, or `None` once the node is gone. Cancel-safe.
     pub async fn next(&mut self) -> Option<Event> {
-        loop {
-            let event = self.subscription.next().await?;
-            if !self.take_echo(&event) {
-                return Some(event);
-            }
-        }
+        self.subscription.next().await
     }
 
     /// Replaces `events` with all waiting events, at least one. Returns `false` once the node is
     /// gone. Cancel-safe.
     pub async fn next_batch(&mut self, events: &mut Vec<Event>) -> bool {
         events.clear();
-        while events.is_empty() && self.subscription.next_batch(events).await > 0 {
-            events.retain(|event| !self.take_echo(event));
-        }
-        !events.is_empty()
+        self.subscription.next_batch(events).await > 0
     }
 
     /// The name of the topic that an event's stream belongs to, if the agent knows it.
     #[must_use]
     pub fn topic_of(&self, stream: &StreamId) -> Option<String> {
         Some(self.node.upgrade()?.topic_text(stream.topic)?.to_string())
-    }
-
-    fn take_echo(&self, event: &Event) -> bool {
-        let Event::Message(message) = event else { return false };
-        let mut echoes =
-            self.echoes.iter().filter(|(topic, _)| *topic == message.stream.topic.plain());
-        message.stream.sender == self.own && echoes.any(|(_, it)| it.take(&message.payload))
-    }
-}
-
-/// Hashes of a publisher's messages, oldest first, until the subscriber receives them.
-#[derive(Debug, Default)]
-struct Echoes(Mutex<VecDeque<blake3::Hash>>);
-
-impl Echoes {
-    fn expect(&self, payload: &[u8]) {
-        let mut hashes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if hashes.len() == ECHOES_MAX {
-            hashes.pop_front();
-        }
-        hashes.push_back(blake3::hash(payload));
-    }
-
-    /// Whether this payload was expected. Echoes arrive in order, so earlier ones were missed, and
-    /// are removed with it.
-    fn take(&self, payload: &[u8]) -> bool {
-        let mut hashes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if hashes.is_empty() {
-            return false;
-        }
-        let hash = blake3::hash(payload);
-        let found = hashes.iter().position(|echo| *echo == hash);
-        hashes.drain(..found.map_or(0, |at| at + 1));
-        found.is_some()
     }
 }

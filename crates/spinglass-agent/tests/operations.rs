@@ -125,4 +125,11 @@ async fn no_echo_hides_one_publisher_from_one_subscriber() {
     agent.publisher(owner, "a/b").unwrap().publish("other").await.unwrap();
     assert_eq!(receive(&mut quiet).await, "a/b other");
     assert_eq!(receive(&mut all).await, "a/b own");
+
+    // However many it sends before it reads, none comes back or displaces another's message.
+    for number in 0..100_000 {
+        own.publish(number.to_string()).await.unwrap();
+    }
+    agent.publisher(owner, "a/b").unwrap().publish("last").await.unwrap();
+    assert_eq!(receive(&mut quiet).await, "a/b last");
 }

@@ -9,7 +9,7 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use futures_core::Stream;
-use spinglass_core::{MemberId, MessageBatch, Rating, StreamId, TopicId};
+use spinglass_core::{MemberId, Message, MessageBatch, Rating, StreamId, TopicId};
 
 use crate::pubsub::delivery::Delivery;
 use crate::pubsub::event::{Event, Lagged};
@@ -30,6 +30,8 @@ pub(crate) struct Limits {
 
 /// A queue that its subscriber and the task share.
 pub(crate) type SharedQueue = Arc<Queue>;
+
+type MessageFilter = Box<dyn Fn(&Message) -> bool + Send>;
 
 /// One subscriber's queued events.
 ///
@@ -60,6 +62,8 @@ struct State {
     /// The topics of the waiting events, and of those that were taken last.
     names: BTreeMap<TopicId, Name>,
     taken_names: BTreeMap<TopicId, Name>,
+    /// The member's own messages that any of these matches are not queued.
+    hidden: Vec<MessageFilter>,
     reader: Option<Waker>,
     closed: bool,
 }
@@ -122,6 +126,11 @@ impl Queue {
     /// Whether the subscription also wants its own member's messages.
     pub(crate) const fn wants_own(&self) -> bool {
         self.wanted.own
+    }
+
+    /// Whether one of those is [hidden](Subscription::hide_own).
+    pub(crate) fn hides(&self, event: &Event) -> bool {
+        matches!(event, Event::Message(it) if self.lock().hidden.iter().any(|hides| hides(it)))
     }
 
     /// The subscription's own share, if it has one.
@@ -318,6 +327,13 @@ pub struct Subscription {
 }
 
 impl Subscription {
+    /// Leaves out the member's own messages that `filter` matches. It is called once for each, by
+    /// the node's task as the message is sent, so it must not block.
+    #[doc(hidden)]
+    pub fn hide_own(&self, filter: impl Fn(&Message) -> bool + Send + 'static) {
+        self.queue.lock().hidden.push(Box::new(filter));
+    }
+
     pub(crate) fn new(queue: SharedQueue) -> Self {
         Self { queue, taken: VecDeque::new() }
     }

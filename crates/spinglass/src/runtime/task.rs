@@ -518,7 +518,10 @@ impl Task {
             Command::RatePattern { pattern, rating } => {
                 self.router(now).rate_pattern(&pattern, rating);
             }
-            Command::Flush(done) => self.flushes.push(done),
+            Command::Flush(done) => {
+                self.flushes.retain(|caller| !caller.is_closed());
+                self.flushes.push(done);
+            }
             Command::Inspect(Inspect(inspect)) => inspect(self),
             Command::Act(Act(act)) => act(&mut self.driver, now),
             Command::Drop(dropper) => self.dropper = Some(dropper),

@@ -148,7 +148,9 @@ impl Echo {
                 _ => true,
             };
             topic.queues.retain(|queue| {
-                let taken = events.iter().filter(|it| queue.rating().is_some() || is_taken(it));
+                let visible: Vec<&Event> = events.iter().filter(|it| !queue.hides(it)).collect();
+                let taken =
+                    visible.into_iter().filter(|it| queue.rating().is_some() || is_taken(it));
                 let lost = queue.extend_named(taken.cloned(), topic.name.as_ref());
                 dropped += lost.unwrap_or(0);
                 lost.is_some()
