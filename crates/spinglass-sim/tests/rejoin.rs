@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::{Config, Event, Instant, Prng, Start, TopicId};
-use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
 const STEP: Duration = Duration::from_millis(500);
 /// This leaves the store time to serve within 10 s.
@@ -81,4 +81,26 @@ fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
         seeds.clone().filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
     assert_eq!(slow, [0; 0]);
     assert!(seeds.any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
+}
+
+#[test]
+fn a_removed_subscriber_rejoins_for_a_stream_that_is_too_fast_for_repairs() {
+    for seed in spinglass_testbed::seeds(0..3) {
+        let mut world = World::new(Setup::new(4, Config::lan(), seed), Network::default());
+        let topic = world.topic("fast");
+        (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for (parts, seconds) in [(vec![], 3), (vec![0, 0, 0, 1], 10), (vec![], 5)] {
+            world.network.parts = parts;
+            world.run(Duration::from_secs(seconds), &mut Blind);
+        }
+        assert_eq!(world.node(0).unwrap().member_count(), 3, "seed {seed}");
+        for _ in 0..5_000 {
+            world.publish(0, topic, vec![7; 10_000], &mut Blind).unwrap();
+            world.run(Duration::from_millis(1), &mut Blind);
+        }
+        world.run(Duration::from_secs(3), &mut Blind);
+        let stats = world.stats(3);
+        let counts = (stats.messages_delivered, stats.repairs_received, stats.packets_received);
+        assert!(counts.0 == 5_000 && counts.1 < counts.2 / 2, "seed {seed}: {counts:?}");
+    }
 }

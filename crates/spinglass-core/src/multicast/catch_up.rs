@@ -87,6 +87,14 @@ impl Multicast {
         streams.for_each(|stream| stream.awaited_until = until);
     }
 
+    /// Whether others' streams would take over half of the usual budget of requests.
+    pub(crate) fn outruns_repairs(&self) -> bool {
+        let others = self.streams.active().filter(|stream| stream.id.sender != self.own);
+        let rate: u128 = others.map(|stream| u128::from(stream.load().bytes_per_second())).sum();
+        rate * self.config.round.as_millis() / 1_000
+            > self.config.solicit_bytes_per_round as u128 / 2
+    }
+
     /// The traffic that this round's budgets follow.
     pub(super) fn flow(&self) -> Flow {
         let rates = self.streams.active().map(|stream| stream.load().bytes_per_second());

@@ -38,6 +38,10 @@ impl Node {
             return;
         }
         let next = self.detector.on_tick(&mut detector_cx!(self, now, None));
+        // A removed agent is in no tree, and gets packets only as repairs.
+        if self.multicast.outruns_repairs() {
+            self.detector.rejoin_if_healthy(&mut self.table);
+        }
         self.timers.set(Timer::Probe, next);
     }
 

@@ -141,11 +141,23 @@ impl Health {
     /// sick, only parted from its observers by a partition, or that was alone for long, returns at
     /// once.
     pub(crate) fn on_tick(&mut self, table: &mut Table, return_rounds: u32) {
-        let is_fast = table.rejoins_fast() && self.is_removed && self.well >= FAST_REJOIN_TICKS;
-        if is_fast || self.may_return(return_rounds) {
-            (self.sick, self.well, self.is_removed) = (0, 0, false);
-            table.begin_new_incarnation();
+        if self.may_return(return_rounds) {
+            self.rejoin(table);
+        } else if table.rejoins_fast() {
+            self.rejoin_if_healthy(table);
         }
+    }
+
+    /// Lets a removed agent return without that wait, if its probes are answered again.
+    pub(crate) fn rejoin_if_healthy(&mut self, table: &mut Table) {
+        if self.is_removed && self.well >= FAST_REJOIN_TICKS {
+            self.rejoin(table);
+        }
+    }
+
+    fn rejoin(&mut self, table: &mut Table) {
+        (self.sick, self.well, self.is_removed) = (0, 0, false);
+        table.begin_new_incarnation();
     }
 }
 

@@ -237,6 +237,11 @@ impl Detector {
         }
     }
 
+    /// Ends this agent's wait after a removal, if its probes are answered again.
+    pub(crate) fn rejoin_if_healthy(&mut self, table: &mut Table) {
+        self.health.rejoin_if_healthy(table);
+    }
+
     // --- half rounds
 
     /// Judges the last half round's probes and sends this one's. Returns when the next is due.
