@@ -144,6 +144,24 @@ fn no_gaps_with_32_eager_senders() {
     assert_no_gaps(32);
 }
 
+/// With large sockets, windows limit the first senders, and no vote ends the others' start.
+#[test]
+fn senders_that_start_later_get_their_share() {
+    let parameters = Parameters {
+        members: 12,
+        senders: 12,
+        stagger_seconds: 0.1,
+        cores: 2,
+        speed: 0.15,
+        socket_bytes: 4 << 20,
+        seconds: 12,
+        beside: Beside::Nothing,
+        ..small()
+    };
+    let found = run(&parameters, &mut |_| ()).runs.remove(0);
+    assert!(found.fairness > 0.7 && found.gaps == 0, "{found:?}");
+}
+
 /// Publishes eagerly for two seconds on two shared processors. Returns the MB/s that the last
 /// member got in each fifth of a second, and the packets per signature of the second half.
 fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {

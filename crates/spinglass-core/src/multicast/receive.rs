@@ -399,9 +399,6 @@ impl Multicast {
 
     /// Forwards packets along their sender's tree, before they are delivered here.
     fn forward(&self, key: PacketKey, role: Role, packets: u64, cx: &mut Cx<'_>) {
-        if self.pace.sheds() {
-            return;
-        }
         let shape = self.config.tree_shape();
         let mut send =
             |way| cx.outbox.packets(key.stream, way, key.sequence, key.sequence + packets);

@@ -4,10 +4,6 @@
 //! again after the usual few milliseconds, duplicates would displace new packets and keep it
 //! overloaded at a rate that it can otherwise take. So it asks for a fraction of what it takes in,
 //! waits longer for answers, and does not give packets up meanwhile.
-//!
-//! A member that forwards for several senders has more work than the majority, which sets their
-//! rates. If it stays overloaded, it stops forwarding until it has caught up. Its children then get
-//! those packets as repairs, from all other members.
 
 use super::overload::Overload;
 use crate::stats::Stats;
@@ -20,10 +16,6 @@ const RECOVERY_ROUNDS_MAX: u32 = 100;
 const BEHIND_ROUNDS: u32 = 5;
 /// Rounds after an overload in which it is still reported to competing senders.
 const LAG_ROUNDS: u32 = 10;
-/// An overloaded round adds this to the pressure, and another round subtracts one.
-const PRESSURE_STEP: u32 = 2;
-/// The pressure at which a member stops forwarding. Senders react sooner to a general overload.
-const PRESSURE_MAX: u32 = 30;
 /// An overloaded member asks for one of so many parts of its intake, and for one more after each
 /// round in which it keeps up.
 const PARTS: u64 = 8;
@@ -38,8 +30,6 @@ const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
 pub(super) struct Congestion {
     /// Rounds since the last overload, during a recovery.
     calm_rounds: Option<u32>,
-    pressure: u32,
-    sheds: bool,
     lags: bool,
     /// The start of the last round, and the datagrams and packets received until then.
     last: (Instant, u64, u64),
@@ -62,14 +52,10 @@ impl Congestion {
         let is_behind = behind >= BEHIND_ROUNDS;
         if is_overrun {
             self.calm_rounds = Some(0);
-            self.pressure = (self.pressure + PRESSURE_STEP).min(PRESSURE_MAX);
         } else {
             let most = if is_behind { RECOVERY_ROUNDS_MAX } else { RECOVERY_ROUNDS };
             self.calm_rounds = self.calm_rounds.map(|calm| calm + 1).filter(|calm| *calm < most);
-            self.pressure = self.pressure.saturating_sub(1);
         }
-        self.sheds |= self.pressure == PRESSURE_MAX && senders_compete;
-        self.sheds &= is_behind && self.pressure > 0;
         self.lags =
             senders_compete && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
     }
@@ -78,11 +64,6 @@ impl Congestion {
     /// that it has no holes of would take the capacity that it needs to catch up with the others.
     pub(super) const fn lags(&self) -> bool {
         self.lags
-    }
-
-    /// Whether this member leaves its children to the repairs of others.
-    pub(super) const fn sheds(&self) -> bool {
-        self.sheds
     }
 
     pub(super) const fn is_recovering(&self) -> bool {

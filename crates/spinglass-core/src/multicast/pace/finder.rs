@@ -58,6 +58,9 @@ pub(super) struct Finder {
     /// This sender's share of the rate that its paths have delivered; 0 without windows.
     delivered: u64,
     has_competitors: bool,
+    /// The most senders with which it has shared the initial rate. Doing that again would undo its
+    /// growth, for as long as faster senders keep its socket busy.
+    shared_with: u64,
     lossy_rounds: u32,
     /// Whether there is at most one receiver, or most don't know the question: then the rate is at
     /// least the unguided one, unless that receiver says that it is too much.
@@ -154,6 +157,7 @@ impl Finder {
             unguided,
             delivered: 0,
             has_competitors: false,
+            shared_with: FEW_SENDERS,
             lossy_rounds: 0,
             is_free: is_alone,
             bound: START,
@@ -256,8 +260,9 @@ impl Finder {
     /// Notes how many `senders` are busy. Returns whether they share the initial rate.
     pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
         self.controller.share_floor(senders);
-        let shares = is_backed_up && senders > FEW_SENDERS && self.is_starting();
+        let shares = is_backed_up && senders > self.shared_with && self.is_starting();
         if shares {
+            self.shared_with = senders;
             self.controller.set(self.rate().min(2 * START / senders));
         }
         shares

@@ -146,11 +146,6 @@ impl Pace {
         self.overload.reasons(now) | if lags { UNREAD } else { 0 }
     }
 
-    /// Whether it has stopped forwarding in order to catch up.
-    pub(super) fn sheds(&self) -> bool {
-        self.intake.as_ref().is_some_and(|intake| intake.congestion.sheds())
-    }
-
     /// Whether most of a few receivers may lack packets that only this sender has.
     pub(super) fn receivers_lag(&self) -> bool {
         self.finder.as_ref().is_some_and(|finder| finder.receivers_lag())
