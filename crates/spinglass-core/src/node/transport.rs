@@ -214,7 +214,7 @@ impl Node {
         self.path_table.on_ack(from.address, answer, now);
     }
 
-    /// Tells the windows whether answers may wait in this member's own socket.
+    /// Reports to the windows whether answers may wait in this member's own socket.
     pub(super) fn note_socket_state(&mut self) {
         if let Some(windows) = self.path_table.windows_mut() {
             windows.set_busy_since(self.multicast.pace.overload.busy_since());
