@@ -269,6 +269,8 @@ def lost_messages_are_reported():
         for start in range(100, 500, 20):
             publisher.publish_all(("data", f"{it:50000}") for it in range(start, start + 20))
             equal([witness.message().topic for _ in range(20)], ["data"] * 20)
+        # The buffers can hold all 20 MB too, for as long as others may request repairs.
+        wait(lambda: a.metric("buffered_bytes") < 10_000_000)
         b.heal()
         wait_for_fleet(a, b)
         numbers = [int(text) for text in texts(subscriber.drain(publisher))]

@@ -94,9 +94,12 @@ class AgentHost(Host):
             connection.request("GET", path)
             return connection.getresponse().read().decode()
 
-    def agents_heard(self):
-        found = re.search(r"(?m)^spinglass_mqtt_agents (\S+)", self.get("/metrics"))
+    def metric(self, name):
+        found = re.search(rf"(?m)^spinglass_{name} (\S+)", self.get("/metrics"))
         return found and float(found[1])
+
+    def agents_heard(self):
+        return self.metric("mqtt_agents")
 
     def has_mqtt_alarm(self):
         pattern = r'(?m)^spinglass_alarms\{kind="mqtt\w*"\} [1-9]'
