@@ -16,6 +16,7 @@ use super::keep::{KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::request_backoff::is_local;
 use super::slot::Hole;
+use super::solicit::HOLES_SCANNED;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
@@ -252,7 +253,8 @@ impl Multicast {
     }
 
     /// Whether new packets leave a stream's repairs no room on a full path that does not resend.
-    /// Windows do not see that, since the repairs come from other members.
+    /// Windows do not see that, since the repairs come from other members. After an outage, the
+    /// missing packets may be gone instead, and no lower rate brings them back.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
         stream.upstream.delays(self.round)
@@ -261,6 +263,7 @@ impl Multicast {
                 .values()
                 .nth(LAG_PACKETS)
                 .is_some_and(|it| cx.now.since(it.since) > overdue)
+            && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
     }
 
     /// The report to a child on a stream. A queue between regions delays the whole region, so its

@@ -22,7 +22,7 @@ use crate::wire::outbox::{Content, PacketRequest, Route};
 /// Packets that one solicitation asks for; further ones go to another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
 /// Holes of a stream that are examined at once, the newest first.
-const HOLES_SCANNED: usize = 4096;
+pub(super) const HOLES_SCANNED: usize = 4096;
 /// Members that ask a packet's sender, on average, if the whole group lacks the packet and has
 /// asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;
