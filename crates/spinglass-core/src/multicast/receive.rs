@@ -298,6 +298,13 @@ impl Multicast {
     ) {
         let (via, bytes) = (hop.via, held.bytes());
         let (id, round) = (header.stream, self.round);
+        if let Some(stream) = self.streams.get_mut(&id)
+            && stream.would_jump(header.sequence.0)
+        {
+            // Packets that wait for a hole would be lost with it.
+            stream.give_up_all();
+            self.deliver(id, cx);
+        }
         let Some(stream) = self.streams.get_mut(&id) else { return };
         hop.trace(id, &held, cx);
         let accepted = stream.accept(header, held, age, cx.now, round);

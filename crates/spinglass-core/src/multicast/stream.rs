@@ -453,6 +453,11 @@ impl Stream {
         }
     }
 
+    /// Whether a packet is so far ahead that the stream would begin anew.
+    pub(super) fn would_jump(&self, sequence: u64) -> bool {
+        sequence.saturating_sub(HOLES_PER_PACKET_MAX) > self.high()
+    }
+
     /// Begins the stream anew at `until`, after a jump too far to follow. Everything before it that
     /// was not delivered is one gap.
     fn jump(&mut self, until: u64) {
