@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::scenario::pace;
-use spinglass_sim::{Machine, Network, Observer, Setup, World};
+use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
 
 /// Two of them forward to eight others each.
 const MEMBERS: usize = 25;
@@ -186,5 +186,60 @@ fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
         let context =
             format!("seed {seed}: {early} early, {steady} a second, {per_burst} per burst");
         assert!(5 * early > steady * 3 / 4 && per_burst >= 100, "{context}");
+    }
+}
+
+/// Its parent drops more packets in a row than a stream can track as missing.
+#[test]
+fn a_subscriber_behind_a_far_too_narrow_link_gets_what_the_link_carries() {
+    let mut setup = Setup::new(2, Config::lan(), 0);
+    setup.config.multicast.send_rate = 100_000_000;
+    let mut world = World::new(setup, Network::default());
+    let topic = world.topic("fast");
+    world.subscribe(1, topic, Start::Live);
+    world.run(Duration::from_secs(3), &mut Blind);
+    let publish = |world: &mut World, ticks| {
+        for _ in 0..ticks {
+            while world.publish(0, topic, vec![7; 3_000], &mut Blind).is_ok() {}
+            world.run(TICK, &mut Blind);
+        }
+        world.stats(1)
+    };
+    let before = publish(&mut world, 300);
+    world.network.thin.insert(1, Thin { from: None, to: Some(Pipe::new(2_500_000, 64_000)) });
+    let after = publish(&mut world, 5_000);
+    let carried = after.packet_bytes_received - before.packet_bytes_received;
+    let delivered = after.bytes_delivered - before.bytes_delivered;
+    assert!(after.gaps > 0 && delivered > carried / 3, "{delivered} of {carried} bytes");
+}
+
+/// One member forwards to half of the subscribers. Its link has half of what its copies need, or
+/// two thirds of what it should receive.
+#[test]
+fn a_steady_stream_is_routed_around_a_forwarder_with_a_narrow_link() {
+    const PER_SECOND: u64 = 1_500;
+    let pipe = |rate| Some(Pipe::new(rate, 64_000));
+    for link in [Thin { from: pipe(6_000_000), to: None }, Thin { from: None, to: pipe(1_200_000) }]
+    {
+        let mut setup = Setup::new(17, Config::lan(), 0);
+        setup.config.fixed_pace = false;
+        let network = Network { delay_max: Network::default().delay_min, ..Network::default() };
+        let mut world = World::new(setup, network);
+        let topic = world.topic("steady");
+        (0..17).for_each(|member| world.subscribe(member, topic, Start::Live));
+        world.run(Duration::from_secs(5), &mut Blind);
+        let mut healthy: Vec<usize> = (1..17).collect();
+        for step in 0..800 {
+            if step == 200 {
+                healthy.sort_by_key(|member| world.stats(*member).packets_forwarded);
+                world.network.thin.insert(healthy.pop().unwrap(), link.clone());
+            }
+            for _ in 0..PER_SECOND / 100 {
+                let _refused = world.publish(0, topic, vec![7; 1_000], &mut Blind);
+            }
+            world.run(10 * TICK, &mut Blind);
+        }
+        let least = healthy.iter().map(|it| world.stats(*it).messages_delivered).min().unwrap();
+        assert!(least > 7 * PER_SECOND, "{link:?}: {least} messages in 8 s");
     }
 }

@@ -104,3 +104,30 @@ fn a_removed_subscriber_rejoins_for_a_stream_that_is_too_fast_for_repairs() {
         assert!(counts.0 == 5_000 && counts.1 < counts.2 / 2, "seed {seed}: {counts:?}");
     }
 }
+
+/// Most subscribers then wait for packets that all members have released. With seed 5, two of them
+/// also count each other as children.
+#[test]
+fn packets_that_a_partition_has_cost_do_not_hold_the_publisher_back() {
+    for seed in spinglass_testbed::seeds(2..6) {
+        let mut setup = Setup::new(4, Config::lan(), seed);
+        (setup.region_members, setup.config.fixed_pace) = ([2, 4][seed as usize % 2], false);
+        let delay = Duration::from_millis(40);
+        let network = Network { delay_min: delay, delay_max: delay, ..Network::default() };
+        let mut world = World::new(setup, network);
+        let topic = world.topic("steady");
+        (1..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        world.run(Duration::from_secs(5), &mut Blind);
+        let mut accepted = Vec::new();
+        for (parts, seconds) in [(vec![], 5), (vec![0, 0, 1, 1], 30), (vec![], 20)] {
+            world.network.parts = parts;
+            let mut publish = || {
+                world.run(Duration::from_secs(1) / 300, &mut Blind);
+                world.publish(0, topic, vec![7; 1_000], &mut Blind).is_ok()
+            };
+            accepted = (0..seconds).map(|_| (0..300).filter(|_| publish()).count()).collect();
+        }
+        assert!(world.stats(3).gaps > 0, "seed {seed}");
+        assert!(accepted.iter().sum::<usize>() > 18 * 300, "seed {seed}: {accepted:?}");
+    }
+}

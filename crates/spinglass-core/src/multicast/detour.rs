@@ -1,4 +1,4 @@
-//! Routes a stream around a forwarder that has stalled.
+//! Routes a stream around a forwarder that has stalled, or whose link is too narrow.
 //!
 //! ```text
 //!  parent ──▶ forwarder ──▶ a, b, c        parent ──▶ forwarder        as a leaf
@@ -17,17 +17,23 @@ use crate::wire::frame::Role;
 use crate::wire::outbox::Content;
 
 impl Multicast {
-    /// The members that could forward a packet in place of a child, if that has stalled.
+    /// The members that could forward a packet in place of a child, if that needs a substitute.
     fn candidates(
         &self,
         child: SocketAddr,
         packet: &PacketKey,
         cx: &mut Cx<'_>,
     ) -> Vec<SocketAddr> {
-        match cx.paths.windows().is_some_and(|windows| windows.needs_substitute(child, cx.now)) {
-            true => cx.members.children_of(child, packet, self.config.tree_shape()),
-            false => Vec::new(),
+        let Some(windows) = cx.paths.windows() else { return Vec::new() };
+        let has_stalled = windows.needs_substitute(child, cx.now);
+        if !has_stalled && !windows.was_narrow(child, cx.now) {
+            return Vec::new();
         }
+        let children = cx.members.children_of(child, packet, self.config.tree_shape());
+        // If a substitute's link was no wider, the stream is too fast. Only the forwarder's reports
+        // can slow it down.
+        let is_futile = !has_stalled && children.iter().any(|it| windows.was_narrow(*it, cx.now));
+        if is_futile { Vec::new() } else { children }
     }
 
     /// The member that forwards a packet in place of a child, if any.

@@ -103,6 +103,9 @@ impl Node {
                 let all = members.iter().chain(full.iter().map(|(to, _)| to));
                 for to in all {
                     windows.grant_window(*to, now);
+                    if matches!(run.way, Way::Substitute | Way::Assistant) {
+                        windows.take_over(*to, first.load.bytes_per_second(), now);
+                    }
                     windows.note_lag(*to, now);
                 }
             }

@@ -160,6 +160,7 @@ impl Node {
     ) {
         let pending = pending.iter().filter(|candidate| candidate.hop.from == from.id);
         let received = windows!(self).received(from.id, now) + total_cost(pending.clone());
+        let is_uplink_full = windows!(self).is_uplink_full(now);
         let cx = &mut cx!(self, now, Some(from));
         let subtree = request.stream.map(|(id, delay)| {
             self.multicast.on_delay(id, from.id, delay);
@@ -184,6 +185,7 @@ impl Node {
             subtree,
             is_busy,
             invites_fragments,
+            is_uplink_full,
             needed_from,
             missing: missing.collect(),
         };
@@ -203,6 +205,7 @@ impl Node {
                 self.detector.on_acknowledgment(RowKey::of_hash(Hash(from.id.0)), &mut self.table);
             }
             windows.on_invitation(from.address, number, ack.invites_fragments);
+            windows.on_link_report(from.address, number, ack.is_uplink_full, now);
             windows.resend(from.address, number, &ack.missing, now);
         }
         self.on_ack(from, Answer { number, counts: Some((received, subtree)), is_busy }, now);

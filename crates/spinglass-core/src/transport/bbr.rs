@@ -219,6 +219,18 @@ impl Bbr {
         Some((self.bandwidth().saturating_mul(gain) / 100).max(floor).max(1))
     }
 
+    /// Skips the part of the startup below a rate that the receiver probably takes. Returns the
+    /// bytes by which the window grows.
+    pub(super) fn start_at(&mut self, rate: u64) -> u64 {
+        if self.phase != Phase::Startup || !self.is_prompt(self.min_rtt()) {
+            return 0;
+        }
+        let window = bytes_in(ACK_ALLOWANCE, rate).min(WINDOW_PROMPT * self.datagram);
+        let growth = window.saturating_sub(self.window);
+        self.window += growth;
+        growth
+    }
+
     /// The bandwidth-delay product.
     fn product(&self) -> u64 {
         bytes_in(self.min_rtt(), self.bandwidth())

@@ -162,6 +162,10 @@ impl Credit {
         self.is_granted = true;
     }
 
+    pub(super) fn grant(&mut self, bytes: u64) {
+        self.add(Class::Essential, bytes.cast_signed());
+    }
+
     pub(super) const fn min_rtt(&self) -> Duration {
         self.min_rtt
     }

@@ -76,6 +76,8 @@ pub(crate) struct Ack {
     pub(crate) is_busy: bool,
     /// Whether the member wants runs in fragments.
     pub(crate) invites_fragments: bool,
+    /// Whether its own link is too narrow for the packets that it forwards.
+    pub(crate) is_uplink_full: bool,
     /// The member needs no earlier packet of the stream that the request names.
     pub(crate) needed_from: u64,
     /// A mask of the missing packets for each run of the request. Its lowest bit is the first.
@@ -103,6 +105,13 @@ pub(crate) struct Subtree {
 impl Subtree {
     /// The answer of a member that has no packet of the stream.
     pub(crate) const UNKNOWN: Self = Self { subscribers: u32::MAX, blocked: 0 };
+
+    /// The blocked subscribers, if the subtree has `most` members. Any excess is taken from them:
+    /// members whose views differ may count each other as children, and would otherwise pass the
+    /// same blocked subscriber around.
+    pub(super) const fn blocked_among(self, most: u32) -> u32 {
+        self.blocked.saturating_sub(self.subscribers.saturating_sub(most))
+    }
 }
 
 // Both skip further bytes, which later versions may add.
@@ -146,9 +155,18 @@ impl Ack {
         let (number, received) = (reader.u64()?, reader.u64()?);
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
         let (flags, missing) = (reader.u8()?, parse_list(&mut reader, Reader::varint)?);
-        let (is_busy, invites_fragments) = (flags & 1 != 0, flags & 2 != 0);
+        let [is_busy, invites_fragments, is_uplink_full] = [1, 2, 4].map(|bit| flags & bit != 0);
         let needed_from = if reader.is_empty() { 0 } else { reader.varint()? };
-        Ok(Self { number, received, subtree, is_busy, invites_fragments, needed_from, missing })
+        Ok(Self {
+            number,
+            received,
+            subtree,
+            is_busy,
+            invites_fragments,
+            is_uplink_full,
+            needed_from,
+            missing,
+        })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -156,7 +174,11 @@ impl Ack {
         buffer.put_u64(self.received);
         buffer.put_u32(self.subtree.subscribers);
         buffer.put_u32(self.subtree.blocked);
-        buffer.put_u8(u8::from(self.is_busy) | u8::from(self.invites_fragments) << 1);
+        buffer.put_u8(
+            u8::from(self.is_busy)
+                | u8::from(self.invites_fragments) << 1
+                | u8::from(self.is_uplink_full) << 2,
+        );
         put_list(&self.missing, |mask, buffer| buffer.put_varint(*mask), buffer);
         if self.needed_from > 0 {
             buffer.extend(self.missing.is_empty().then_some(0));

@@ -2,6 +2,8 @@
 //!
 //! Probes and answers are small and have their own budgets. They never wait here, and so go first.
 
+mod detours;
+
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -647,44 +649,6 @@ impl Windows {
     pub(crate) fn unconfirmed_streams(&self) -> impl Iterator<Item = StreamId> {
         let unconfirmed = |to: &SocketAddr| self.get(*to)?.unconfirmed(self.last_round?);
         self.busy.iter().filter_map(unconfirmed).flat_map(|it| it.streams())
-    }
-
-    // --- detours
-
-    /// Whether a forwarder has stalled or was slow lately, unless it is a released agent. That
-    /// would still forward, and its children would get each packet twice.
-    pub(crate) fn needs_substitute(&self, to: SocketAddr, now: Instant) -> bool {
-        let window = self.get(to).filter(|it| it.has_acks || !it.has_answered());
-        window.is_some_and(|it| it.was_slow(now) || self.has_stalled(it, now))
-    }
-
-    /// Whether a member can be a substitute. It may be slow: any is at first, while its windows
-    /// grow, and each change of the substitute needs repairs.
-    pub(crate) fn may_substitute(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| it.has_acks && !self.has_stalled(it, now))
-    }
-
-    fn has_stalled(&self, window: &Window, now: Instant) -> bool {
-        let most_miss_answers = || {
-            let measured = self.windows.values().filter(|it| it.has_data() && it.has_answered());
-            2 * measured.clone().filter(|it| it.misses_answers()).count() > measured.count()
-        };
-        window.has_stalled(most_miss_answers, now - self.socket_delay.at_most(now))
-    }
-
-    /// When new packets last came for a path.
-    pub(crate) fn last_forwarded(&self, to: SocketAddr) -> Option<Instant> {
-        self.get(to).map(Window::last_forwarded)
-    }
-
-    pub(crate) fn is_unasked(&self, to: SocketAddr) -> bool {
-        self.get(to).is_none_or(|window| !window.has_answered() && !window.awaits_ack())
-    }
-
-    /// The role that a flow's next packets give their receiver. Released agents know only one.
-    pub(crate) fn role(&self, to: SocketAddr, flow: &FlowId) -> Role {
-        let window = self.get(to).filter(|window| window.has_acks);
-        window.and_then(|it| it.queue.flow(flow)).map(Flow::role).unwrap_or_default()
     }
 
     // --- receiving

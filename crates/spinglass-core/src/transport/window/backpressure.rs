@@ -54,7 +54,7 @@ impl Window {
         let subscribers = counted.map_or(most, |it| it.subtree.subscribers.min(most));
         let blocked = match self.is_full(stream, now) {
             true => subscribers,
-            false => fresh.map_or(0, |it| it.subtree.blocked.min(subscribers)),
+            false => fresh.map_or(0, |it| it.subtree.blocked_among(most).min(subscribers)),
         };
         Subtree { subscribers, blocked }
     }

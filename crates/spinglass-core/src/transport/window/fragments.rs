@@ -5,7 +5,6 @@ use core::time::Duration;
 use super::{REQUEST_INTERVAL, Window};
 use crate::time::Instant;
 use crate::transport::flight::Sample;
-use crate::transport::rtt::RTT_WITHOUT_QUEUE;
 
 /// The datagrams that a path must have delivered since its last loss. A lost fragment costs up to
 /// 64 packets, so under 2 % are lost that way at any rate of random loss.
@@ -41,8 +40,7 @@ impl Window {
 
     pub(in crate::transport) fn takes_fragments(&self, now: Instant) -> bool {
         let Record { is_invited, has_lost, clean_bytes } = self.fragments;
-        let is_short = self.credit.is_local || self.bbr.min_rtt() <= RTT_WITHOUT_QUEUE;
-        let least = if is_short && !has_lost { FIRST_DATAGRAMS } else { CLEAN_DATAGRAMS };
+        let least = if self.is_short() && !has_lost { FIRST_DATAGRAMS } else { CLEAN_DATAGRAMS };
         is_invited
             && self.has_acks
             && clean_bytes >= least * self.datagram

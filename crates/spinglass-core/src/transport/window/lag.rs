@@ -10,6 +10,7 @@ use super::Window;
 use crate::time::Instant;
 use crate::transport::bbr::{bytes_in, rate_of, time_for};
 use crate::transport::flight::Sample;
+use crate::wire::frame::PacketKind;
 
 /// The queueing delay from which a receiver lags.
 const LAG_TIME: Duration = Duration::from_millis(10);
@@ -35,6 +36,7 @@ const RATE_TIME: Duration = Duration::from_millis(500);
 pub(super) struct Record {
     stalled_until: Instant,
     slow_until: Instant,
+    narrow_until: Instant,
     behind_until: Instant,
     overflowed_until: Instant,
     last_forwarded: Instant,
@@ -136,6 +138,35 @@ impl Window {
         now < self.lag.unassisted_until
     }
 
+    /// Whether packets have come for the path lately.
+    pub(in crate::transport) fn is_child(&self, now: Instant) -> bool {
+        now.since(self.lag.last_forwarded) < BEHIND_TTL && self.lag.last_forwarded > Instant::START
+    }
+
+    /// Prepares an unused path for a stream that its receiver has been getting from another member.
+    pub(in crate::transport) fn take_over(&mut self, rate: u64, now: Instant) {
+        if !self.is_child(now) && !self.was_narrow(now) {
+            self.credit.grant(self.bbr.start_at(rate));
+        }
+    }
+
+    /// Whether a forwarded packet has been waiting for this long.
+    pub(in crate::transport) fn has_waited(&self, time: Duration, now: Instant) -> bool {
+        let flows = self.queue.flows().filter(|(id, _)| id.kind() == PacketKind::Spread);
+        flows.filter_map(|(_, flow)| flow.packets.front()).any(|it| now.since(it.since) > time)
+    }
+
+    /// Notes that an answer shows the receiver's link to be too narrow for forwarding.
+    pub(in crate::transport) fn note_narrow(&mut self, number: u64, now: Instant) {
+        if self.flight.is_open(number) {
+            self.lag.narrow_until = now + RECORD_TTL;
+        }
+    }
+
+    pub(in crate::transport) fn was_narrow(&self, now: Instant) -> bool {
+        now < self.lag.narrow_until
+    }
+
     pub(in crate::transport) fn was_slow(&self, now: Instant) -> bool {
         now < self.lag.slow_until
     }
@@ -152,5 +183,25 @@ impl Window {
             || self.flight.waiting_since().is_some_and(is_overdue)
                 && !self.does_loss_explain_retries()
                 && !most_miss_answers()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::transport::credit::CommonLoss;
+
+    #[test]
+    fn a_path_that_takes_over_a_stream_starts_with_50_ms_of_it_up_to_two_bursts() {
+        let now = Instant::START + RECORD_TTL;
+        let kilobytes = [10_000, 2_000_000, u64::MAX].map(|rate| {
+            let mut window = Window::new(1_000, &CommonLoss::default(), now);
+            window.credit.grant_window(1, &CommonLoss::default());
+            window.take_over(rate, now);
+            window.note_lag(Duration::ZERO, now);
+            window.take_over(u64::MAX, now);
+            window.allowance(now) / 1_000
+        });
+        assert_eq!(kilobytes, [12, 100, 256]);
     }
 }

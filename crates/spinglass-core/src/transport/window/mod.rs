@@ -20,7 +20,7 @@ use super::gossip_queue::GossipQueue;
 use super::macroflow::Loss;
 use super::overload::PathOverload;
 use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
-use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX};
+use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX, RTT_WITHOUT_QUEUE};
 use super::unconfirmed::Unconfirmed;
 use crate::id::StreamId;
 use crate::time::Instant;
@@ -249,6 +249,11 @@ impl Window {
 
     pub(super) fn is_new(&self) -> bool {
         self.bbr.smoothed_rtt().is_none() && !self.flight.has_open_request() && self.retries == 0
+    }
+
+    /// Whether it is probably within one site.
+    pub(super) fn is_short(&self) -> bool {
+        self.credit.is_local || self.bbr.min_rtt() <= RTT_WITHOUT_QUEUE
     }
 
     fn rtt(&self) -> Duration {
