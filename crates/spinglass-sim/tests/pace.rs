@@ -158,8 +158,11 @@ fn senders_that_start_later_get_their_share() {
         beside: Beside::Nothing,
         ..small()
     };
-    let found = run(&parameters, &mut |_| ()).runs.remove(0);
-    assert!(found.fairness > 0.7 && found.gaps == 0, "{found:?}");
+    // The fairness of one run varies by a tenth.
+    let runs = [1, 2, 3]
+        .map(|seed| run(&Parameters { seed, ..parameters.clone() }, &mut |_| ()).runs.remove(0));
+    let fairness = runs.iter().map(|it| it.fairness).sum::<f64>() / 3.0;
+    assert!(fairness > 0.7 && runs.iter().all(|it| it.gaps == 0), "{runs:?}");
 }
 
 /// Publishes eagerly for two seconds on two shared processors. Returns the MB/s that the last
