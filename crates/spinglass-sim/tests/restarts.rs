@@ -83,3 +83,48 @@ fn a_restarted_subscriber_joins_streams_where_they_are() {
         assert!(heard.messages.iter().all(|it| *it > 300), "seed {seed}: {:?}", heard.messages);
     }
 }
+
+/// The numbers that the last member has received, with `None` for a gap.
+#[derive(Default)]
+struct Numbers(Vec<Option<u32>>);
+
+impl Observer for Numbers {
+    fn event(&mut self, _: Instant, member: usize, _incarnation: u64, event: &Event) {
+        match event {
+            _ if member != MEMBERS - 1 => (),
+            Event::Message(it) => {
+                self.0.push(Some(u32::from_le_bytes(*it.payload.first_chunk().unwrap())));
+            }
+            Event::Gap(_) => self.0.push(None),
+            _ => (),
+        }
+    }
+}
+
+#[test]
+fn messages_stay_in_order_if_their_sender_restarts_around_a_subscribers_outage() {
+    for seed in spinglass_testbed::seeds(0..12) {
+        let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), Network::default());
+        let (topic, mut numbers) = (world.topic("numbers"), Numbers::default());
+        (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+        world.run(Duration::from_secs(4), &mut numbers);
+        // A step takes 10 ms. The restart comes 1 s before the heal, with it, or 1 s later.
+        let heal = [400, 1_300][seed as usize % 2];
+        let (restart, last) = (heal - 100 + 100 * (seed as u32 % 3), heal + 300);
+        for step in 0..=last {
+            let is_cut = (100..heal).contains(&step);
+            world.network.parts = if is_cut { vec![0, 0, 0, 1] } else { vec![] };
+            if step == restart {
+                world.crash(0);
+                world.restart(0);
+                world.run(Duration::from_millis(300), &mut numbers);
+            }
+            world.publish(0, topic, step.to_le_bytes().to_vec(), &mut numbers).unwrap();
+            world.run(Duration::from_millis(10), &mut numbers);
+        }
+        world.run(Duration::from_secs(20), &mut numbers);
+        let received: Vec<u32> = numbers.0.iter().flatten().copied().collect();
+        assert_eq!(received.windows(2).find(|it| it[0] >= it[1]), None, "seed {seed}");
+        assert_eq!(received.last(), Some(&last), "seed {seed}");
+    }
+}

@@ -13,8 +13,8 @@ use crate::timer::Timer;
 use crate::trace::Seen;
 
 impl Multicast {
-    /// Delivers the next messages and gaps of a stream that changed.
-    pub(crate) fn deliver(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+    /// Delivers the next messages and gaps of a stream, regardless of its sender's other streams.
+    pub(super) fn deliver_stream(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         if self.is_starting(&id) {
             return;
         }

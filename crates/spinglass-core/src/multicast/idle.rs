@@ -191,10 +191,7 @@ impl Multicast {
     /// Replaces a stream by its position. Delivers what it holds, and reports what it lacks.
     fn shrink(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         self.resolve_start(id, u64::MAX, cx);
-        if let Some(stream) = self.streams.peek_mut(&id).filter(|it| it.next() < it.high()) {
-            stream.give_up_all();
-            self.deliver(id, cx);
-        }
+        self.flush_stream(id, cx);
         let (is_unresolved, consumer) = (self.is_unresolved(id.topic), self.consumer(id.topic));
         let Some(stream) = self.remove_stream(&id, cx.members) else { return };
         let mut position =

@@ -61,6 +61,7 @@ mod receive;
 mod repair;
 mod replay;
 mod request_backoff;
+mod restart_order;
 mod run;
 #[cfg(test)]
 mod run_tests;
@@ -464,7 +465,9 @@ impl Multicast {
             }
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
             let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;
-            if lost > 0 || discovered || is_delayed {
+            // It may be waiting for a stream of its sender's last incarnation.
+            let is_waiting = stream.held(stream.next()).is_some();
+            if lost > 0 || discovered || is_delayed || is_waiting {
                 changed.push(stream.id);
             }
             let id = stream.id;

@@ -298,12 +298,9 @@ impl Multicast {
     ) {
         let (via, bytes) = (hop.via, held.bytes());
         let (id, round) = (header.stream, self.round);
-        if let Some(stream) = self.streams.get_mut(&id)
-            && stream.would_jump(header.sequence.0)
-        {
+        if self.streams.get(&id).is_some_and(|it| it.would_jump(header.sequence.0)) {
             // Packets that wait for a hole would be lost with it.
-            stream.give_up_all();
-            self.deliver(id, cx);
+            self.flush_stream(id, cx);
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
         hop.trace(id, &held, cx);

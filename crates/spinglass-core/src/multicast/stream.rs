@@ -673,6 +673,18 @@ impl Stream {
         (self.credit, self.discover_until_round) = (usize::MAX, None);
     }
 
+    /// Whether any known packet is yet to be delivered or reported as lost.
+    pub(super) fn has_undelivered(&self) -> bool {
+        self.next < self.high() || self.skipped.is_some()
+    }
+
+    /// Makes one gap of all those packets. The held ones can still be sent to other members.
+    pub(super) fn abandon(&mut self) {
+        self.give_up_all();
+        let from = self.skipped.map_or(self.next, |(from, _)| from);
+        (self.skipped, self.next) = (Some((from, self.high() - from)), self.high());
+    }
+
     fn give_up_while(&mut self, old: impl Fn(&Hole) -> bool) -> u64 {
         let mut given_up = 0;
         while let Some((sequence, _)) = self.holes.first_key_value().filter(|(_, hole)| old(hole)) {

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use core::ops::Bound;
 
 use super::stream::Stream;
-use crate::id::{StreamId, TopicId};
+use crate::id::{Incarnation, StreamId, TopicId};
 
 /// Streams of each class have a limit of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -158,6 +158,13 @@ impl Streams {
             let active = self.active.range(from..).map(|(id, _)| *id).take_while(is_of_it);
             active.chain(self.dormant.range(from..).map(|(id, _)| *id).take_while(is_of_it))
         })
+    }
+
+    /// The streams of the same topic and sender as this one.
+    pub(super) fn incarnations(&self, id: StreamId) -> impl Iterator<Item = &Stream> {
+        let [from, to] = [0, u64::MAX].map(|it| StreamId { incarnation: Incarnation(it), ..id });
+        let dormant = self.dormant.range(from..=to).map(|(_, it)| &it.stream);
+        self.active.range(from..=to).map(|(_, stream)| stream).chain(dormant)
     }
 
     /// The names of the streams for which this holds.
