@@ -1,6 +1,5 @@
 //! Which receivers are fit to forward packets, as their paths show.
 
-use alloc::boxed::Box;
 use core::net::SocketAddr;
 
 use super::{LONG_WAIT, Windows};
@@ -65,8 +64,8 @@ impl Windows {
     /// Whether links limit most paths to children. A substitute would then do no better.
     fn are_most_links_full(&self, now: Instant) -> bool {
         let children = self.windows.values().filter(|it| it.is_child(now));
-        let is_full = |it: &&Box<Window>| it.controller().is_limiting(now) || it.has_waiting_data();
-        2 * children.clone().filter(is_full).count() > children.count()
+        let is_full = |it: &Window| it.controller().is_limiting(now) || it.has_waiting_data();
+        2 * children.clone().filter(|it| is_full(it)).count() > children.count()
     }
 
     fn has_stalled(&self, window: &Window, now: Instant) -> bool {
