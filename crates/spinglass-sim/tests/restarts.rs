@@ -128,3 +128,46 @@ fn messages_stay_in_order_if_their_sender_restarts_around_a_subscribers_outage()
         assert_eq!(received.last(), Some(&last), "seed {seed}");
     }
 }
+
+/// The first packet of each gap that the last member has reported.
+#[derive(Default)]
+struct GapStarts(Vec<u64>);
+
+impl Observer for GapStarts {
+    fn event(&mut self, _: Instant, member: usize, _incarnation: u64, event: &Event) {
+        if let Event::Gap(gap) = event {
+            self.0.extend((member == MEMBERS - 1).then_some(gap.from.0));
+        }
+    }
+}
+
+#[test]
+fn the_missed_start_of_a_stream_is_reported_if_it_jumps_before_its_sender_responds() {
+    let mut config = Config::lan();
+    config.multicast.give_up_rounds_min = 100;
+    let mut world = World::new(Setup::new(MEMBERS, config, 1), Network::default());
+    let (topic, mut gaps) = (world.topic("numbers"), GapStarts::default());
+    (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    world.run(Duration::from_secs(4), &mut gaps);
+    world.network.blocked.insert((MEMBERS - 1, 0));
+    let mut send_until = |is_cut: bool, member: usize, packets: u64| {
+        world.network.parts = if is_cut { vec![0, 0, 0, 1] } else { vec![] };
+        let until = world.stats(member).packets_received + packets;
+        for _ in 0..2_000_000 {
+            if world.stats(member).packets_received >= until {
+                return;
+            }
+            // A full send queue refuses the message.
+            let _ = world.publish(0, topic, vec![0; 1_000], &mut gaps);
+            world.run(Duration::from_micros(20), &mut gaps);
+        }
+        panic!("member {member} has not received {packets} packets");
+    };
+    send_until(true, 1, 70_000);
+    send_until(false, MEMBERS - 1, 1);
+    send_until(true, 1, 120_000);
+    send_until(false, MEMBERS - 1, 1);
+    world.network.blocked.clear();
+    world.run(Duration::from_secs(20), &mut gaps);
+    assert_eq!(gaps.0.first(), Some(&0));
+}

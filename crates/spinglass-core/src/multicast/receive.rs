@@ -298,8 +298,11 @@ impl Multicast {
     ) {
         let (via, bytes) = (hop.via, held.bytes());
         let (id, round) = (header.stream, self.round);
-        if self.streams.get(&id).is_some_and(|it| it.would_jump(header.sequence.0)) {
-            // Packets that wait for a hole would be lost with it.
+        // Packets that wait for a hole would be lost with a jump. But a flush would also end the
+        // wait for the sender's response, which shows what was missed before the first packet.
+        if self.streams.get(&id).is_some_and(|it| it.would_jump(header.sequence.0))
+            && !self.is_starting(&id)
+        {
             self.flush_stream(id, cx);
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
