@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use spinglass::{Builder, Config, Node, Seed, StartError, Value, ZonePath};
+use spinglass::{Builder, Config, GroupKeys, Node, Seed, StartError, Value, ZonePath};
 
 /// A test that takes longer has failed.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -60,7 +60,9 @@ async fn what_is_no_name_is_refused() {
 #[tokio::test]
 async fn agents_find_back_by_what_they_remember() {
     let memory = folder("memory");
-    let state = |name: &str| agent(name).state_file(memory.join(name));
+    // Another test may get a remembered port, and its members must not join this fleet.
+    let keys = GroupKeys::generate();
+    let state = |name: &str| agent(name).group_key(keys.clone()).state_file(memory.join(name));
     let first = state("a").start().await.unwrap();
     let seed = first.local_addr();
     let second = state("b").seeds([seed]).start().await.unwrap();
