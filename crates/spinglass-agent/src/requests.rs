@@ -5,7 +5,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::Draft;
-use spinglass::rpc::{Replies, Reply, Request, RequestAll, Responder, RpcError, RpcStats, Worker};
+use spinglass::rpc::{
+    JobCounts, Replies, Reply, Request, RequestAll, Responder, RpcError, RpcStats, Worker,
+    WorkerBuilder,
+};
 
 use crate::json::row_to_json;
 use crate::types::ValueInfo;
@@ -87,10 +90,32 @@ impl Agent {
         queue: Option<&str>,
         capacity: usize,
     ) -> Result<Worker> {
+        Ok(self.worker(caller, topics, queue)?.capacity(capacity).await?)
+    }
+
+    /// Describes the worker that [`serve`](Self::serve) starts, for further options.
+    ///
+    /// # Errors
+    /// It is denied, or the agent is shutting down.
+    pub fn worker(
+        &self,
+        caller: &Caller,
+        topics: &str,
+        queue: Option<&str>,
+    ) -> Result<WorkerBuilder> {
         caller.authorize(Permission::Write)?;
         let topics = self.node()?.topic(topics);
-        let worker = queue.map_or_else(|| topics.serve(), |group| topics.subscribe_queue(group));
-        Ok(worker.capacity(capacity).await?)
+        Ok(queue.map_or_else(|| topics.serve(), |group| topics.subscribe_queue(group)))
+    }
+
+    /// How this agent's messages on a topic have ended in queue groups. With `waits`, it first
+    /// waits for those that are still open.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn job_counts(&self, topic: &str, waits: bool) -> Result<JobCounts> {
+        let topic = self.node()?.topic(topic);
+        Ok(if waits { topic.wait_for_jobs().await? } else { topic.job_counts() })
     }
 
     /// The counters of requests and queue groups.

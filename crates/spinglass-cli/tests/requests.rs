@@ -263,6 +263,55 @@ fn each_queue_group_gets_each_message_once() {
 }
 
 #[test]
+fn send_with_wait_fails_unless_all_jobs_are_done() {
+    let (folder, agent) = first("wait");
+    let send = |lines: &[u8]| result(start(via(&agent, "send --json --wait --members 1 t"), lines));
+    assert_eq!(send(b"0\n"), "incomplete", "there is no worker");
+    let script = "sleep .2; echo >> done; exit $(cat)";
+    let _worker = serve(&folder, via(&agent, "serve t --queue q"), script);
+    assert_eq!(send(b"0\n1\n"), "incomplete");
+    assert!(send(b"0\n0\n").contains(r#""messages":2"#));
+    assert_eq!(read(folder.0.join("done")).len(), 4);
+}
+
+#[test]
+fn with_repeats_all_of_100_000_jobs_are_done_while_workers_are_killed_stopped_and_added() {
+    const JOBS: usize = 100_000;
+    let (folder, agent) = first("repeats");
+    let file = |number: usize| folder.0.join(format!("{number}.json"));
+    let add = |number| {
+        let mut command = beside(&agent, "recv --json t --queue q --repeats 20");
+        Process::spawn(command.stdout(File::create(file(number)).unwrap()))
+    };
+    let mut workers = vec![add(0), add(1)];
+    wait_for("the rows announce them", || serving_members(&agent) == 2);
+    let mut sender = via(&agent, "send --wait t").stdin(Stdio::piped()).spawn().unwrap();
+    let mut lines = (0..JOBS).map(|it| format!("{it}\n"));
+    for (victim, signal) in
+        [Signal::KILL, Signal::TERM, Signal::STOP, Signal::KILL].into_iter().enumerate()
+    {
+        workers.push(add(victim + 2));
+        let (part, before) =
+            (String::from_iter(lines.by_ref().take(JOBS / 4)), read(file(victim)).len());
+        sender.stdin.as_mut().unwrap().write_all(part.as_bytes()).unwrap();
+        wait_for("the victim works", || read(file(victim)).len() > before);
+        workers[victim].signal(signal);
+    }
+    assert!(sender.wait().unwrap().success());
+    let mut runs = vec![Vec::new(); JOBS];
+    for text in (0..workers.len()).map(|it| read(file(it))) {
+        // A killed worker may leave half a line.
+        for job in text.lines().filter_map(|it| serde_json::from_str::<Value>(it).ok()) {
+            runs[job["text"].as_str().unwrap().parse::<usize>().unwrap()]
+                .push(job["again"] == true);
+        }
+    }
+    let is_wrong =
+        |marks: &Vec<bool>| marks.is_empty() || marks.iter().filter(|it| !**it).count() > 1;
+    assert_eq!(runs.iter().position(is_wrong), None);
+}
+
+#[test]
 fn send_without_an_agent_fails_if_a_queue_group_takes_too_little() {
     let (folder, agent) = first("unsent");
     let _worker = serve(&folder, via(&agent, "serve t --queue q"), HOLD);

@@ -66,18 +66,16 @@ impl Topic {
     }
 
     /// Starts a worker for a queue group, or else for requests.
-    fn worker(&self, group: Option<&str>, capacity: usize) -> Result<Call> {
+    fn worker(&self, group: Option<&str>, capacity: usize, repeats: u32) -> Result<Call> {
         let topic = self.target.with(|target| match target {
             Target::Single(topic) => Some(topic.clone()),
             Target::Pattern(topics) => Some(self.node.upgrade()?.topic(topics.pattern().as_str())),
         });
         let topic = topic?.ok_or(spinglass::Closed)?;
         let builder = group.map_or_else(|| topic.serve(), |group| topic.subscribe_queue(group));
+        let builder = builder.capacity(capacity).repeats(repeats);
         let runtime = Arc::clone(&self.target.runtime);
-        Ok(self
-            .target
-            .runtime
-            .call(async move { Ok(Worker::new(&runtime, builder.capacity(capacity).await?)) }))
+        Ok(self.target.runtime.call(async move { Ok(Worker::new(&runtime, builder.await?)) }))
     }
 
     fn flush(&self) -> Result<Call> {
@@ -85,6 +83,14 @@ impl Topic {
         Ok(self.target.runtime.call(async move {
             topic.flush().await?;
             Ok(topic.flush_queues().await?)
+        }))
+    }
+
+    fn wait_for_jobs(&self) -> Result<Call> {
+        let topic = self.single()?;
+        Ok(self.target.runtime.call(async move {
+            let counts = topic.wait_for_jobs().await?;
+            Ok((counts.done, counts.failed, counts.lost))
         }))
     }
 

@@ -102,3 +102,15 @@ def test_a_queue_group_shares_messages_and_drains(node: Node, pool: Executor) ->
         second.drain()
         assert all(count.result(PATIENCE) for count in counts)
     assert sorted(done) == list(range(100))
+
+
+def test_a_publisher_waits_for_jobs_and_an_abandoned_one_is_repeated(node: Node) -> None:
+    topic = node.topic("repeated")
+    with topic.subscribe_queue("g", repeats=1) as worker:
+        topic.publish("x")
+        with suppress(SystemExit), worker.next(timeout=PATIENCE):
+            raise SystemExit
+        with worker.next(timeout=PATIENCE) as job, pytest.raises(spinglass.Timeout):
+            topic.wait_for_jobs(timeout=0.1)
+        assert job.again
+        assert topic.wait_for_jobs(timeout=PATIENCE) == spinglass.JobCounts(1, 0, 0)

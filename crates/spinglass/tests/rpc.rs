@@ -169,3 +169,26 @@ async fn a_new_publisher_reaches_a_queue_group_in_another_region() {
         assert_eq!(worker.try_next().map(|job| job.payload[0]), Some(number));
     }
 }
+
+#[tokio::test]
+async fn a_new_worker_is_reachable_at_once_and_its_publisher_learns_each_outcome() {
+    let nodes = members(3, |_, builder| builder).await;
+    for name in ["a", "b", "c"] {
+        let mut worker = nodes[1].topic(name).subscribe_queue("g").repeats(1).await.unwrap();
+        tokio::spawn(async move {
+            while let Some(job) = worker.next().await {
+                match (&*job.payload, job.again) {
+                    (b"fail", _) => job.fail("no"),
+                    (b"poison", _) | (b"once", false) => job.abandon(),
+                    _ => (),
+                }
+            }
+        });
+        let topic = nodes[2].topic(name);
+        for payload in ["fine", "fail", "poison", "once"] {
+            topic.publish(payload).await.unwrap();
+        }
+        let counts = patiently(topic.wait_for_jobs()).await.unwrap();
+        assert_eq!((counts.done, counts.failed, counts.lost), (2, 1, 1));
+    }
+}

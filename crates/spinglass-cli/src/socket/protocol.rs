@@ -24,7 +24,7 @@ use spinglass_agent::types::{
 
 use super::guard::GuardAck;
 use super::items::{ItemWrite, Selection, Written};
-use super::requests::{Call, JobInfo, Offer};
+use super::requests::{Call, JobInfo, Jobs, Offer};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
@@ -80,6 +80,8 @@ pub(crate) enum Request {
     Call(Call),
     /// Make this connection a stream of jobs.
     Serve(Offer),
+    /// The counts of a topic's jobs; with `waits`, once the open ones have ended.
+    Jobs { topic: String, waits: bool },
     /// Put or delete items of the agent.
     WriteItems { writes: Vec<ItemWrite> },
     /// Make this connection a stream of the matching items.
@@ -405,6 +407,7 @@ pub(crate) enum Answer {
     Reply(ReplyInfo),
     Replies(RepliesInfo),
     Job(JobInfo),
+    Jobs(Jobs),
     /// A watch waits for the store, for this reason.
     Waiting(String),
     Guard(GuardAck),
@@ -464,7 +467,7 @@ pub(crate) struct Started {
     pub(crate) sql: Option<String>,
     /// The address of its DNS server, if open.
     pub(crate) dns: Option<String>,
-    /// The address of its MQTT server, if open.
+    /// The address of its first MQTT listener, if it has one.
     pub(crate) mqtt: Option<String>,
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
+use spinglass::rpc::JobCounts;
 
 use super::protocol::{Hex, Wire};
 
@@ -31,6 +32,22 @@ pub(crate) struct Offer {
     pub(crate) queue: Option<String>,
     /// The number of jobs that it runs at a time.
     pub(crate) capacity: usize,
+    #[serde(default)]
+    pub(crate) repeats: u32,
+}
+
+/// How a member's messages on a topic have ended in queue groups.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Jobs {
+    pub(crate) done: u64,
+    pub(crate) failed: u64,
+    pub(crate) lost: u64,
+}
+
+impl From<JobCounts> for Jobs {
+    fn from(JobCounts { done, failed, lost, .. }: JobCounts) -> Self {
+        Self { done, failed, lost }
+    }
 }
 
 /// A job for a command.

@@ -104,6 +104,15 @@ class Alarm:
 
 
 @dataclass
+class JobCounts:
+    """How a node's messages on a topic have ended since its start, once for each queue group."""
+
+    done: int
+    failed: int
+    lost: int
+
+
+@dataclass
 class Responder:
     """The node of a worker."""
 

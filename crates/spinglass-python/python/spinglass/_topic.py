@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
+import warnings
 from typing import Any
 
 from . import _native
 from ._errors import InvalidArgument
 from ._handle import Context, Handle, M, opener, operation
 from ._payload import Data, Values, content
-from ._records import Replies, Reply, Responder
+from ._records import JobCounts, Replies, Reply, Responder
 from ._subscription import Subscription
 from ._worker import Worker
 
@@ -45,6 +47,11 @@ class Topic(Handle[M]):
     async def flush(self, *, timeout: float | None = None) -> None:
         """Wait until the node's queued messages have been sent, also to queue groups."""
         await self._wait(self._native.flush(), timeout)
+
+    @operation
+    async def wait_for_jobs(self, *, timeout: float | None = None) -> JobCounts:
+        """Wait until this node's messages on the topic are done, failed or lost in queue groups."""
+        return JobCounts(*await self._wait(self._native.wait_for_jobs(), timeout))
 
     @operation
     async def has_subscribers(self) -> bool:
@@ -113,15 +120,37 @@ class Topic(Handle[M]):
     @opener
     async def serve(self, *, capacity: int = 256) -> Worker[M]:
         """Answer requests. The worker holds up to `capacity` jobs, running or queued."""
-        return await self._worker(None, capacity)
+        return await self._worker(None, capacity, 0)
 
     @opener
-    async def subscribe_queue(self, group: str, *, capacity: int = 256) -> Worker[M]:
-        """Join a queue group, of which one worker gets each published message."""
-        return await self._worker(group, capacity)
+    async def subscribe_queue(
+        self, group: str, *, capacity: int = 256, repeats: int = 0
+    ) -> Worker[M]:
+        """Join a queue group, of which one worker gets each published message.
 
-    async def _worker(self, group: str | None, capacity: int) -> Worker[M]:
-        return Worker(self._context, await self._wait(self._native.worker(group, max(capacity, 0))))
+        If a worker is lost with a job that it has begun, another gets it, up to `repeats` times.
+        """
+        if repeats < 0:
+            raise InvalidArgument(f"cannot repeat a job {repeats} times: use 0 or more")
+        return await self._worker(group, capacity, repeats)
+
+    async def _worker(self, group: str | None, capacity: int, repeats: int) -> Worker[M]:
+        call = self._native.worker(group, max(capacity, 0), repeats)
+        return Worker(self._context, await self._wait(call))
+
+
+def warn_if_nats_subject(name: str) -> None:
+    """Warn the caller's caller about `*` and `>`, which are valid in a topic but no wildcards."""
+    if "*" not in name and ">" not in name:
+        return
+    levels = re.split(r"[./]", name)
+    translated = [{"*": "+", ">": "#"}.get(level, level) for level in levels]
+    if translated != levels:
+        warnings.warn(
+            f"{name!r} is a literal topic. Levels are separated by /, and the wildcards are + "
+            f"(one level) and # (all remaining levels), as in {'/'.join(translated)!r}",
+            stacklevel=3,
+        )
 
 
 def _reply(raw: _native._Reply) -> Reply:

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::Instant;
-use spinglass_core::wire::{Put as _, Reader};
+use spinglass_core::wire::{Malformed, Put as _, Reader};
 
 use super::Responder;
 use crate::{MemberId, Row, Value};
@@ -49,6 +49,12 @@ impl GroupId {
         Self { hash: (crc32fast::hash(name.as_bytes()) >> 1).max(1), policy }
     }
 
+    /// Whether its jobs arrive without a permit to begin. Requests are spared that round trip, and
+    /// the jobs of a transient group may be repeated anyway.
+    pub(super) fn needs_claims(self) -> bool {
+        self != Self::RESPONDERS && self.policy == QueuePolicy::Persistent
+    }
+
     /// In rows and packets, the policy is the lowest bit.
     pub(super) const fn decode(word: u32) -> Self {
         let policy = if word & 1 == 0 { QueuePolicy::Persistent } else { QueuePolicy::Transient };
@@ -78,6 +84,37 @@ impl Entry {
             });
         Self { shape: shape.sum(), hash: crc32fast::hash(topics.as_bytes()), group }
     }
+
+    pub(super) fn matches(self, topic: &str) -> bool {
+        hash_as(self.shape, topic) == self.hash
+    }
+
+    pub(super) fn encode(self, out: &mut Vec<u8>) {
+        out.put_u16(self.shape);
+        out.put_u32(self.hash);
+        out.put_u32(self.group.encode());
+    }
+
+    pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        Ok(Self {
+            shape: reader.u16()?,
+            hash: reader.u32()?,
+            group: GroupId::decode(reader.u32()?),
+        })
+    }
+
+    /// Its form in the header of a probe.
+    pub(super) fn to_words(self) -> (u64, u64) {
+        (u64::from(self.shape) << 32 | u64::from(self.hash), self.group.encode().into())
+    }
+
+    pub(super) const fn from_words(topics: u64, group: u64) -> Self {
+        Self {
+            shape: (topics >> 32) as u16,
+            hash: topics as u32,
+            group: GroupId::decode(group as u32),
+        }
+    }
 }
 
 /// The hash of the pattern of this shape that would match a topic.
@@ -105,11 +142,7 @@ impl Advert {
     /// The attribute's value. It names its member, since the results of queries do not.
     pub(super) fn encode(id: MemberId, entries: &BTreeSet<Entry>) -> Value {
         let mut out = id.0.to_vec();
-        for entry in entries {
-            out.put_u16(entry.shape);
-            out.put_u32(entry.hash);
-            out.put_u32(entry.group.encode());
-        }
+        entries.iter().for_each(|entry| entry.encode(&mut out));
         if entries.is_empty() { Value::Null } else { Value::Bytes(out.into()) }
     }
 
@@ -117,10 +150,7 @@ impl Advert {
         let Value::Bytes(bytes) = row.get(ATTRIBUTE)? else { return None };
         let mut reader = Reader::new(bytes);
         let id = MemberId(reader.array().ok()?);
-        let entries = std::iter::from_fn(|| {
-            let (shape, hash) = (reader.u16().ok()?, reader.u32().ok()?);
-            Some(Entry { shape, hash, group: GroupId::decode(reader.u32().ok()?) })
-        });
+        let entries = std::iter::from_fn(|| Entry::read(&mut reader).ok());
         Some(Self {
             member: Responder { id, name: crate::table::display_name(id, row).into() },
             address: row.get("contacts")?.as_list()?.first()?.as_text()?.parse().ok()?,
@@ -186,6 +216,10 @@ impl Directory {
         let lasts = group.policy == QueuePolicy::Persistent
             || self.vacant.keys().any(|it| it.group == group);
         if lasts { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX + round_trip * VACANCY_ROUND_TRIPS }
+    }
+
+    pub(super) fn has(&self, member: MemberId, entry: Entry) -> bool {
+        self.members.get(&entry).is_some_and(|all| all.iter().any(|it| it.member.id == member))
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {

@@ -18,8 +18,8 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 const QUERY_ROUND_TRIPS: u32 = 4;
 /// The round trip that is assumed of another region until it is measured, as in RFC 9002.
 const RTT_INITIAL: Duration = Duration::from_millis(333);
-/// How long a new node waits for its table.
-const JOIN_TIME: Duration = Duration::from_secs(3);
+/// How long a new node waits for its seeds and its table, before it concludes that nobody serves.
+const JOIN_TIME: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Default)]
 pub(super) struct Discovery {
@@ -31,7 +31,7 @@ pub(super) struct Discovery {
     is_asking: bool,
     /// The round trip to the farthest region, as of the last query.
     far_round_trip: Duration,
-    is_joined: bool,
+    pub(super) is_joined: bool,
     has_regions: bool,
     pub(super) has_far_queues: bool,
     /// Whether a region has not answered the last query.

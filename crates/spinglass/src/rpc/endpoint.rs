@@ -7,6 +7,7 @@ use spinglass_core::rules::Action;
 use spinglass_core::transport::Rtt;
 use spinglass_core::{Instant, MemberId, Prng};
 
+use super::announcement::Announcements;
 use super::channel::Channel;
 use super::client::Client;
 use super::server::Server;
@@ -21,6 +22,8 @@ pub(super) struct Cx<'a> {
     pub(super) packet_bytes: usize,
     /// Whether the rules allow a member an action.
     pub(super) allows: &'a dyn Fn(MemberId, &Action<'_>) -> bool,
+    /// Whether a member is a live one of this region.
+    pub(super) is_member: &'a dyn Fn(MemberId) -> bool,
     /// The round trip to a member, if it has been measured.
     pub(super) rtt: &'a dyn Fn(MemberId) -> Option<Rtt>,
     /// The bytes that the path to a member takes now, from a connection with so many in flight.
@@ -48,25 +51,36 @@ impl Cx<'_> {
 pub(super) struct Endpoint {
     pub(super) client: Client,
     pub(super) server: Server,
+    pub(super) announcements: Announcements,
 }
 
 impl Endpoint {
     pub(super) fn new(seed: u64) -> Self {
         let rng = Prng::new(seed);
-        Self { client: Client::new(rng.fork("client")), server: Server::new(rng.fork("server")) }
+        Self {
+            client: Client::new(rng.fork("client")),
+            server: Server::new(rng.fork("server")),
+            announcements: Announcements::default(),
+        }
     }
 
     /// Handles a packet whose sender the host has verified.
     pub(super) fn receive(&mut self, from: Remote, bytes: &Bytes, cx: &mut Cx<'_>) {
-        match Packet::parse(bytes) {
-            Ok(packet) if packet.kind == Kind::ToServer => self.server.receive(from, packet, cx),
-            Ok(packet) => self.client.receive(from.0, packet, cx.now),
-            Err(_) => (),
+        let Ok(packet) = Packet::parse(bytes) else { return };
+        match packet.kind {
+            Kind::ToServer => self.server.receive(from, packet, cx),
+            Kind::ToClient | Kind::Reset => self.client.receive(from.0, packet, cx.now),
+            Kind::Query => self.client.on_query(from, packet.connection, cx),
+            Kind::Closed => self.server.on_closed((from.0, packet.connection), packet.token),
+            Kind::Probe | Kind::Known | Kind::Unknown => {
+                self.announcements.receive(from, &packet, cx);
+            }
         }
     }
 
     /// Runs timers and makes packets. Returns when to call it again, unless there is input before.
     pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
-        self.client.poll(cx).into_iter().chain(self.server.poll(cx)).min()
+        let probe_at = self.announcements.poll(&self.client.directory, cx);
+        [self.client.poll(cx), self.server.poll(cx), probe_at].into_iter().flatten().min()
     }
 }

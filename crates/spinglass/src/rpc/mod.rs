@@ -17,8 +17,10 @@
 //!
 //! A job can run twice, but all attempts after one that may have run are marked [`Job::again`].
 
+mod announcement;
 mod channel;
 mod client;
+mod completion;
 mod directory;
 mod discovery;
 mod endpoint;
@@ -35,6 +37,7 @@ mod worker;
 use std::pin::Pin;
 use std::time::Duration;
 
+pub use self::completion::JobCounts;
 pub(crate) use self::directory::QueuePolicy;
 pub use self::error::RpcError;
 pub use self::request::{Replies, Reply, Request, RequestAll, Responder};
@@ -53,6 +56,8 @@ pub const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
 pub const CAPACITY_DEFAULT: usize = 256;
 /// The largest capacity of a worker.
 pub const CAPACITY_MAX: usize = 4096;
+/// The most repeats that a queue group can allow for one job.
+pub const REPEATS_MAX: u32 = 100;
 /// Distinct pairs of topic and group that the workers of one member may have.
 pub const SERVED_MAX: usize = 24;
 /// Bytes of a topic, and of a queue group's name.

@@ -155,7 +155,7 @@ impl RequestAll {
                 match members.is_empty() {
                     _ if state.is_closed => Some(Err(RpcError::Closed)),
                     true if is_complete => Some(Err(RpcError::NoResponders)),
-                    true => (now >= begun + timeout).then_some(Err(RpcError::Timeout)),
+                    true => (now >= begun + timeout).then_some(Err(RpcError::NoResponders)),
                     false if is_complete => Some(Ok((members, state.discovery.is_partial))),
                     false => (now >= begun + timeout / 2).then_some(Ok((members, true))),
                 }

@@ -23,6 +23,9 @@ use crate::{Alarm, Subscription, Table, env};
 
 const LOSS_ALARM: &str = "queue_messages_lost";
 const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
+/// The time that a stopping publisher leaves for moving jobs, and then for detaching them.
+const BALANCE_TIME: Duration = Duration::from_millis(250);
+const DETACH_TIME: Duration = Duration::from_secs(2);
 /// The pause between two checks of a condition that is seldom awaited.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
@@ -100,7 +103,7 @@ impl Service {
     }
 
     pub(crate) fn stats(&self) -> RpcStats {
-        let Endpoint { client, server } = &self.lock().endpoint;
+        let Endpoint { client, server, .. } = &self.lock().endpoint;
         RpcStats { jobs_accepted: server.accepted, ..client.stats }
     }
 
@@ -118,16 +121,18 @@ impl Service {
             server.worker_ids().into_iter().for_each(|id| server.return_jobs(id, now));
             now
         });
-        let is_over = |state: &State| {
-            state.is_closed
-                || state.endpoint.server.is_flushed()
-                    && state.parked.1 + state.endpoint.client.unaccepted_bytes() == 0
+        let left = || limit.saturating_sub(self.clock.monotonic().since(started));
+        let is_accepted = |state: &State| {
+            state.endpoint.server.is_flushed()
+                && state.parked.1 + state.endpoint.client.unaccepted_bytes() == 0
         };
-        let mut left = limit;
-        while !left.is_zero() && !is_over(&self.lock()) {
-            env::sleep(POLL_INTERVAL).await;
-            left = limit.saturating_sub(self.clock.monotonic().since(started));
-        }
+        let is_over = |state: &State| is_accepted(state) && !state.endpoint.client.owes_permits();
+        // Until they are detached, jobs can still move from busy workers to idle ones.
+        let reserve = DETACH_TIME.min(limit / 2);
+        self.wait_until(is_accepted, left().saturating_sub(reserve)).await;
+        self.wait_until(is_over, left().saturating_sub(reserve).min(BALANCE_TIME)).await;
+        self.change(|state, now| state.endpoint.client.detach_all(now));
+        self.wait_until(is_over, left()).await;
         let bytes = self.unaccepted_bytes();
         if bytes > 0 {
             tracing::warn!(
@@ -135,7 +140,15 @@ impl Service {
                 "messages that no worker of their queue group has accepted are lost"
             );
         }
-        left
+        left()
+    }
+
+    /// Waits until a condition holds or the node has stopped, for at most `limit`.
+    pub(super) async fn wait_until(&self, holds: impl Fn(&State) -> bool, limit: Duration) {
+        let (started, is_over) = (self.clock.monotonic(), |it: &State| it.is_closed || holds(it));
+        while self.clock.monotonic().since(started) < limit && !is_over(&self.lock()) {
+            env::sleep(POLL_INTERVAL).await;
+        }
     }
 
     /// Ends all requests and workers.
@@ -152,6 +165,9 @@ impl Service {
         let client = &mut state.endpoint.client;
         let had_far_queues = state.discovery.has_far_queues;
         let directory = state.discovery.update(driver, expects_others, now);
+        if directory.as_ref().is_some_and(|it| !it.vanished.is_empty()) {
+            state.endpoint.server.worker_vanished_at = Some(now);
+        }
         if client.directory.expire(now)
             || directory.is_some()
             || had_far_queues != state.discovery.has_far_queues
@@ -193,6 +209,7 @@ impl Service {
             now: now.monotonic,
             packet_bytes: node.direct_bytes_max(),
             allows: &allows,
+            is_member: &|member| node.members().any(|it| it.id == member),
             rtt: &|member| node.rtt(member),
             room: &room,
             is_blocked: false,
@@ -257,7 +274,7 @@ impl Layer for RpcLayer {
 impl State {
     /// Passes the results of a turn to those who wait for them.
     fn notify(&mut self, shared: &Shared, now: Instant) {
-        let Endpoint { client, server } = &mut self.endpoint;
+        let Endpoint { client, server, .. } = &mut self.endpoint;
         for (id, result) in client.finished.drain(..) {
             // The caller may have stopped waiting.
             let _ = self.callers.remove(&id).map(|caller| caller.send(result));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 
-use super::directory::GroupId;
+use super::directory::{Entry, GroupId};
 use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
 use crate::{Draft, Row, connection};
 
@@ -19,6 +19,28 @@ pub(super) enum Kind {
     ToClient,
     /// The server does not know the connection.
     Reset,
+    /// Asks a silent client whether it still has a connection. Released members ignore this kind,
+    /// and all below.
+    Query,
+    /// The answer that it has not, with the client's instance as the token.
+    Closed,
+    /// Asks whether the sender's entry is known. That takes the place of connection and token.
+    Probe,
+    Known,
+    Unknown,
+}
+
+impl Kind {
+    const ALL: [Self; 8] = [
+        Self::ToServer,
+        Self::ToClient,
+        Self::Reset,
+        Self::Query,
+        Self::Closed,
+        Self::Probe,
+        Self::Known,
+        Self::Unknown,
+    ];
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -52,7 +74,7 @@ impl Packet {
     pub(super) fn parse(bytes: &Bytes) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(bytes);
         Ok(Self {
-            kind: one_of(reader, [Kind::ToServer, Kind::ToClient, Kind::Reset])?,
+            kind: one_of(reader, Kind::ALL)?,
             connection: reader.u64()?,
             token: reader.u64()?,
             body: connection::Packet {
@@ -96,10 +118,22 @@ pub(super) enum Body {
     /// With the milliseconds for which its sender still waits; zero for no limit.
     Job(Work, u64),
     Cancel,
+    /// With an attempt above zero it offers permits, or accepts that offer. The attempt then names
+    /// the client's instance. The variants from `Claim` on are only sent after both.
     Ping,
     /// The receipt, with the number of jobs that the worker holds at most.
     Accepted(u64),
     Ended(Outcome),
+    /// Asks for the permit to begin a job, which may then be repeated so many times.
+    Claim(u32),
+    Grant,
+    /// Gives a permit back.
+    Waiting,
+    /// The client is about to stop, so all its jobs may begin.
+    Detach,
+    /// Asks for `Idle` once a worker behind this entry has nothing to do.
+    Watch(Entry),
+    Idle(Entry),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -145,6 +179,21 @@ impl Message {
             Body::Ended(Outcome::Busy) => 7,
             Body::Ended(Outcome::NotServing) => 8,
             Body::Ended(Outcome::Denied) => 9,
+            Body::Claim(repeats) => {
+                out.put_varint((*repeats).into());
+                10
+            }
+            Body::Grant => 11,
+            Body::Waiting => 12,
+            Body::Detach => 13,
+            Body::Watch(entry) => {
+                entry.encode(&mut out);
+                14
+            }
+            Body::Idle(entry) => {
+                entry.encode(&mut out);
+                15
+            }
         };
         (out, payload)
     }
@@ -179,6 +228,12 @@ impl Message {
             7 => Body::Ended(Outcome::Busy),
             8 => Body::Ended(Outcome::NotServing),
             9 => Body::Ended(Outcome::Denied),
+            10 => Body::Claim(reader.varint()?.try_into().map_err(|_| Malformed)?),
+            11 => Body::Grant,
+            12 => Body::Waiting,
+            13 => Body::Detach,
+            14 => Body::Watch(Entry::read(reader)?),
+            15 => Body::Idle(Entry::read(reader)?),
             _ => return Err(Malformed),
         };
         reader.is_empty().then_some(Self { attempt, body }).ok_or(Malformed)

@@ -9,26 +9,30 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Driver, Instant, Now};
 
-use super::directory::{ATTRIBUTE, Advert, GroupId, QueuePolicy};
+use super::directory::{ATTRIBUTE, Advert, Entry, GroupId, QueuePolicy};
 use super::discovery::MARKER_TOPIC;
 use super::server::{Delivery, Ticket, WorkerId};
 use super::service::{POLL_INTERVAL, Service};
 use super::wire::{Outcome, Work};
 use super::{
-    CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, RpcError,
-    SERVED_MAX, check_topic,
+    CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, REPEATS_MAX,
+    RpcError, SERVED_MAX, check_topic,
 };
 use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
 use crate::{Closed, Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge, env};
 
-/// The description of a worker. Awaiting starts it.
+/// How long after its start a node's new workers wait for it to meet its region.
+const JOIN_TIME: Duration = Duration::from_secs(3);
+
+/// The description of a worker. Awaiting starts it, and returns once its region can reach it.
 #[derive(Debug)]
 #[must_use = "a worker only starts when it is awaited"]
 pub struct WorkerBuilder {
     topics: Group,
     group: Option<String>,
     capacity: usize,
+    repeats: u32,
     policy: QueuePolicy,
 }
 
@@ -39,6 +43,7 @@ impl Group {
             topics: self.clone(),
             group: None,
             capacity: CAPACITY_DEFAULT,
+            repeats: 0,
             policy: QueuePolicy::Persistent,
         }
     }
@@ -67,10 +72,16 @@ impl Group {
 }
 
 impl WorkerBuilder {
-    /// The number of jobs that the worker holds, running or queued. Default: 256. For slow jobs,
-    /// use the number that run at once, so that the others wait for the first free worker.
+    /// The number of jobs that the worker holds, running or queued. Default: 256. A queued job
+    /// moves to another worker if that one is idle first.
     pub fn capacity(self, capacity: usize) -> Self {
         Self { capacity, ..self }
+    }
+
+    /// How often a queue group's job goes to another worker, marked [`Job::again`], after a worker
+    /// that has begun it is lost or abandons it. Default: 0. Give all workers of a group the same.
+    pub fn repeats(self, repeats: u32) -> Self {
+        Self { repeats, ..self }
     }
 
     pub(crate) fn policy(self, policy: QueuePolicy) -> Self {
@@ -89,6 +100,13 @@ impl WorkerBuilder {
         }
         if !(1..=CAPACITY_MAX).contains(&self.capacity) {
             return Err(RpcError::Invalid(format!("the capacity must be 1 to {CAPACITY_MAX}")));
+        }
+        if self.repeats > REPEATS_MAX {
+            return Err(RpcError::Invalid(format!("repeats must be 0 to {REPEATS_MAX}")));
+        } else if self.repeats > 0 && self.group.is_none() {
+            return Err(RpcError::Invalid(
+                "repeats need a queue group: requests have retry".into(),
+            ));
         }
         let Some(group) = &self.group else { return Ok(GroupId::RESPONDERS) };
         if !(1..=NAME_BYTES_MAX).contains(&group.len()) {
@@ -109,23 +127,43 @@ impl IntoFuture for WorkerBuilder {
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
             let (group, shared) = (self.check()?, Arc::clone(self.topics.shared()));
-            let node = Arc::clone(&shared);
+            let (node, entry) = (Arc::clone(&shared), Entry::new(self.topics.name(), group));
             let start = move |driver: &mut Driver, now| {
-                let id =
-                    shared.rpc.lock().endpoint.server.add(self.topics.name(), group, self.capacity);
+                let id = shared.rpc.lock().endpoint.server.add(
+                    self.topics.name(),
+                    group,
+                    self.capacity,
+                    self.repeats,
+                );
                 let worker = Worker { shared, id };
                 advertise(&worker.shared, driver, now).map(|()| worker)
             };
-            node.act(start).await.filter(|_| !node.inbox.is_closing()).ok_or(RpcError::Closed)?
+            let started = node.act(start).await.filter(|_| !node.inbox.is_closing());
+            let worker = started.ok_or(RpcError::Closed)??;
+            wait_until_known(&node, entry).await;
+            Ok(worker)
         })
     }
+}
+
+async fn wait_until_known(shared: &Shared, entry: Entry) {
+    let join_time = JOIN_TIME.saturating_sub(shared.rpc.clock.monotonic().since(Instant::START));
+    shared.rpc.wait_until(|state| state.discovery.is_joined, join_time).await;
+    let members = shared.inspect(|node| {
+        node.members().filter(|it| it.id != node.id()).map(|it| (it.id, it.address)).collect()
+    });
+    let members = members.await.unwrap_or_default();
+    shared.rpc.change(|state, now| state.endpoint.announcements.begin(entry, members, now));
+    shared.rpc.wait_until(|it| !it.endpoint.announcements.is_running(entry), Duration::MAX).await;
 }
 
 /// Writes the open workers into this member's row.
 fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), RpcError> {
     let mut state = shared.rpc.lock();
     let entries = state.endpoint.server.entries();
-    if entries.len() > SERVED_MAX {
+    state.endpoint.announcements.retain(&entries);
+    // A gateway bounds its transient groups itself.
+    if entries.iter().filter(|it| it.group.policy == QueuePolicy::Persistent).count() > SERVED_MAX {
         let text =
             format!("a member serves at most {SERVED_MAX} topics and queue groups: use a pattern");
         return Err(RpcError::Invalid(text));
@@ -166,7 +204,9 @@ impl Worker {
         std::future::poll_fn(|cx| self.poll(Some(cx.waker()))).await
     }
 
-    /// The next job, if one is queued.
+    /// The next job, if one is ready. From this call until the next one of [`next`](Self::next),
+    /// the worker makes all its queued jobs ready, so these count as begun. Jobs from before its
+    /// first read may be marked [`Job::again`].
     pub fn try_next(&mut self) -> Option<Job> {
         if let Poll::Ready(job) = self.poll(None) { job } else { None }
     }
@@ -183,14 +223,20 @@ impl Worker {
     fn poll(&self, waker: Option<&Waker>) -> Poll<Option<Job>> {
         let (mut state, now) = (self.shared.rpc.lock(), self.shared.rpc.clock.monotonic());
         if state.is_closed {
-            Poll::Ready(None)
-        } else if let Some(delivery) = state.endpoint.server.take(self.id, now) {
-            Poll::Ready(Some(Job::new(Arc::clone(&self.shared), delivery)))
-        } else if state.endpoint.server.is_open(self.id) {
-            state.workers.extend(waker.map(|waker| (self.id, waker.clone())));
-            Poll::Pending
-        } else {
-            Poll::Ready(None)
+            return Poll::Ready(None);
+        }
+        let server = &mut state.endpoint.server;
+        let delivery = server.take(self.id, waker.is_none(), now);
+        let needs_poll = std::mem::take(&mut server.needs_poll);
+        let is_pending = delivery.is_none() && server.may_get_jobs(self.id);
+        state.workers.extend(waker.filter(|_| is_pending).map(|waker| (self.id, waker.clone())));
+        drop(state);
+        if needs_poll {
+            self.shared.rpc.change(|_, _| ());
+        }
+        match is_pending {
+            true => Poll::Pending,
+            false => Poll::Ready(delivery.map(|it| Job::new(Arc::clone(&self.shared), it))),
         }
     }
 }
@@ -278,7 +324,7 @@ impl Job {
         self.end_with(Outcome::Failed(kept.unwrap_or_default().into()));
     }
 
-    /// Gives the job up, as if the worker had died. A request with retry goes to another worker.
+    /// Gives the job up, as if the worker had died. With retry or repeats, another worker gets it.
     pub fn abandon(self) {
         self.end_with(Outcome::Abandoned);
     }

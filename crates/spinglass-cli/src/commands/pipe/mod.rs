@@ -4,6 +4,7 @@
 mod dedup;
 mod feed;
 mod input;
+mod jobs;
 mod ordered;
 mod recv;
 mod send;

@@ -77,6 +77,10 @@ pub(crate) struct Recv {
     #[arg(long, value_name = "GROUP", help_heading = heading::SELECTION)]
     #[arg(conflicts_with_all = ["ordered", "buffered", "only", "latest", "rating"])]
     queue: Option<String>,
+    /// Give a job to another worker up to N times, if one that has begun it is lost
+    #[arg(long, value_name = "N", default_value_t, requires = "queue")]
+    #[arg(help_heading = heading::SELECTION)]
+    repeats: u32,
     #[command(flatten)]
     client: Client,
     #[command(flatten)]
@@ -96,7 +100,8 @@ impl Recv {
         };
         // It must not accept more messages than it will print.
         let capacity = if count.is_some() { 1 } else { CAPACITY_DEFAULT };
-        let offer = Offer { topic: topic.clone(), queue: queue.clone(), capacity };
+        let offer =
+            Offer { topic: topic.clone(), queue: queue.clone(), capacity, repeats: self.repeats };
         let start = |job| print_job(job, form, format).map(ready);
         Work { offer, jobs_left: count.unwrap_or(u64::MAX), client, join, format, start }
             .run()

@@ -15,13 +15,14 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::feed::{OVERLAP, RECONNECT_TIMEOUT};
 use super::input::Input;
 use super::subject::hint_if_nats_subject;
-use super::{ordered, separator};
+use super::{jobs, ordered, separator};
 use crate::error::Code;
 use crate::help::heading;
 use crate::join::{Join, check_region_conflict, meet};
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Ack, Client, Connected, Publisher};
 use crate::socket::protocol::AgentInfo;
+use crate::socket::requests::Jobs;
 use crate::socket::server::streams::{Kept, Publication};
 use crate::values::assignment;
 
@@ -71,6 +72,9 @@ pub(crate) struct Send {
     #[arg(long, conflicts_with_all = ["for_all", "header", "keep", "keep_latest"])]
     #[arg(help_heading = heading::DELIVERY)]
     ordered: bool,
+    /// Wait until queue groups have finished the messages; exit with 1 if any has failed or is lost
+    #[arg(long, conflicts_with = "ordered", help_heading = heading::DELIVERY)]
+    wait: bool,
     /// Wait for this many members, this one included, before sending; commands that go through the
     /// same agent count as members
     #[arg(long, default_value_t = 2, help_heading = heading::DELIVERY)]
@@ -135,6 +139,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         options,
         format,
         sent: Sent::default(),
+        jobs: Jobs::default(),
         input,
         agent: None,
         has_unconfirmed: false,
@@ -151,7 +156,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         let end = match reached {
             Connected::Agent(agent) => {
                 missing_since = None;
-                sending.via_agent(agent).await?
+                sending.via_agent_and_wait(agent).await?
             }
             Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
                 sleep(POLL_INTERVAL).await;
@@ -168,6 +173,9 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         !sending.has_unconfirmed,
         "the unconfirmed messages may be lost: send them again if they matter"
     );
+    if options.wait {
+        sending.jobs.check(sending.sent.messages)?;
+    }
     format.print(&sending.sent, |_| String::new())?;
     Ok(Verdict::Good)
 }
@@ -212,6 +220,8 @@ struct Sending<'a> {
     options: &'a Send,
     format: Format,
     sent: Sent,
+    /// With `--wait`, how the messages have ended in queue groups.
+    jobs: Jobs,
     input: Input,
     /// The agent that it has last gone through.
     agent: Option<AgentInfo>,
@@ -222,6 +232,20 @@ struct Sending<'a> {
 }
 
 impl Sending<'_> {
+    /// Sends through the agent and, with `--wait`, waits for the jobs.
+    async fn via_agent_and_wait(&mut self, agent: Publisher) -> Result<End> {
+        let Send { client, topic, wait, .. } = self.options;
+        if !wait {
+            return self.via_agent(agent).await;
+        }
+        let before = jobs::count(client, topic, false).await?;
+        let end = self.via_agent(agent).await?;
+        if end == End::InputEnded {
+            self.jobs.add_difference(before, jobs::count(client, topic, true).await?);
+        }
+        Ok(end)
+    }
+
     /// Sends through the agent, until the input ends or the agent is gone.
     async fn via_agent(&mut self, mut agent: Publisher) -> Result<End> {
         self.wait_for_members().await?;
@@ -385,6 +409,9 @@ impl Sending<'_> {
             );
         }
         has_met |= node.member_count() > 1 || *members <= 1 || self.sent_without_agent.is_empty();
+        if self.options.wait {
+            self.jobs.add_difference(Jobs::default(), group.wait_for_jobs().await?.into());
+        }
         node.close_within(CLOSE_TIMEOUT).await?;
         let remedy = match seeks_agent {
             true => "no agent runs on this machine, and no other member was found: start the agent",

@@ -41,7 +41,7 @@ pub(super) async fn first_answer(link: &mut Link) -> Result<Option<Answer>> {
         Some(Answer::Failure(failure)) => bail!(failure),
         Some(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => {
             let text =
-                "the agent's release has no requests or queue groups: upgrade and restart it";
+                "the agent's release has no requests, or no --repeats: upgrade and restart it";
             bail!(Code::Unsupported.with(text))
         }
         Some(Answer::Error(error)) => bail!(error),

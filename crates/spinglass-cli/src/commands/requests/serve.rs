@@ -54,6 +54,9 @@ pub(crate) struct Serve {
     /// Instead of answering requests, share the topic's published messages with this queue group
     #[arg(long, value_name = "GROUP")]
     queue: Option<String>,
+    /// Give a job to another worker up to N times, if one that has begun it is lost
+    #[arg(long, value_name = "N", default_value_t, requires = "queue")]
+    repeats: u32,
     /// The number of commands that run at a time
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = value_parser!(u16).range(1..=CAPACITY_MAX as i64))]
@@ -66,15 +69,19 @@ pub(crate) struct Serve {
 
 /// Serves until it is interrupted.
 pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
-    let Serve { topic, command, queue, concurrency, client, join } = options;
+    let Serve { topic, command, queue, repeats, concurrency, client, join } = options;
     let (program, arguments) = command.split_first().context("the command is missing")?;
     // A worker with a misspelt command would take its share of the jobs, and fail them all.
     ensure!(
         is_executable(program),
         Code::NotFound.with(format!("there is no executable program {program:?}"))
     );
-    let offer =
-        Offer { topic: topic.clone(), queue: queue.clone(), capacity: (*concurrency).into() };
+    let offer = Offer {
+        topic: topic.clone(),
+        queue: queue.clone(),
+        capacity: (*concurrency).into(),
+        repeats: *repeats,
+    };
     let start = |job: JobInfo| {
         let mut command = Command::new(program);
         command.args(arguments);

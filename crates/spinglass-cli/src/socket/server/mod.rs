@@ -214,6 +214,7 @@ async fn serve(
             request @ (Request::Lock(_)
             | Request::Call(_)
             | Request::Serve(_)
+            | Request::Jobs { .. }
             | Request::Watch { .. }
             | Request::WatchFrom(_)
             | Request::Snapshot { .. }
@@ -341,6 +342,7 @@ async fn answer(
         | Request::Lock(_)
         | Request::Call(_)
         | Request::Serve(_)
+        | Request::Jobs { .. }
         | Request::Watch { .. }
         | Request::WatchFrom(_)
         | Request::Snapshot { .. }

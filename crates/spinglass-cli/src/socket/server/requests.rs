@@ -48,10 +48,30 @@ async fn ask(agent: &Agent, call: Call) -> Result<Answer> {
     })
 }
 
+/// Answers with the counts of a topic's jobs, unless the client goes first.
+pub(super) async fn count_jobs(
+    agent: &Agent,
+    topic: &str,
+    waits: bool,
+    mut client: Client,
+) -> Result<()> {
+    tokio::select! {
+        counts = agent.job_counts(topic, waits) => match counts {
+            Ok(counts) => reply(&mut client, &Answer::Jobs(counts.into())).await,
+            Err(error) => fail(client, error.into()).await,
+        },
+        _ = client.read_u8() => Ok(()),
+    }
+}
+
 /// Passes jobs to a client until it is gone.
 pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Result<()> {
-    let Offer { topic, queue, capacity } = offer;
-    let worker = match agent.serve(&Caller::owner(), &topic, queue.as_deref(), capacity).await {
+    let Offer { topic, queue, capacity, repeats } = offer;
+    let start = async {
+        let worker = agent.worker(&Caller::owner(), &topic, queue.as_deref())?;
+        Ok::<_, Error>(worker.capacity(capacity).repeats(repeats).await?)
+    };
+    let worker = match start.await {
         Ok(worker) => worker,
         Err(error) => return fail(client, error.into()).await,
     };

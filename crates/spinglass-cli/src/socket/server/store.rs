@@ -104,6 +104,9 @@ impl Session {
         match request {
             Request::Call(call) => requests::call(&agent, call, client).await,
             Request::Serve(offer) => requests::serve(&agent, offer, client).await,
+            Request::Jobs { topic, waits } => {
+                requests::count_jobs(&agent, &topic, waits, client).await
+            }
             Request::Lock(options) => lock::serve(&agent, &options, client).await,
             Request::Read { ordered: topic } => ordered::send_events(&agent, &topic, client).await,
             Request::Write { ordered: topic } => ordered::publish(&agent, &topic, client).await,

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use spinglass::env;
 use spinglass::env::simulated::time;
-use spinglass::rpc::CAPACITY_DEFAULT;
 use spinglass_agent::Caller;
 
 use super::subscription_delay;
@@ -43,8 +42,10 @@ impl Jobs {
 
     async fn work(self: Rc<Self>, member: Rc<Member>) {
         let (agent, caller) = (member.agent(), Caller::owner());
-        let worker = agent.serve(&caller, TOPIC, Some("workers"), CAPACITY_DEFAULT).await;
-        let mut worker = worker.expect("an agent may serve");
+        let worker = agent.worker(&caller, TOPIC, Some("workers")).expect("an agent may serve");
+        // A job is in doubt if its worker is lost just as it begins, and then needs a repeat.
+        let repeats = if self.world.plan.is_calm() { 0 } else { 10 };
+        let Ok(mut worker) = worker.repeats(repeats).await else { return };
         self.idle.borrow_mut().insert(member.number, time());
         while let Some(job) = worker.next().await {
             self.idle.borrow_mut().remove(&member.number);

@@ -14,9 +14,11 @@ use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
 /// Responsive workers among which one call chooses.
-const CANDIDATES_MAX: usize = 64;
+pub(super) const CANDIDATES_MAX: usize = 64;
 /// The silence after which an accepted request with retry goes to another worker.
 const RETRY_SILENCE: Duration = Duration::from_millis(300);
+/// The same for a begun job of a group that allows repeats. Nobody waits for it with a timeout.
+const REPEAT_SILENCE: Duration = Duration::from_secs(2);
 /// The longest pause between two checks of waiting calls.
 const RECHECK: Duration = Duration::from_millis(50);
 
@@ -43,7 +45,8 @@ impl Client {
             });
             for (entry, advert) in workers {
                 let member = advert.member.id;
-                let connect = || Peer::connect(Arc::clone(advert), &mut self.rng, now);
+                let connect =
+                    || Peer::connect(Arc::clone(advert), self.instance, &mut self.rng, now);
                 let peer = self.peers.entry(member).or_insert_with(connect);
                 (peer.used, peer.advert) = (now, Arc::clone(advert));
                 let is_silent = peer.is_silent();
@@ -95,7 +98,7 @@ impl Client {
                     lane.staffed = cx.now;
                 }
                 let may_fail = match call.deadline {
-                    Some(_) => self.is_complete && !(call.work.again && call.retries),
+                    Some(_) => self.is_complete && !(call.work.again && call.repeats > 0),
                     None => {
                         let wait = self.directory.vacancy_max(call.work.group, self.round_trip);
                         cx.now > lane.staffed && cx.now >= lane.staffed + wait
@@ -117,7 +120,7 @@ impl Client {
         (!self.lanes.is_empty()).then_some(due)
     }
 
-    fn send(&mut self, id: CallId, member: MemberId, entry: Entry, now: Instant) {
+    pub(super) fn send(&mut self, id: CallId, member: MemberId, entry: Entry, now: Instant) {
         self.detach(id, now);
         self.extend(id);
         let (Some(call), Some(peer)) = (self.calls.get_mut(&id), self.peers.get_mut(&member))
@@ -126,9 +129,11 @@ impl Client {
         };
         self.last_attempt += 1;
         let (number, slot) = (self.last_attempt, peer.slots.entry(entry).or_default());
-        (slot.open, slot.last_attempt) = (slot.open + 1, number);
+        (slot.open, slot.last_attempt, slot.is_idle) = (slot.open + 1, number, false);
+        let may_run = !(peer.uses_permits && call.work.group.needs_claims());
         call.place = Place::Sent(member, number);
-        peer.attempts.insert(number, Attempt { call: id, entry, is_accepted: false });
+        peer.attempts
+            .insert(number, Attempt { call: id, entry, is_accepted: false, may_run, since: now });
         let timeout_ms = call.deadline.map_or(0, |it| it.since(now).as_millis() as u64 + 1);
         peer.channel.send(number, Body::Job(call.work.clone(), timeout_ms), now);
     }
@@ -136,11 +141,17 @@ impl Client {
     /// Takes the calls that may move from a silent member, if another worker responds.
     pub(super) fn fail_over(&mut self, member: MemberId, cx: &Cx<'_>) {
         let Some(peer) = self.peers.get(&member) else { return };
-        let may_retry = peer.channel.silence() >= RETRY_SILENCE;
-        let may_move = |it: &&Attempt| !it.is_accepted || may_retry && self.calls[&it.call].retries;
-        let movable: Vec<_> = peer.attempts.values().filter(may_move).map(|it| it.call).collect();
-        for id in movable {
-            if let Choice::Worker(..) | Choice::Busy(_) = self.choose(id, cx) {
+        let silence = peer.channel.silence();
+        for attempt in peer.attempts.values().copied().collect::<Vec<_>>() {
+            let (id, call) = (attempt.call, &self.calls[&attempt.call]);
+            let is_begun = attempt.is_accepted && attempt.may_run;
+            let is_repeat = is_begun && call.work.group.needs_claims();
+            let may_move = match is_repeat {
+                true => call.losses < call.repeats && silence >= REPEAT_SILENCE,
+                false => !is_begun || call.repeats > 0 && silence >= RETRY_SILENCE,
+            };
+            if may_move && let Choice::Worker(..) | Choice::Busy(_) = self.choose(id, cx) {
+                self.calls.entry(id).and_modify(|call| call.losses += u32::from(is_repeat));
                 self.enqueue(id, cx.now);
                 self.stats.failovers += 1;
             }

@@ -4,8 +4,10 @@
 //! Invariant: once an attempt may have run, all later ones are marked `again`, and no error says
 //! that the call has not run.
 
+mod balance;
 mod dispatch;
 mod peer;
+mod permits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +15,8 @@ use std::time::Duration;
 
 use spinglass_core::{Draft, Instant, MemberId, Prng};
 
-use self::peer::Peer;
+use self::peer::{Attempt, Peer};
+use super::completion::Tally;
 use super::directory::{Directory, Entry, GroupId, QueuePolicy};
 use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
@@ -32,8 +35,8 @@ const BUSY_PAUSE: Duration = Duration::from_millis(2);
 const BUSY_DOUBLINGS_MAX: u32 = 4;
 /// How long a worker that has withdrawn is not asked again.
 const ABSENCE: Duration = Duration::from_millis(250);
-/// Workers that may end with one call in hand. The call itself may be what ends them.
-const LOSSES_MAX: u32 = 4;
+/// Further attempts of a request whose workers end. The call itself may be what ends them.
+const RETRIES: u32 = 3;
 /// Round trips that are added to the default timeout: two to find the worker, one to connect, one
 /// for the job, and one for a retransmission.
 const DEFAULT_ROUND_TRIPS: u32 = 5;
@@ -65,7 +68,8 @@ struct Call {
     /// A published message has none.
     deadline: Option<Instant>,
     default_since: Option<Instant>,
-    retries: bool,
+    /// How often it goes to another worker after one that has begun it is lost.
+    repeats: u32,
     target: Option<MemberId>,
     place: Place,
     losses: u32,
@@ -100,7 +104,12 @@ pub(super) struct Client {
     lanes: BTreeMap<LaneKey, Lane>,
     backlogs: BTreeMap<GroupId, Backlog>,
     peers: BTreeMap<MemberId, Peer>,
-    last_call: CallId,
+    /// Distinguishes this run from the member's others. It is above all numbers of attempts.
+    instance: u64,
+    is_detached: bool,
+    balance_at: Option<Instant>,
+    pub(super) tally: Tally,
+    pub(super) last_call: CallId,
     last_attempt: u64,
     /// The results of calls. The host empties this.
     pub(super) finished: Vec<(CallId, Result<Reply, RpcError>)>,
@@ -122,6 +131,10 @@ impl Client {
             peers: BTreeMap::new(),
             // Ids differ between runs, and fit the numbers of JSON.
             last_call: rng.below(1 << 52),
+            instance: rng.next_u64() | 1 << 62,
+            is_detached: false,
+            balance_at: None,
+            tally: Tally::default(),
             last_attempt: 0,
             finished: Vec::new(),
             stats: RpcStats::default(),
@@ -181,6 +194,9 @@ impl Client {
         let is_full = self.full(group).is_some();
         self.stats.queued += 1;
         self.stats.queued_lost += u64::from(is_full);
+        if is_full {
+            self.tally.count(topic, group, Err(&RpcError::Overloaded));
+        }
         (!is_full).then(|| self.add(topic, group, content, None, now))
     }
 
@@ -192,6 +208,12 @@ impl Client {
         };
         let published = self.calls.values().filter(|it| it.deadline.is_none());
         published.filter(is_unaccepted).map(|it| it.work.content.bytes().max(1)).sum()
+    }
+
+    /// Whether a message on this topic, up to the call `last`, is open in a queue group.
+    pub(super) fn has_open_jobs(&self, topic: &str, last: CallId) -> bool {
+        let mut works = self.calls.range(..=last).map(|(_, call)| &call.work);
+        works.any(|it| it.group.needs_claims() && *it.topic == *topic)
     }
 
     fn add(
@@ -208,11 +230,12 @@ impl Client {
             self.backlogs.entry(group).or_insert(Backlog { calls: 0, bytes: 0, progressed: now });
         (backlog.calls, backlog.bytes) = (backlog.calls + 1, backlog.bytes + content.bytes());
         self.deadlines.extend(terms.map(|it| (it.deadline, id)));
+        let retries = terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient;
         let call = Call {
             work: Work { id, topic: Arc::clone(topic), group, again: false, content },
             deadline: terms.map(|it| it.deadline),
             default_since: terms.and_then(|it| it.default_since),
-            retries: terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient,
+            repeats: if retries { RETRIES } else { 0 },
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
             losses: 0,
@@ -260,8 +283,9 @@ impl Client {
             }
             Place::Sent(member, number) => {
                 let peer = self.peers.get_mut(&member)?;
-                if peer.end_attempt(number)?.is_accepted || !peer.channel.withdraw(number) {
-                    call.work.again = true;
+                let attempt = peer.end_attempt(number)?;
+                if attempt.is_accepted || !peer.channel.withdraw(number) {
+                    call.work.again |= attempt.may_run;
                     peer.channel.send(number, Body::Cancel, now);
                 }
             }
@@ -287,6 +311,7 @@ impl Client {
         } else if !matches!(result, Ok(_) | Err(RpcError::Failed { .. })) {
             self.stats.queued_lost += 1;
         }
+        self.tally.count(&work.topic, work.group, result.as_ref());
         self.finished.push((id, result));
     }
 
@@ -307,12 +332,14 @@ impl Client {
     }
 
     fn on_message(&mut self, member: MemberId, message: Message, now: Instant) -> Option<()> {
+        self.on_permit_message(member, &message, now);
         let peer = self.peers.get_mut(&member)?;
         let attempt = peer.attempts.get_mut(&message.attempt)?;
         let slot = peer.slots.get_mut(&attempt.entry)?;
         match message.body {
             Body::Accepted(capacity) => {
                 (attempt.is_accepted, slot.capacity, slot.refusals) = (true, capacity, 0);
+                attempt.since = now;
             }
             Body::Ended(Outcome::Busy) => {
                 let pause = BUSY_PAUSE * (1 << slot.refusals);
@@ -325,7 +352,8 @@ impl Client {
             _ => (),
         }
         let Body::Ended(outcome) = message.body else { return None };
-        let (id, worker) = (peer.end_attempt(message.attempt)?.call, peer.advert.member.clone());
+        let attempt = peer.end_attempt(message.attempt)?;
+        let (id, worker) = (attempt.call, peer.advert.member.clone());
         match outcome {
             Outcome::Reply(Draft { headers, payload }) => {
                 self.finish(id, Ok(Reply { worker, headers, payload }), now);
@@ -337,17 +365,18 @@ impl Client {
                 let right = format!("publish {}", self.calls.get(&id)?.work.topic);
                 self.finish(id, Err(RpcError::Denied(right)), now);
             }
-            Outcome::Abandoned => self.on_worker_lost(id, true, now),
+            Outcome::Abandoned => self.on_worker_lost(attempt, now),
             Outcome::Busy | Outcome::NotServing => self.enqueue(id, now),
         }
         Some(())
     }
 
-    fn on_worker_lost(&mut self, id: CallId, was_accepted: bool, now: Instant) {
+    fn on_worker_lost(&mut self, attempt: Attempt, now: Instant) {
+        let (id, is_begun) = (attempt.call, attempt.is_accepted && attempt.may_run);
         let Some(call) = self.calls.get_mut(&id) else { return };
-        call.work.again |= was_accepted;
-        call.losses += 1;
-        if (call.retries || !was_accepted) && call.losses < LOSSES_MAX {
+        call.work.again |= is_begun;
+        call.losses += u32::from(attempt.may_run);
+        if call.losses <= if is_begun { call.repeats } else { call.repeats.max(RETRIES) } {
             self.stats.failovers += 1;
             self.enqueue(id, now);
         } else {
@@ -357,7 +386,7 @@ impl Client {
 
     fn disconnect(&mut self, member: MemberId, now: Instant) {
         let attempts = self.peers.get(&member).map(|it| it.attempts.clone()).unwrap_or_default();
-        attempts.values().for_each(|it| self.on_worker_lost(it.call, it.is_accepted, now));
+        attempts.values().for_each(|it| self.on_worker_lost(*it, now));
         self.peers.remove(&member);
     }
 
@@ -367,13 +396,18 @@ impl Client {
             if self.extend(id).is_some() {
                 continue;
             }
-            let is_busy =
-                matches!(self.calls[&id].place, Place::Waiting(key) if self.lanes[&key].is_busy);
-            self.finish(id, Err(if is_busy { RpcError::Busy } else { RpcError::Timeout }), now);
+            let Call { place, ref work, .. } = self.calls[&id];
+            let error = match place {
+                Place::Waiting(key) if self.lanes[&key].is_busy => RpcError::Busy,
+                Place::Waiting((Err(_), _)) if !work.again => RpcError::NoResponders,
+                _ => RpcError::Timeout,
+            };
+            self.finish(id, Err(error), now);
         }
         self.peers.retain(|_, it| !it.attempts.is_empty() || now < it.used + IDLE_MAX);
         let recheck = self.dispatch(cx);
-        let (mut due, mut silent) = (recheck, Vec::new());
+        self.balance(cx);
+        let (mut due, mut silent) = (recheck.into_iter().chain(self.balance_at).min(), Vec::new());
         for (member, peer) in &mut self.peers {
             let before = peer.channel.silence();
             due = due.into_iter().chain(peer.poll(&mut self.rng, cx)).min();

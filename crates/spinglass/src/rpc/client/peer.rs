@@ -31,6 +31,9 @@ pub(super) struct Slot {
     /// The row that announces the entry is outdated, until this time at least.
     pub(super) absent_until: Instant,
     pub(super) last_attempt: u64,
+    /// Until when the member owes a report of an idle worker, and whether that has just come.
+    pub(super) watched_until: Instant,
+    pub(super) is_idle: bool,
 }
 
 impl Slot {
@@ -44,6 +47,10 @@ pub(super) struct Attempt {
     pub(super) call: CallId,
     pub(super) entry: Entry,
     pub(super) is_accepted: bool,
+    /// Whether the worker has a permit to begin it, or needs none.
+    pub(super) may_run: bool,
+    /// When it was sent, or else accepted.
+    pub(super) since: Instant,
 }
 
 #[derive(Debug)]
@@ -52,6 +59,9 @@ pub(super) struct Peer {
     pub(super) channel: Channel,
     pub(super) connection: u64,
     pub(super) token: u64,
+    instance: u64,
+    /// Whether the member has agreed to ask for permits.
+    pub(super) uses_permits: bool,
     pub(super) attempts: BTreeMap<u64, Attempt>,
     pub(super) slots: BTreeMap<Entry, Slot>,
     pub(super) heard: Instant,
@@ -62,15 +72,22 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    pub(super) fn connect(advert: Arc<Advert>, rng: &mut Prng, now: Instant) -> Self {
+    pub(super) fn connect(
+        advert: Arc<Advert>,
+        instance: u64,
+        rng: &mut Prng,
+        now: Instant,
+    ) -> Self {
         let (mut channel, connection) = (Channel::new(now), rng.next_u64());
-        channel.send(0, Body::Ping, now);
+        channel.send(instance, Body::Ping, now);
         let (attempts, slots) = (BTreeMap::new(), BTreeMap::new());
         Self {
             advert,
             channel,
             connection,
             token: 0,
+            instance,
+            uses_permits: false,
             attempts,
             slots,
             heard: now,
@@ -98,6 +115,14 @@ impl Peer {
         Some(attempt)
     }
 
+    /// Lets the member begin all jobs without asking.
+    pub(super) fn detach(&mut self, now: Instant) {
+        if std::mem::take(&mut self.uses_permits) {
+            self.attempts.values_mut().for_each(|attempt| attempt.may_run = true);
+            self.channel.send(0, Body::Detach, now);
+        }
+    }
+
     fn ping_at(&self) -> Option<Instant> {
         (!self.attempts.is_empty() && self.channel.is_flushed()).then(|| self.heard + PING_INTERVAL)
     }
@@ -107,7 +132,7 @@ impl Peer {
             self.used = cx.now;
         } else if self.token != 0 && self.channel.silence() >= STALE_SILENCE {
             // Cancelled jobs must not arrive when a partition heals.
-            let new = Self::connect(Arc::clone(&self.advert), rng, cx.now);
+            let new = Self::connect(Arc::clone(&self.advert), self.instance, rng, cx.now);
             *self = Self { used: self.used, was_silent: true, ..new };
         }
         if self.ping_at().is_some_and(|at| at <= cx.now) {

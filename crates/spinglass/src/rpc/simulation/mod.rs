@@ -10,6 +10,7 @@ const RETRY: Option<(u64, bool)> = Some((2000, true));
 
 fn chaos(seed: u64) -> (usize, usize) {
     let mut world = World::new(seed, &[0, 1, 3, 64]);
+    (world.repeats, world.are_others_gone) = (seed as u32 % 3, seed % 4 == 3);
     (world.delay, world.jitter_us) = (ms(200 >> world.rng.below(9)), 30_000 >> world.rng.below(12));
     (world.replay_ppm, world.blocked_ppm) = (50_000, 500_000 >> world.rng.below(12));
     for _ in 0..100 {
@@ -190,4 +191,113 @@ fn a_queue_group_outlasts_its_last_worker_by_a_minute() {
         world.run(ms(1000));
         assert_eq!(world.check(), (lost, 0));
     }
+}
+
+/// Workers that do one job at a time.
+fn sequential(seed: u64, capacities: &[usize], job_ms: u64, repeats: u32) -> World {
+    let mut world = World::new(seed, capacities);
+    world.repeats = repeats;
+    for at in 0..capacities.len() {
+        (world.members[at].concurrency, world.members[at].job_time) = (1, ms(job_ms));
+        world.set_serving(at, true);
+    }
+    world
+}
+
+#[test]
+fn a_lost_worker_costs_only_the_job_that_it_has_begun_and_with_repeats_none() {
+    let long = Some((60_000, false));
+    for (request, repeats, expected) in [(None, 0, (1, 0)), (None, 1, (0, 1)), (long, 0, (1, 0))] {
+        for is_killed in [false, true] {
+            let mut world = sequential(1, &[0, 256, 256], 200, repeats);
+            (0..100).for_each(|_| _ = world.call(0, 10, request));
+            world.run(ms(1_100));
+            world.members[1].side = 1;
+            if is_killed {
+                world.restart(1);
+            }
+            world.run(ms(50_000));
+            assert_eq!(world.check(), expected, "{request:?}, {repeats} repeats");
+            assert!(world.calls.values().all(|it| it.runs.first() == Some(&false)));
+        }
+    }
+}
+
+#[test]
+fn a_job_that_kills_its_workers_is_given_up_after_its_repeats() {
+    let mut world = sequential(1, &[0, 256], 10_000, 2);
+    let id = world.call(0, 1, None);
+    for _ in 0..5 {
+        world.run(ms(1_000));
+        world.restart(1);
+    }
+    assert_eq!(world.calls[&id].runs, [false, true, true]);
+    assert_eq!(world.calls[&id].result, Some(Err(RpcError::WorkerLost)));
+}
+
+#[test]
+fn an_idle_worker_takes_the_jobs_of_a_stuck_one_also_if_it_joins_later() {
+    for request in [None, Some((60_000, false))] {
+        let mut world = sequential(1, &[0, 0, 256, 256], 10, 0);
+        world.members[2].job_time = ms(30_000);
+        world.set_serving(3, false);
+        (0..2).for_each(|at| world.learn(at));
+        // Another sender's job, so that the worker looks idle to the first one.
+        world.call(1, 1, request);
+        world.run(ms(100));
+        (0..40).for_each(|_| _ = world.call(0, 1, request));
+        world.run(ms(500));
+        world.set_serving(3, true);
+        world.learn(0);
+        world.run(ms(800));
+        assert_eq!(world.members[3].jobs, 40, "{request:?}");
+        for done in 41..50 {
+            world.call(0, 1, request);
+            world.run(ms(100));
+            assert_eq!(world.members[3].jobs, done, "{request:?}");
+        }
+    }
+}
+
+#[test]
+fn a_distant_worker_does_not_wait_a_round_trip_for_each_short_job() {
+    let mut world = sequential(1, &[0, 256], 2, 0);
+    world.delay = ms(50);
+    (0..2_000).for_each(|_| _ = world.call(0, 10, None));
+    world.run(ms(6_000));
+    assert_eq!(world.check(), (0, 0));
+}
+
+#[test]
+fn the_accepted_jobs_of_a_sender_that_seems_gone_run_once() {
+    let mut world = sequential(1, &[0, 256], 100, 0);
+    world.are_others_gone = true;
+    (0..20).for_each(|_| _ = world.call(0, 10, None));
+    world.run(ms(50));
+    world.members[0].side = 1;
+    world.run(ms(20_000));
+    assert_eq!(world.members[1].jobs, 20);
+    world.members[0].side = 0;
+    world.run(ms(20_000));
+    assert_eq!(world.check().1, 0);
+}
+
+#[test]
+fn with_repeats_all_of_100_000_jobs_are_done_while_workers_die_stop_and_join() {
+    let mut world = sequential(1, &[0, 256, 256, 256, 256], 1, 10);
+    for _ in 0..200 {
+        (0..500).for_each(|_| _ = world.call(0, 10, None));
+        world.run(ms(50));
+        let at = 1 + world.rng.index(4);
+        match world.rng.below(8) {
+            0 | 1 => world.restart(at),
+            2 => world.set_serving(at, at == 1),
+            3 => world.members[at].paused_until = world.now + ms(3_000),
+            _ => world.learn(0),
+        }
+        world.run(ms(500));
+    }
+    world.run(ms(60_000));
+    let (failed, repeated) = world.check();
+    assert!(failed == 0 && repeated > 0, "{failed} failed, {repeated} repeated");
 }

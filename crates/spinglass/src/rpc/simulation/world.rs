@@ -45,6 +45,7 @@ pub(super) struct Member {
 pub(super) struct Call {
     sender: usize,
     payload: Bytes,
+    is_request: bool,
     /// The mark `again` of each run.
     pub(super) runs: Vec<bool>,
     pub(super) result: Option<Result<(), RpcError>>,
@@ -64,6 +65,10 @@ pub(super) struct World {
     pub(super) blocked_ppm: u32,
     flying: BTreeMap<(Instant, u64), (usize, usize, Bytes)>,
     pub(super) packets: u64,
+    /// The repeats that new workers allow.
+    pub(super) repeats: u32,
+    /// Whether the failure detector has removed a silent member.
+    pub(super) are_others_gone: bool,
 }
 
 impl World {
@@ -94,6 +99,8 @@ impl World {
             blocked_ppm: 0,
             flying: BTreeMap::new(),
             packets: 0,
+            repeats: 0,
+            are_others_gone: false,
         };
         (0..capacities.len()).for_each(|at| world.restart(at));
         (0..capacities.len()).for_each(|at| world.learn(at));
@@ -115,7 +122,10 @@ impl World {
             &mut self.members[at];
         workers.drain(..).for_each(|id| server.remove(id, self.now));
         if serves && *capacity > 0 {
-            workers.extend([GroupId::RESPONDERS, QUEUE].map(|it| server.add("a/+", it, *capacity)));
+            workers.extend(
+                [GroupId::RESPONDERS, QUEUE]
+                    .map(|it| server.add("a/+", it, *capacity, self.repeats)),
+            );
         }
         *due = Some(self.now);
     }
@@ -153,7 +163,10 @@ impl World {
             None => client.publish(topic, QUEUE, payload.clone().into(), now).unwrap(),
         };
         self.members[sender].due = Some(now);
-        self.calls.insert(id, Call { sender, payload, runs: Vec::new(), result: None });
+        self.calls.insert(
+            id,
+            Call { sender, payload, is_request: request.is_some(), runs: Vec::new(), result: None },
+        );
         id
     }
 
@@ -189,6 +202,7 @@ impl World {
             now,
             packet_bytes: PACKET_BYTES,
             allows: &|_, _| true,
+            is_member: &|_| !self.are_others_gone,
             rtt: &|_| None,
             room: &|_, in_flight| if is_blocked { 0 } else { ROOM_BYTES.saturating_sub(in_flight) },
             is_blocked: false,
@@ -202,18 +216,21 @@ impl World {
             server.finish(job.ticket, Outcome::Reply(job.work.content), now);
         }
         while member.running.len() < member.concurrency
-            && let Some(job) = member.workers.iter().find_map(|id| server.take(*id, now))
+            && let Some(job) = member.workers.iter().find_map(|id| server.take(*id, false, now))
         {
             self.calls.get_mut(&job.work.id).unwrap().runs.push(job.work.again);
             member.running.push((now + member.job_time, job));
             member.jobs += 1;
         }
+        server.woken.clear();
         let due = member.endpoint.poll(&mut cx);
+        let due = if member.endpoint.server.woken.is_empty() { due } else { Some(now) };
         member.due = member.running.iter().map(|(end, _)| *end).chain(due).min();
         for (id, result) in member.endpoint.client.finished.drain(..) {
             let call = self.calls.get_mut(&id).unwrap();
-            let result =
-                result.map(|reply| assert!(reply.payload == call.payload, "a wrong reply"));
+            let result = result.map(|reply| {
+                assert!(reply.payload == call.payload || !call.is_request, "a wrong reply");
+            });
             assert_eq!(call.result.replace(result), None, "a second result");
         }
         for ((_, address), packet) in cx.out {

@@ -1,13 +1,16 @@
 //! The workers' side: it accepts jobs, queues them, and returns their outcomes.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+mod permits;
+mod worker;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::rules::Action;
-use spinglass_core::{Instant, MemberId, Pattern, Prng};
+use spinglass_core::{Draft, Instant, MemberId, Prng};
 
+use self::worker::{Permit, Queued, Worker};
 use super::TIMEOUT_MAX;
 use super::channel::Channel;
 use super::directory::{Entry, GroupId};
@@ -21,8 +24,6 @@ const MEMBER_CONNECTIONS_MAX: usize = 4;
 const IDLE_MAX: Duration = Duration::from_secs(40);
 /// Retransmissions pause after this silence, since a client that waits sends pings.
 const QUIET_AFTER: Duration = Duration::from_secs(1);
-/// A refused sender keeps its turn for this long. It asks again sooner, if it still has jobs.
-const PLACE_KEPT: Duration = Duration::from_millis(100);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 /// Queued bytes of a worker, or unsent ones of a connection, from which jobs are refused.
 const BUSY_BYTES: usize = 32 << 20;
@@ -39,6 +40,18 @@ struct Connection {
     token: u64,
     address: SocketAddr,
     heard: Instant,
+    round_trip: Duration,
+    /// Distinguishes the runs of a client that grants permits; `None` for any other.
+    instance: Option<u64>,
+    /// Its jobs without a permit, while it is silent.
+    parked: Vec<Queued>,
+}
+
+impl Connection {
+    fn bytes(&self) -> usize {
+        let parked = self.parked.iter().map(|it| it.delivery.work.content.bytes());
+        self.channel.bytes() + parked.sum::<usize>()
+    }
 }
 
 /// Where the outcome of a job goes.
@@ -47,6 +60,8 @@ pub(super) struct Ticket {
     connection: ConnectionId,
     attempt: u64,
     worker: WorkerId,
+    /// The job's id, if it runs although its sender is gone.
+    adopted: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -58,58 +73,22 @@ pub(super) struct Delivery {
 }
 
 #[derive(Debug)]
-struct Worker {
-    topics: Arc<str>,
-    pattern: Option<Pattern>,
-    group: GroupId,
-    capacity: usize,
-    is_open: bool,
-    queue: VecDeque<Delivery>,
-    queued_bytes: usize,
-    running: usize,
-    /// The number of its last job, so that equally busy workers take turns.
-    last_job: u64,
-    /// Senders that were refused, in order, and when they last asked. Each is owed a place.
-    refused: VecDeque<(MemberId, Instant)>,
-}
-
-impl Worker {
-    fn serves(&self, work: &Work) -> bool {
-        let matches = |pattern: &Pattern| pattern.matches(&work.topic);
-        self.is_open
-            && self.group == work.group
-            && (self.topics == work.topic || self.pattern.as_ref().is_some_and(matches))
-    }
-
-    fn load(&self) -> usize {
-        self.queue.len() + self.running
-    }
-
-    /// Whether a place is left for a sender after those that were refused before it.
-    fn has_room(&mut self, sender: MemberId, now: Instant) -> bool {
-        self.refused.retain(|(_, at)| now < *at + PLACE_KEPT);
-        let ahead = self.refused.iter().take_while(|(it, _)| *it != sender).count();
-        self.load() + ahead < self.capacity && self.queued_bytes < BUSY_BYTES
-    }
-
-    fn refuse(&mut self, sender: MemberId, now: Instant) {
-        match self.refused.iter_mut().find(|(it, _)| *it == sender) {
-            Some((_, at)) => *at = now,
-            None => self.refused.push_back((sender, now)),
-        }
-    }
-
-    fn remove(&mut self, at: usize) -> Option<Delivery> {
-        self.queue.remove(at).inspect(|it| self.queued_bytes -= it.work.content.bytes())
-    }
-}
-
-#[derive(Debug)]
 pub(super) struct Server {
     connections: BTreeMap<ConnectionId, Connection>,
     /// Connections that may have something to send.
     active: BTreeSet<ConnectionId>,
     workers: BTreeMap<WorkerId, Worker>,
+    /// Workers that may have queued jobs.
+    loaded: BTreeSet<WorkerId>,
+    /// The clients that wait for a worker behind an entry to be idle.
+    watchers: BTreeMap<Entry, BTreeSet<ConnectionId>>,
+    /// The senders and ids of adopted jobs that are done.
+    adopted: BTreeSet<(MemberId, u64)>,
+    has_adopted: bool,
+    /// When a member with workers last went out of sight. The host sets it.
+    pub(super) worker_vanished_at: Option<Instant>,
+    /// Whether the host has to poll after [`Self::take`]. It clears this.
+    pub(super) needs_poll: bool,
     /// Workers that have got a job. The host empties this.
     pub(super) woken: BTreeSet<WorkerId>,
     pub(super) accepted: u64,
@@ -123,6 +102,12 @@ impl Server {
             connections: BTreeMap::new(),
             active: BTreeSet::new(),
             workers: BTreeMap::new(),
+            loaded: BTreeSet::new(),
+            watchers: BTreeMap::new(),
+            adopted: BTreeSet::new(),
+            has_adopted: false,
+            worker_vanished_at: None,
+            needs_poll: false,
             woken: BTreeSet::new(),
             accepted: 0,
             sweep_at: Instant::START,
@@ -130,19 +115,14 @@ impl Server {
         }
     }
 
-    pub(super) fn add(&mut self, topics: &str, group: GroupId, capacity: usize) -> WorkerId {
-        let worker = Worker {
-            topics: topics.into(),
-            pattern: Pattern::new(topics).ok().filter(|_| Pattern::has_wildcards(topics)),
-            group,
-            capacity,
-            is_open: true,
-            queue: VecDeque::new(),
-            queued_bytes: 0,
-            running: 0,
-            last_job: 0,
-            refused: VecDeque::new(),
-        };
+    pub(super) fn add(
+        &mut self,
+        topics: &str,
+        group: GroupId,
+        capacity: usize,
+        repeats: u32,
+    ) -> WorkerId {
+        let worker = Worker::new(topics, group, capacity, repeats);
         let id = self.rng.next_u64();
         self.workers.insert(id, worker);
         id
@@ -154,11 +134,11 @@ impl Server {
 
     pub(super) fn entries(&self) -> BTreeSet<Entry> {
         let open = self.workers.values().filter(|it| it.is_open);
-        open.map(|it| Entry::new(&it.topics, it.group)).collect()
+        open.map(|it| it.entry).collect()
     }
 
-    pub(super) fn is_open(&self, id: WorkerId) -> bool {
-        self.workers.get(&id).is_some_and(|it| it.is_open)
+    pub(super) fn may_get_jobs(&self, id: WorkerId) -> bool {
+        self.workers.get(&id).is_some_and(|it| it.is_open || !it.queue.is_empty())
     }
 
     /// Refuses further jobs for a worker.
@@ -170,8 +150,9 @@ impl Server {
     /// Also returns its queued jobs to their senders.
     pub(super) fn return_jobs(&mut self, id: WorkerId, now: Instant) {
         self.close(id);
-        while let Some(delivery) = self.take(id, now) {
-            self.finish(delivery.ticket, Outcome::NotServing, now);
+        while let Some(job) = self.workers.get_mut(&id).and_then(|it| it.remove(0)) {
+            let Ticket { connection, attempt, .. } = job.delivery.ticket;
+            self.send(connection, attempt, Body::Ended(Outcome::NotServing), now);
         }
     }
 
@@ -180,17 +161,27 @@ impl Server {
         self.workers.remove(&id);
     }
 
-    /// Starts a worker's next job whose sender still waits.
-    pub(super) fn take(&mut self, id: WorkerId, now: Instant) -> Option<Delivery> {
+    /// Begins a worker's next job. `is_polled` says that its program will not wait for one.
+    pub(super) fn take(&mut self, id: WorkerId, is_polled: bool, now: Instant) -> Option<Delivery> {
+        if is_polled && !self.workers.get(&id)?.was_read {
+            self.assume_permits(id, now);
+        }
         let worker = self.workers.get_mut(&id)?;
-        let mut queued = std::iter::from_fn(|| worker.remove(0));
-        let delivery = queued.find(|it| it.deadline.is_none_or(|deadline| now < deadline))?;
-        worker.running += 1;
-        Some(delivery)
+        let (was_waiting, delivery) = (worker.is_waiting, worker.take(now));
+        (worker.is_polled, worker.was_read) = (is_polled, true);
+        let has_waiting_jobs = self.loaded.len() > usize::from(self.loaded.contains(&id))
+            || !worker.queue.is_empty()
+            || !self.watchers.is_empty();
+        self.needs_poll |= has_waiting_jobs && (delivery.is_some() || !was_waiting);
+        delivery
     }
 
     pub(super) fn finish(&mut self, ticket: Ticket, outcome: Outcome, now: Instant) {
-        self.workers.entry(ticket.worker).and_modify(|it| it.running -= 1);
+        if let Some(worker) = self.workers.get_mut(&ticket.worker) {
+            self.woken.extend((worker.running == worker.capacity).then_some(ticket.worker));
+            worker.running -= 1;
+        }
+        self.remember_adopted(ticket, &outcome);
         self.send(ticket.connection, ticket.attempt, Body::Ended(outcome), now);
     }
 
@@ -218,12 +209,14 @@ impl Server {
             return cx.out.push((from, reset));
         };
         (connection.address, connection.heard) = (from.1, cx.now);
+        connection.round_trip = (cx.rtt)(from.0).map(|it| it.smoothed()).unwrap_or_default();
         self.active.insert(id);
         let Ok(messages) = connection.channel.receive(packet, cx.now) else {
             self.connections.remove(&id);
             return;
         };
         let is_backed_up = connection.channel.bytes() >= BUSY_BYTES;
+        self.unpark(id, cx.now);
         for Message { attempt, body } in messages {
             match body {
                 Body::Job(..) if is_backed_up => {
@@ -234,7 +227,19 @@ impl Server {
                     self.send(id, attempt, answer, cx.now);
                 }
                 Body::Cancel => self.cancel(id, attempt),
-                Body::Ping | Body::Accepted(_) | Body::Ended(_) => (),
+                Body::Ping if attempt > 0 => {
+                    self.connections.entry(id).and_modify(|it| it.instance = Some(attempt));
+                    self.send(id, attempt, Body::Ping, cx.now);
+                }
+                Body::Grant => {
+                    let found = self.find(|it| (it.connection, it.attempt) == (id, attempt));
+                    found.into_iter().for_each(|(worker, at)| worker.grant(at, cx.now));
+                }
+                Body::Detach => self.detach(id),
+                Body::Watch(entry) if self.workers.values().any(|it| it.entry == entry) => {
+                    self.watchers.entry(entry).or_default().insert(id);
+                }
+                _ => (),
             }
         }
     }
@@ -248,7 +253,18 @@ impl Server {
         }
         if self.connections.len() < CONNECTIONS_MAX {
             let (channel, token) = (Channel::new(now), self.rng.next_u64().max(1));
-            self.connections.insert(id, Connection { channel, token, address, heard: now });
+            self.connections.insert(
+                id,
+                Connection {
+                    channel,
+                    token,
+                    address,
+                    heard: now,
+                    round_trip: Duration::ZERO,
+                    instance: None,
+                    parked: Vec::new(),
+                },
+            );
         }
     }
 
@@ -263,10 +279,18 @@ impl Server {
             return Body::Ended(Outcome::Denied);
         }
         let (sender, now) = (connection.0, cx.now);
+        if self.adopted.contains(&(sender, work.id)) {
+            return Body::Ended(Outcome::Reply(Draft::default()));
+        } else if self.has_adopted
+            && let Some((worker, at)) =
+                self.find(|it| (it.connection.0, it.adopted) == (sender, Some(work.id)))
+        {
+            worker.remove(at);
+        }
         let mut serving: Vec<_> =
             self.workers.iter_mut().filter(|(_, it)| it.serves(&work)).collect();
         let capacity = serving.iter().map(|(_, it)| it.capacity as u64).sum();
-        serving.sort_by_key(|(_, it)| (it.load(), it.last_job));
+        serving.sort_by_key(|(_, it)| (!it.is_idle(), it.load(), it.last_job));
         let Some(free) = serving.iter_mut().position(|(_, it)| it.has_room(sender, now)) else {
             serving.iter_mut().for_each(|(_, it)| it.refuse(sender, now));
             return Body::Ended(if capacity == 0 { Outcome::NotServing } else { Outcome::Busy });
@@ -277,19 +301,44 @@ impl Server {
         let deadline = (timeout_ms > 0).then(|| cx.now + timeout);
         self.accepted += 1;
         worker.last_job = self.accepted;
-        worker.queued_bytes += work.content.bytes();
-        let ticket = Ticket { connection, attempt, worker: id };
-        worker.queue.push_back(Delivery { ticket, sender: connection.0, work, deadline });
-        self.woken.insert(id);
+        let permit = match self.connections.get(&connection).and_then(|it| it.instance) {
+            None => Permit::Permanent,
+            Some(_) if work.group.needs_claims() => Permit::None,
+            Some(_) => Permit::Granted,
+        };
+        let ticket = Ticket { connection, attempt, worker: id, adopted: None };
+        self.enqueue(Queued {
+            delivery: Delivery { ticket, sender, work, deadline },
+            permit,
+            since: now,
+        });
         Body::Accepted(capacity)
     }
 
+    fn enqueue(&mut self, job: Queued) {
+        let id = job.delivery.ticket.worker;
+        if let Some(worker) = self.workers.get_mut(&id) {
+            self.woken.extend(job.may_begin().then_some(id));
+            self.loaded.insert(id);
+            worker.push(job);
+        }
+    }
+
+    /// The worker that has a job in its queue, which is woken, and the job's place there.
+    fn find(&mut self, is_wanted: impl Fn(Ticket) -> bool) -> Option<(&mut Worker, usize)> {
+        let (id, at) = self.loaded.iter().find_map(|id| {
+            let queue = &self.workers.get(id)?.queue;
+            Some((*id, queue.iter().position(|it| is_wanted(it.delivery.ticket))?))
+        })?;
+        self.woken.insert(id);
+        Some((self.workers.get_mut(&id)?, at))
+    }
+
     fn cancel(&mut self, connection: ConnectionId, attempt: u64) {
-        for (&id, worker) in &mut self.workers {
-            let ticket = Ticket { connection, attempt, worker: id };
-            if let Some(at) = worker.queue.iter().position(|it| it.ticket == ticket) {
-                worker.remove(at);
-            }
+        if let Some((worker, at)) =
+            self.find(|it| (it.connection, it.attempt) == (connection, attempt))
+        {
+            worker.remove(at);
         }
         self.connections.entry(connection).and_modify(|it| _ = it.channel.withdraw(attempt));
     }
@@ -297,8 +346,9 @@ impl Server {
     pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         if cx.now >= self.sweep_at {
             self.sweep(cx.now);
+            self.review_parked(cx);
         }
-        let mut due = self.sweep_at;
+        let mut due = self.review_queues(cx).map_or(self.sweep_at, |it| it.min(self.sweep_at));
         self.active.retain(|id| {
             let Some(it) = self.connections.get_mut(id) else { return false };
             cx.transmit(&mut it.channel, (id.0, it.address), (Kind::ToClient, id.1, it.token));
@@ -311,8 +361,11 @@ impl Server {
     fn sweep(&mut self, now: Instant) {
         self.sweep_at = now + SWEEP_INTERVAL;
         self.connections.retain(|_, it| now < it.heard + IDLE_MAX);
-        let mut sizes: Vec<_> =
-            self.connections.iter().map(|(id, it)| (it.channel.bytes(), *id)).collect();
+        self.watchers.retain(|_, watchers| {
+            watchers.retain(|id| self.connections.contains_key(id));
+            !watchers.is_empty()
+        });
+        let mut sizes: Vec<_> = self.connections.iter().map(|(id, it)| (it.bytes(), *id)).collect();
         sizes.sort_unstable();
         let mut total = 0;
         for (bytes, id) in sizes {

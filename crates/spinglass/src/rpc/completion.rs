@@ -1,0 +1,81 @@
+//! Lets a publisher wait until queue groups have finished its messages.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::directory::GroupId;
+use super::service::POLL_INTERVAL;
+use super::{Reply, RpcError};
+use crate::{Closed, Group, env};
+
+/// Topics with counts of their own. All further ones share one.
+const TOPICS_MAX: usize = 4096;
+
+/// How this node's messages on a topic have ended since its start, once for each queue group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct JobCounts {
+    /// Jobs that a worker has finished.
+    pub done: u64,
+    /// Jobs for which a worker has reported a failure.
+    pub failed: u64,
+    /// Jobs that were given up: with their last allowed worker, or for lack of a worker or of room.
+    pub lost: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    topics: BTreeMap<Arc<str>, JobCounts>,
+    others: JobCounts,
+}
+
+impl Tally {
+    pub(super) fn count(
+        &mut self,
+        topic: &Arc<str>,
+        group: GroupId,
+        end: Result<&Reply, &RpcError>,
+    ) {
+        if !group.needs_claims() {
+            return;
+        }
+        let counts = match self.topics.len() < TOPICS_MAX {
+            true => self.topics.entry(Arc::clone(topic)).or_default(),
+            false => self.topics.get_mut(topic).unwrap_or(&mut self.others),
+        };
+        match end {
+            Ok(_) => counts.done += 1,
+            Err(RpcError::Failed { .. }) => counts.failed += 1,
+            Err(_) => counts.lost += 1,
+        }
+    }
+}
+
+impl Group {
+    /// How the messages that this node has published here for queue groups have ended so far.
+    #[must_use]
+    pub fn job_counts(&self) -> JobCounts {
+        let Tally { topics, others } = &self.shared().rpc.lock().endpoint.client.tally;
+        *topics.get(self.name()).unwrap_or(others)
+    }
+
+    /// Waits until all messages that this node has published on this topic so far are done, have
+    /// failed, or are given up. Then returns [`job_counts`](Self::job_counts).
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn wait_for_jobs(&self) -> Result<JobCounts, Closed> {
+        let mut last = None;
+        let mut is_over = || {
+            let state = self.shared().rpc.lock();
+            let client = &state.endpoint.client;
+            last = last.or_else(|| state.parked.0.is_empty().then_some(client.last_call));
+            let is_over = last.is_some_and(|last| !client.has_open_jobs(self.name(), last));
+            if state.is_closed { Err(Closed) } else { Ok(is_over) }
+        };
+        while !is_over()? {
+            env::sleep(POLL_INTERVAL).await;
+        }
+        Ok(self.job_counts())
+    }
+}

@@ -1,0 +1,187 @@
+//! Late binding: a job waits in a worker's queue, but belongs to its sender until it is about to
+//! begin. So the sender can move it to an idle worker, or away from a dead one, without a repeat.
+
+use std::time::Duration;
+
+use spinglass_core::Instant;
+
+use super::worker::{Permit, Queued};
+use super::{ConnectionId, Server, Ticket, WorkerId};
+use crate::rpc::endpoint::Cx;
+use crate::rpc::wire::{Body, Kind, Outcome, Packet};
+
+/// An unused permit is given up after this time and a few round trips.
+const UNUSED_MAX: Duration = Duration::from_millis(20);
+const ROUND_TRIPS: u32 = 4;
+/// That time doubles for a program that asks for jobs and then does not take them.
+const DOUBLINGS_MAX: u32 = 12;
+/// A sender pings while it has jobs here. After this silence, they stop blocking those of others.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// The further time in which the failure detector shows who is gone.
+const ADOPT_AFTER: Duration = Duration::from_secs(12);
+const ADOPTED_MAX: usize = 65_536;
+
+impl Server {
+    /// Claims and gives up permits, and reports idle workers. Returns when to do so again.
+    pub(super) fn review_queues(&mut self, cx: &Cx<'_>) -> Option<Instant> {
+        self.loaded.retain(|id| self.workers.get(id).is_some_and(|it| !it.queue.is_empty()));
+        if self.loaded.is_empty() && self.watchers.is_empty() {
+            return None;
+        }
+        let idle = self.workers.iter().filter(|(_, it)| it.is_idle());
+        for id in idle.map(|(id, _)| *id).collect::<Vec<_>>() {
+            let entry = self.workers[&id].entry;
+            if self.steal_for(id).is_none() {
+                for connection in self.watchers.remove(&entry).into_iter().flatten() {
+                    self.send(connection, 0, Body::Idle(entry), cx.now);
+                }
+            }
+        }
+        self.loaded.clone().into_iter().filter_map(|id| self.review_queue(id, cx)).min()
+    }
+
+    /// Gives an idle worker a job that waits at a busy one of this member.
+    fn steal_for(&mut self, idle: WorkerId) -> Option<()> {
+        let busy = *self.loaded.iter().find(|id| {
+            let busy = &self.workers[id];
+            !busy.wants_job()
+                && busy
+                    .queue
+                    .front()
+                    .is_some_and(|it| self.workers[&idle].serves(&it.delivery.work))
+        })?;
+        let mut job = self.workers.get_mut(&busy)?.remove(0)?;
+        job.delivery.ticket.worker = idle;
+        self.woken.insert(busy);
+        self.enqueue(job);
+        Some(())
+    }
+
+    fn review_queue(&mut self, id: WorkerId, cx: &Cx<'_>) -> Option<Instant> {
+        let (worker, now) = (self.workers.get_mut(&id)?, cx.now);
+        let (mut at, mut due, mut messages) = (0, now + SILENCE_MAX / 4, Vec::new());
+        let demand = worker.demand(now);
+        let mut permits = worker.queue.iter().filter(|it| it.permit != Permit::None).count();
+        while let Some(job) = worker.queue.get_mut(at) {
+            let ticket = job.delivery.ticket;
+            let connection = self.connections.get_mut(&ticket.connection);
+            let slack =
+                connection.as_ref().map_or(Duration::ZERO, |it| it.round_trip * ROUND_TRIPS);
+            if !job.may_begin()
+                && connection.as_ref().is_none_or(|it| now >= it.heard + SILENCE_MAX + slack)
+            {
+                if let Some((job, connection)) = worker.remove(at).zip(connection) {
+                    connection.parked.push(Queued { since: now, ..job });
+                }
+                self.woken.insert(id);
+                due = now;
+                continue;
+            }
+            let expires = job.since + (UNUSED_MAX + slack) * (1 << worker.missed);
+            match job.permit {
+                Permit::None if permits < demand => {
+                    (job.permit, job.since, permits) = (Permit::Claimed, now, permits + 1);
+                    messages.push((ticket, Body::Claim(worker.repeats)));
+                }
+                Permit::Granted if worker.is_polled => (),
+                Permit::Granted if now >= expires => {
+                    (job.permit, due) = (Permit::None, now);
+                    messages.push((ticket, Body::Waiting));
+                    let has_missed = std::mem::take(&mut worker.is_waiting);
+                    worker.missed = DOUBLINGS_MAX.min(worker.missed + u32::from(has_missed));
+                    self.woken.insert(id);
+                }
+                Permit::Granted => due = due.min(expires),
+                Permit::None | Permit::Claimed | Permit::Permanent => (),
+            }
+            at += 1;
+        }
+        for (Ticket { connection, attempt, .. }, body) in messages {
+            self.send(connection, attempt, body, now);
+        }
+        Some(due)
+    }
+
+    /// A program that begins by looking for queued jobs expects to find them. Their senders may be
+    /// moving them just now, so they are marked.
+    pub(super) fn assume_permits(&mut self, id: WorkerId, now: Instant) {
+        let Some(worker) = self.workers.get_mut(&id) else { return };
+        let (repeats, mut tickets) = (worker.repeats, Vec::new());
+        for job in worker.queue.iter_mut().filter(|it| !it.may_begin()) {
+            (job.permit, job.delivery.work.again) = (Permit::Permanent, true);
+            tickets.push(job.delivery.ticket);
+        }
+        self.needs_poll = true;
+        tickets
+            .iter()
+            .for_each(|it| self.send(it.connection, it.attempt, Body::Claim(repeats), now));
+    }
+
+    /// Lets all jobs of a sender that is about to stop begin without it.
+    pub(super) fn detach(&mut self, connection: ConnectionId) {
+        self.connections.entry(connection).and_modify(|it| it.instance = None);
+        for (id, worker) in &mut self.workers {
+            for job in
+                worker.queue.iter_mut().filter(|it| it.delivery.ticket.connection == connection)
+            {
+                job.permit = Permit::Permanent;
+                self.woken.insert(*id);
+            }
+        }
+    }
+
+    /// Returns the jobs of a sender that is heard again to their queues.
+    pub(super) fn unpark(&mut self, id: ConnectionId, now: Instant) {
+        let parked = self.connections.get_mut(&id).map(|it| std::mem::take(&mut it.parked));
+        for job in parked.into_iter().flatten() {
+            let Ticket { attempt, worker, .. } = job.delivery.ticket;
+            match self.workers.get(&worker).is_some_and(|it| it.is_open) {
+                true => self.enqueue(Queued { since: now, ..job }),
+                false => self.send(id, attempt, Body::Ended(Outcome::NotServing), now),
+            }
+        }
+    }
+
+    /// Asks silent senders whether they still know their connections, and adopts the jobs of those
+    /// that are gone. If a worker has vanished too, it may be doing them behind a partition.
+    pub(super) fn review_parked(&mut self, cx: &mut Cx<'_>) {
+        let mut gone = Vec::new();
+        for (id, it) in &self.connections {
+            let Some(first) = it.parked.first() else { continue };
+            let query = Packet { kind: Kind::Query, connection: id.1, ..Packet::default() };
+            cx.out.push(((id.0, it.address), query));
+            let is_gone = cx.now >= first.since + ADOPT_AFTER && !(cx.is_member)(id.0);
+            gone.extend((is_gone && self.worker_vanished_at < Some(it.heard)).then_some(*id));
+        }
+        gone.into_iter().for_each(|id| self.adopt(id));
+    }
+
+    /// Handles the answer that a sender has given a connection up, or has restarted.
+    pub(in crate::rpc) fn on_closed(&mut self, id: ConnectionId, instance: u64) {
+        if self.connections.get(&id).is_some_and(|it| it.instance != Some(instance)) {
+            self.adopt(id);
+        }
+        self.connections.remove(&id);
+    }
+
+    /// Runs a lost sender's messages without permits. It may have moved them, so they are marked.
+    fn adopt(&mut self, id: ConnectionId) {
+        let parked = self.connections.remove(&id).into_iter().flat_map(|it| it.parked);
+        for mut job in parked.filter(|it| it.delivery.deadline.is_none()) {
+            (job.permit, job.delivery.work.again) = (Permit::Permanent, true);
+            job.delivery.ticket.adopted = Some(job.delivery.work.id);
+            self.has_adopted = true;
+            self.enqueue(job);
+        }
+    }
+
+    /// Remembers a finished job that was adopted: its sender may only have been cut off.
+    pub(super) fn remember_adopted(&mut self, ticket: Ticket, outcome: &Outcome) {
+        if let (Some(id), Outcome::Reply(_)) = (ticket.adopted, outcome) {
+            if self.adopted.len() >= ADOPTED_MAX {
+                self.adopted.pop_first();
+            }
+            self.adopted.insert((ticket.connection.0, id));
+        }
+    }
+}
