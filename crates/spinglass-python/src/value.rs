@@ -149,6 +149,11 @@ fn from_python(object: &Bound<'_, PyAny>, depth: usize) -> PyResult<Value> {
         let naive = |_| Failure::invalid("a datetime needs a time zone");
         let since = object.sub(epoch(py)?).map_err(naive)?;
         Value::Time(Time(since.floor_div(microsecond(py)?)?.extract()?))
+    } else if let Ok(plain) = object.call_method0("tolist")
+        && !plain.hasattr("tolist")?
+    {
+        // An array or a scalar of numpy.
+        from_python(&plain, depth)?
     } else {
         return Err(PyTypeError::new_err(format!(
             "a value must be None, bool, int, float, str, bytes, datetime or a list, not {}",

@@ -326,7 +326,15 @@ impl Table {
         within: Duration,
     ) -> Result<Hosts, TableError> {
         let question = Question { zone: zone.clone(), sql: Some(sql.into()), within };
-        let Answer { outcome, reach } = self.ask(question).await?;
+        let has_seeds = self.shared.seeds.has_others();
+        let lacks_members = self.inspect(move |node| match node.member_count() {
+            ..=1 => has_seeds || node.hears_nobody(),
+            _ => seems_cut_off(node) || !node.table().is_synchronized(),
+        });
+        let lacks_members = lacks_members.await?;
+        let Answer { outcome, mut reach } = self.ask(question).await?;
+        // The rest of the fleet counts as one zone that has not answered.
+        reach.asked = reach.asked.saturating_add((lacks_members && reach.silent() == 0).into());
         match outcome {
             Outcome::Hosts { columns, rows } => Ok(Hosts { columns, rows, reach }),
             outcome => Err(failure(outcome, zone)),
@@ -423,6 +431,12 @@ impl Table {
     ) -> Result<T, TableError> {
         self.shared.inspect(inspect).await.ok_or(TableError::Closed)
     }
+}
+
+/// Whether a member hears nobody, or has just lost several of the members that it probes. That
+/// shows some seconds earlier.
+pub(crate) fn seems_cut_off(node: &CoreNode) -> bool {
+    node.hears_nobody() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
 }
 
 pub(crate) fn path_of(node: &CoreNode) -> Path {

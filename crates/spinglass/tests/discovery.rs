@@ -136,3 +136,13 @@ async fn agents_on_one_network_find_each_other_without_seeds() {
     }
     assert!(announced > 0);
 }
+
+#[tokio::test]
+async fn a_query_is_incomplete_while_no_seed_has_answered() {
+    let silent = UdpSocket::bind("127.0.0.1:0").unwrap();
+    for (seeds, is_whole) in [(vec![], true), (vec![silent.local_addr().unwrap()], false)] {
+        let node = agent("a").group_key(GroupKeys::generate()).seeds(seeds).start().await.unwrap();
+        let hosts = node.table().query("SELECT id FROM hosts").await.unwrap();
+        assert_eq!(hosts.reach.is_whole(), is_whole);
+    }
+}

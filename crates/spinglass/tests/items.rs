@@ -194,3 +194,22 @@ async fn a_busy_fleet_in_four_regions_agrees() {
         println!("all agree {:?} after an outage", healed.elapsed());
     }
 }
+
+#[tokio::test]
+async fn a_condition_sees_the_key_and_other_columns_unless_a_field_hides_them() {
+    let node = members(1, |_, builder| builder.name("dock")).await.remove(0);
+    let old = Draft::from("x").header("age", 7_000).unwrap().header("Call-Sign", "PD").unwrap();
+    node.items().put("ships", "a", old, HOUR).await.unwrap();
+    node.items().put("ships", "b", "y", HOUR).await.unwrap();
+    for (condition, key) in [
+        ("KEY = 'a'", "a"),
+        ("call_sign = 'PD'", "a"),
+        ("age = 7000", "a"),
+        ("age < 3600 AND updated < expires", "b"),
+        ("topic = 'ships' AND publisher = 'dock' AND payload = 'y'", "b"),
+    ] {
+        let filter = Filter::parse(condition).unwrap();
+        let found = node.items().query("ships", Some(&filter), HOUR).await.unwrap();
+        assert!(found.items.iter().map(|it| it.key()).eq([key]), "{condition}");
+    }
+}

@@ -23,7 +23,7 @@ pub struct Draft {
     pub payload: Bytes,
 }
 
-/// An invalid name of a header: names have 1 to 63 letters, digits, `_` and `.`.
+/// An invalid name of a header: names have 1 to 63 letters, digits, `-`, `_` and `.`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BadHeader(pub String);
 
@@ -37,12 +37,14 @@ pub struct TooLarge {
 }
 
 impl Draft {
-    /// Sets a header; null removes it.
+    /// Sets a header; null removes it. Its name becomes one that a condition can use, so
+    /// `Content-Type` arrives as `content_type`.
     ///
     /// # Errors
     /// The name is invalid.
     pub fn header(self, name: &str, value: impl Into<Value>) -> Result<Self, BadHeader> {
-        let name = Name::new(name).ok_or_else(|| BadHeader(name.into()))?;
+        let folded = Name::new(name).or_else(|| Name::new(&name.replace('-', "_")));
+        let name = folded.ok_or_else(|| BadHeader(name.into()))?;
         let headers = RowBuilder::from(&self.headers).with(name, value.into()).build();
         Ok(Self { headers, ..self })
     }
@@ -113,7 +115,10 @@ impl core::error::Error for TooLarge {}
 impl fmt::Display for BadHeader {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self(name) = self;
-        write!(formatter, "{name:?} is not a header name: use 1 to 63 letters, digits, `_` and `.`")
+        write!(
+            formatter,
+            "{name:?} is not a header name: use 1 to 63 letters, digits, `-`, `_` and `.`"
+        )
     }
 }
 

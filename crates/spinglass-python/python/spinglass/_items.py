@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 from . import _native
+from ._errors import TooLarge
 from ._handle import Context, Handle, M, opener, operation
-from ._payload import Data, Values, content
+from ._payload import Data, Values, content, fields_of
 from ._records import Item, ItemEvent, Results
 from ._stream import Watch
 
@@ -29,8 +31,17 @@ class Items(Handle[M]):
         fields: Values | None = None,
         ttl: float,
     ) -> None:
-        """Create or replace this node's item for `ttl` seconds. Conditions test its `fields`."""
-        await self._wait(self._native.put(topic, key, content(payload, json, fields), ttl))
+        """Create or replace this node's item for `ttl` seconds.
+
+        Conditions test its `fields`. Without them, the numbers, texts and booleans of a `json`
+        object are the fields, if the item has room for them.
+        """
+        data, given = content(payload, json, fields)
+        if fields is None and json is not ...:
+            with suppress(TooLarge):
+                await self._wait(self._native.put(topic, key, (data, fields_of(data)), ttl))
+                return
+        await self._wait(self._native.put(topic, key, (data, given), ttl))
 
     @operation
     async def delete(self, topic: str, key: str) -> bool:

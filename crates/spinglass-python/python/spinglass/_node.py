@@ -19,7 +19,7 @@ from ._payload import Values
 from ._records import Alarm, Member, Results
 from ._services import Services
 from ._store import Store
-from ._topic import Topic
+from ._topic import Topic, warn_if_nats_subject
 
 File: TypeAlias = str | os.PathLike[str]
 
@@ -76,7 +76,9 @@ class Node(Resource[M]):
 
     def topic(self, name: str) -> Topic[M]:
         """Return a topic. In a pattern, `+` matches one level and `#` all further ones."""
-        return Topic(self._context, self._native.topic(name), name)
+        native = self._native.topic(name)
+        warn_if_nats_subject(name)
+        return Topic(self._context, native, name)
 
     @operation
     async def members(self) -> list[Member]:

@@ -20,6 +20,7 @@
 //! ```
 
 mod access;
+mod condition;
 mod discovery;
 mod error;
 mod follow;
@@ -180,7 +181,8 @@ impl Items {
         Ok(pattern)
     }
 
-    /// The items of a topic or a pattern whose fields match a condition.
+    /// The items of a topic or a pattern that match a condition. It can name their fields, and
+    /// columns such as `key`, `topic`, `publisher` and `age`.
     ///
     /// A node that does not follow the topic yet fetches it first, for at most `timeout`. It then
     /// follows it for ten minutes, and answers from memory.

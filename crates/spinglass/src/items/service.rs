@@ -47,7 +47,7 @@ pub(super) struct State {
 
 pub(super) struct Service {
     pub(super) shared: Arc<Shared>,
-    status: watch::Receiver<NodeStatus>,
+    pub(super) status: watch::Receiver<NodeStatus>,
     space: ItemSpace,
     started: Instant,
     state: Mutex<State>,
@@ -389,10 +389,11 @@ fn carrier_of(topic: Option<&str>) -> String {
 async fn reach(shared: &Shared) -> Option<Reach> {
     let (has_seeds, remembers) = (shared.seeds.has_others(), shared.remembered > 0);
     let reach = move |node: &CoreNode| match node.member_count() {
-        _ if node.hears_nobody() => Reach::CutOff,
+        _ if crate::table::seems_cut_off(node) => Reach::CutOff,
         ..=1 if (has_seeds || remembers) && node.round() < JOIN_ROUNDS => Reach::Joining,
         ..=1 if has_seeds => Reach::CutOff,
         ..=1 => Reach::Alone,
+        _ if !node.table().is_synchronized() => Reach::Joining,
         count if count > node.members().count() => Reach::Regions,
         _ => Reach::Region,
     };

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use spinglass_core::Pattern;
 use spinglass_core::table::Filter;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
+use super::condition::Condition;
 use super::discovery::Reach;
 use super::follow::Lease;
 use super::item::{Change, ItemId};
@@ -34,7 +35,7 @@ enum Progress {
 pub(super) struct Reader {
     service: Arc<Service>,
     pattern: Pattern,
-    condition: Option<Filter>,
+    condition: Option<Condition>,
     lease: Lease,
 }
 
@@ -52,6 +53,7 @@ impl Reader {
                 (own, _) => own,
             }
         })??;
+        let condition = condition.map(Condition::new);
         Ok(Self { service: Arc::clone(service), pattern, condition, lease })
     }
 
@@ -80,7 +82,8 @@ impl Reader {
     }
 
     fn matches(&self, item: &Item) -> bool {
-        self.condition.as_ref().is_none_or(|condition| condition.matches(&item.fields()))
+        let now = || UNIX_EPOCH + self.service.status.borrow().wall();
+        self.condition.as_ref().is_none_or(|condition| condition.matches(item, now()))
     }
 
     /// The present matches, and all changes after them.

@@ -1,0 +1,66 @@
+//! A condition on items. It sees their fields, and the columns of the SQL table `items`.
+
+use std::fmt::Write as _;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use super::Item;
+use crate::{Filter, Name, Time, Value};
+
+/// A column's name, and its value for an item at a time.
+type Column = (&'static str, fn(&Item, SystemTime) -> Value);
+
+const COLUMNS: [Column; 9] = [
+    ("topic", |it, _| Value::text(it.topic())),
+    ("key", |it, _| Value::text(it.key())),
+    ("publisher", |it, _| Value::text(&it.publisher().name)),
+    ("publisher_id", |it, _| Value::text(&it.publisher().id.to_string())),
+    ("certified", |it, _| it.publisher().certified.as_deref().map_or(Value::Null, Value::text)),
+    ("age", |it, now| {
+        Value::float(now.duration_since(it.updated()).unwrap_or_default().as_secs_f64())
+    }),
+    ("updated", |it, _| time(it.updated())),
+    ("expires", |it, _| time(it.expires())),
+    ("payload", |it, _| text_or_hex(it.payload())),
+];
+
+fn time(at: SystemTime) -> Value {
+    let micros = at.duration_since(UNIX_EPOCH).unwrap_or_default().as_micros();
+    Value::Time(Time(i64::try_from(micros).unwrap_or(i64::MAX)))
+}
+
+fn text_or_hex(bytes: &[u8]) -> Value {
+    str::from_utf8(bytes).map_or_else(
+        |_| {
+            let mut hex = String::from("\\x");
+            bytes.iter().for_each(|byte| _ = write!(hex, "{byte:02x}"));
+            Value::text(&hex)
+        },
+        Value::text,
+    )
+}
+
+pub(super) struct Condition {
+    filter: Filter,
+    /// The columns whose names occur in its text. Others need not be computed.
+    columns: Vec<Column>,
+}
+
+impl Condition {
+    pub(super) fn new(filter: Filter) -> Self {
+        let text = filter.sql().to_ascii_lowercase();
+        Self { filter, columns: COLUMNS.into_iter().filter(|it| text.contains(it.0)).collect() }
+    }
+
+    /// A field hides the column of its name, since released programs test such fields.
+    pub(super) fn matches(&self, item: &Item, now: SystemTime) -> bool {
+        let fields = item.fields();
+        if self.columns.is_empty() {
+            return self.filter.matches(&fields);
+        }
+        let columns = self.columns.iter().filter(|(name, _)| fields.get(name).is_none());
+        let columns =
+            columns.filter_map(|(name, value)| Some((Name::new(name)?, value(item, now))));
+        let fields = fields.iter().map(|(name, value)| (name.clone(), value.clone()));
+        self.filter.matches(&fields.chain(columns).collect())
+    }
+}
