@@ -56,7 +56,8 @@ fn a_reload_disconnects_only_changed_and_removed_users() {
     let folder = Folder::new("mqtt-reload");
     let [users, config, password] = ["users", "config", "password"].map(|it| folder.0.join(it));
     fs::write(&password, "secret\n").unwrap();
-    let [kept, changed, removed, added] = ["kept", "changed", "removed", "new.user"].map(|name| {
+    let names = ["kept", "changed", "changed", "removed", "new.user"];
+    let [kept, changed, rehashed, removed, added] = names.map(|name| {
         let input = fs::File::open(&password).unwrap();
         let output = spinglass().args(["keygen", "--mqtt-password", name]).stdin(input).output();
         String::from_utf8(output.unwrap().stdout).unwrap()
@@ -67,7 +68,7 @@ fn a_reload_disconnects_only_changed_and_removed_users() {
     let mut clients = ["kept", "changed", "removed", "new.user"].map(|it| connect(&agent, it));
     assert_eq!(clients.each_ref().map(|(_, code)| *code), [0, 0, 0, 5]);
 
-    fs::write(&users, format!("{kept}{added}{changed}publish = ['#']")).unwrap();
+    fs::write(&users, format!("{added}{rehashed}{kept}publish = ['#']")).unwrap();
     agent.process.signal(Signal::HUP);
     for (stream, _) in &mut clients[1..] {
         assert_eq!(stream.read(&mut [0]).unwrap(), 0);

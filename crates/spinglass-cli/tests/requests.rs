@@ -124,7 +124,7 @@ fn a_command_gets_the_request_and_its_output_is_the_reply() {
         ("request t/large --timeout 1m", "worker_failed"),
         ("request other --timeout 1h", "no_responders"),
         ("request t/+", "invalid"),
-        ("request t/cat --header a-b=1", "invalid"),
+        ("request t/cat --header a/b=1", "invalid"),
         ("request t/cat --all --retry", "usage"),
         ("request t/cat --timeout 0s", "usage"),
         ("serve t -- ./absent", "not_found"),

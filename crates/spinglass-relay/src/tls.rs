@@ -54,14 +54,21 @@ impl ServerTls {
         key: &Path,
         certifiers: &Path,
     ) -> Result<Self, RelayError> {
+        Self::with_clients(certificate, key, Self::client_verifier(certifiers)?)
+    }
+
+    /// The check of clients that [`load_asking`](Self::load_asking) uses.
+    ///
+    /// # Errors
+    /// The file can't be read, or has no valid certificate.
+    pub fn client_verifier(certifiers: &Path) -> Result<Arc<dyn ClientCertVerifier>, RelayError> {
         let bad = |what: String| RelayError::File { path: certifiers.into(), what };
         let provider = Arc::new(aws_lc_rs::default_provider());
         let roots = Arc::new(roots(&[certifiers.into()])?);
-        let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider)
+        WebPkiClientVerifier::builder_with_provider(roots, provider)
             .allow_unauthenticated()
             .build()
-            .map_err(|error| bad(error.to_string()))?;
-        Self::with_clients(certificate, key, verifier)
+            .map_err(|error| bad(error.to_string()))
     }
 
     fn with_clients(

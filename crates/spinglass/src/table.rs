@@ -331,8 +331,8 @@ impl Table {
             ..=1 => has_seeds || node.hears_nobody(),
             _ => seems_cut_off(node) || !node.table().is_synchronized(),
         });
-        let lacks_members = lacks_members.await?;
-        let Answer { outcome, mut reach } = self.ask(question).await?;
+        let (lacks_members, Answer { outcome, mut reach }) =
+            tokio::try_join!(lacks_members, self.ask(question))?;
         // The rest of the fleet counts as one zone that has not answered.
         reach.asked = reach.asked.saturating_add((lacks_members && reach.silent() == 0).into());
         match outcome {

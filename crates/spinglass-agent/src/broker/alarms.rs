@@ -11,6 +11,7 @@ const HOLD_MS: u64 = 60_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Problem {
     QueueFull,
+    Limit,
     Evicted,
     Gap,
     RetainedFull,
@@ -30,6 +31,11 @@ impl Problem {
                 format!("MQTT messages are dropped, since the queue of client {detail:?} is full."),
                 "Make the client read faster, or end its session by connecting with a clean start.",
             ),
+            Self::Limit => (
+                "mqtt_limit",
+                format!("An MQTT client was refused: {detail}."),
+                "Find the client in the agent's log, and raise the limit if it needs more.",
+            ),
             Self::Evicted => (
                 "mqtt_sessions_evicted",
                 format!("MQTT sessions were ended at the limit on {detail}."),
@@ -38,7 +44,7 @@ impl Problem {
             Self::Gap => (
                 "mqtt_gap",
                 format!("MQTT subscribers may have missed messages from member {detail}."),
-                "Check the network between the two machines.",
+                "Check the network between the two machines, and raise --mqtt-history there.",
             ),
             Self::RetainedFull => (
                 "mqtt_retained_full",
@@ -74,7 +80,7 @@ impl Problem {
             ),
             Self::Disk => (
                 "mqtt_disk",
-                format!("Retained messages are not saved: {detail}"),
+                format!("Retained messages or sessions are not saved: {detail}"),
                 "Free space on the disk of --data-dir, or repair it.",
             ),
         };

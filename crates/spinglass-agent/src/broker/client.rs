@@ -7,17 +7,12 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use spinglass::env;
-use spinglass::rpc::RpcError;
 
-use super::host::Host;
+use super::host::{File, Host};
 use super::native::Outgoing;
-use super::state::{Link, pattern_for};
-use super::{Delivery, Message, Refusal, SubscribeOptions, topic};
+use super::state::Link;
+use super::{Delivery, Message, Refusal, Rights, SubscribeOptions};
 
-/// Unfinished messages that one member of a shared subscription holds.
-const SHARE_CAPACITY: usize = 128;
-/// The time in which the other agents of a region learn of a shared subscription.
-const SHARE_DELAY: Duration = Duration::from_secs(1);
 /// Deliveries that one batch of a client's packets should cause.
 pub(super) const FAN_OUT_MAX: usize = 16_384;
 
@@ -29,6 +24,7 @@ const SHARED_BYTES_MAX: u64 = 8 << 20;
 pub struct Client {
     host: Arc<Host>,
     link: Arc<Link>,
+    qos_max: u8,
     batch: Batch,
     /// A position in the outbox, and the bytes that this client has added since.
     unsent: (u64, u64),
@@ -45,8 +41,8 @@ struct Batch {
 }
 
 impl Client {
-    pub(super) fn new(host: Arc<Host>, link: Arc<Link>) -> Self {
-        Self { host, link, batch: Batch::default(), unsent: (0, 0) }
+    pub(super) fn new(host: Arc<Host>, link: Arc<Link>, qos_max: u8) -> Self {
+        Self { host, link, qos_max, batch: Batch::default(), unsent: (0, 0) }
     }
 
     /// The client id, which the broker may have assigned.
@@ -111,7 +107,8 @@ impl Client {
         if !needs_disk && unforwarded.is_empty() && (position == 0 || self.host.is_sent(position)) {
             return None;
         }
-        let (host, saved) = (Arc::clone(&self.host), needs_disk.then(|| self.host.save()));
+        let (host, saved) =
+            (Arc::clone(&self.host), needs_disk.then(|| self.host.save(File::Retained)));
         let forwarded = (!unforwarded.is_empty()).then(|| {
             let gateway = host.gateway.clone();
             env::spawn_with_result(async move {
@@ -137,47 +134,60 @@ impl Client {
         self.host.lock().release(&self.link, packet_id)
     }
 
+    /// Announces a message of quality of service 2 that the client does not mark as a repeat.
+    pub fn reuse_packet_id(&mut self, packet_id: u16) {
+        self.host.lock().reuse_packet_id(&self.link, packet_id);
+    }
+
+    /// Checks that earlier calls have had their effect, and so may be acknowledged.
+    ///
+    /// # Errors
+    /// The broker has ended the connection. Its session may continue elsewhere without them.
+    pub fn check_open(&self) -> Result<(), Refusal> {
+        self.link.ended.get().copied().map_or(Ok(()), Err)
+    }
+
+    /// Applies changed rights of the user. Subscriptions that they do not allow end.
+    pub fn set_rights(&mut self, rights: &Rights) {
+        self.host.with(|state| state.set_rights(&self.link, rights));
+    }
+
     /// Subscribes, and returns the granted quality of service of each filter. A shared subscription
-    /// that is new at this agent takes a second, in which the other agents learn of it.
+    /// waits until the other agents of the region have learned of it.
     pub async fn subscribe(
         &mut self,
         filters: &[(String, SubscribeOptions)],
     ) -> Vec<Result<u8, Refusal>> {
-        let (mut results, mut has_new_share) = (Vec::new(), false);
+        let mut results = Vec::new();
         for (filter, options) in filters {
-            let options = SubscribeOptions { qos: options.qos.min(1), ..*options };
-            let result = self.add(filter, options).await;
-            has_new_share |= result == Ok(true);
-            results.push(result.map(|_| options.qos));
+            let options = SubscribeOptions { qos: options.qos.min(self.qos_max), ..*options };
+            results.push(self.add(filter, options).await.map(|()| options.qos));
             tokio::task::consume_budget().await;
         }
         self.host.update_patterns();
-        if has_new_share && self.host.lock().agent_count() > 1 {
-            env::sleep(SHARE_DELAY).await;
-        }
         results
     }
 
-    /// Returns whether it is a shared subscription that is new at this agent.
-    async fn add(&self, filter: &str, options: SubscribeOptions) -> Result<bool, Refusal> {
-        if self.host.with(|state| state.subscribe(&self.link, filter, options, None))? {
-            return Ok(false);
+    async fn add(&self, filter: &str, options: SubscribeOptions) -> Result<(), Refusal> {
+        if !self.host.with(|state| state.subscribe(&self.link, filter, options, None))? {
+            let worker = self.host.start_worker(filter).await?;
+            self.host.with(|state| state.subscribe(&self.link, filter, options, Some(worker)))?;
         }
-        let is_new = !self.host.lock().has_share(filter);
-        let pattern = pattern_for(topic::split_share(filter).1).ok_or(Refusal::TopicFilter)?;
-        let worker = self.host.gateway.subscribe_queue(pattern.as_str(), filter);
-        let worker = worker.capacity(SHARE_CAPACITY).await.map_err(|error| match error {
-            RpcError::Denied(_) => Refusal::NotAuthorized,
-            RpcError::Closed => Refusal::ShuttingDown,
-            _ => Refusal::Quota("the queue groups of an agent"),
-        })?;
-        self.host.with(|state| state.subscribe(&self.link, filter, options, Some(worker)))?;
-        Ok(is_new)
+        Ok(())
     }
 
     /// Ends a subscription. Returns whether it has existed.
     pub fn unsubscribe(&mut self, filter: &str) -> bool {
         self.host.lock().unsubscribe(&self.link, filter)
+    }
+
+    /// Notes that the client has a delivery of quality of service 2, which is then released and
+    /// [acknowledged](Self::acknowledge). Returns whether the packet id is in use.
+    ///
+    /// # Errors
+    /// The broker has ended the connection, so the packet id must not be released.
+    pub fn mark_received(&mut self, packet_id: u16) -> Result<bool, Refusal> {
+        self.host.lock().mark_received(&self.link, packet_id)
     }
 
     /// Completes a delivery.

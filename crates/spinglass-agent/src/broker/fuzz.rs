@@ -1,10 +1,14 @@
 //! Drives a broker with arbitrary input from clients, other agents and the disk.
 
+use std::sync::Arc;
 use std::task::Waker;
 
-use super::state::{Rules, State};
-use super::wire::{Envelope, Header, Heartbeat, Presence};
-use super::{Connect, Message, Rights, SubscribeOptions, log};
+use super::calls::{Call, Page, SessionCopy};
+use super::codec::Codec;
+use super::records::SessionRecord;
+use super::state::{Answer, Link, Rules, State};
+use super::wire::{Envelope, Heartbeat, Presence};
+use super::{Connect, Limits, Message, Rights, SubscribeOptions, log};
 
 /// A fleet without rules.
 pub(super) struct AllowAll;
@@ -22,7 +26,7 @@ impl Rules for AllowAll {
 /// Reads each line as an operation, an argument and a body. Panics at a broken invariant.
 #[doc(hidden)]
 pub fn exercise(input: &[u8]) {
-    let mut state = State::new(0, Box::new(AllowAll), 1_800_000_000_000, log::parse(input).0);
+    let mut state = start(log::parse(input).0);
     let mut links = Vec::new();
     for line in input.split(|byte| *byte == b'\n') {
         let &[operation, argument, ref body @ ..] = line else { continue };
@@ -31,6 +35,11 @@ pub fn exercise(input: &[u8]) {
         let encoded = envelope.as_ref().and_then(|it| Envelope::parse(&it.to_bytes()).ok());
         assert_eq!(encoded.as_ref().map(|it| &*it.message), message.as_ref());
         let (agent, small) = (u64::from(argument % 3), argument >> 5);
+        if operation >= 0x80 {
+            let client = links.last().map_or(0, |link: &Arc<Link>| link.client);
+            exchange(&mut state, (operation, agent, client), body);
+            continue;
+        }
         match (operation % 13, links.iter().rev().nth(usize::from(argument % 4)).cloned()) {
             (0, _) => links.extend(state.connect(Connect {
                 id: agent.to_string(),
@@ -53,9 +62,8 @@ pub fn exercise(input: &[u8]) {
                 Heartbeat::parse(body)
                     .into_iter()
                     .for_each(|it| state.receive_heartbeat(agent, it));
-                let Ok((header, envelopes)) = Header::parse(body) else { continue };
-                state.receive_batch(agent, header, small.into());
-                envelopes.for_each(|it| state.receive(&it));
+                state.receive_batch(agent, body, &|_| true);
+                while state.deliver_next().is_some() {}
             }
             (3, _) => {
                 let topic = message.as_ref().map_or(&*text, |it| &it.topic);
@@ -69,7 +77,7 @@ pub fn exercise(input: &[u8]) {
             }
             (6, Some(link)) => {
                 let options =
-                    SubscribeOptions { qos: small % 2, no_local: small > 5, ..Default::default() };
+                    SubscribeOptions { qos: small % 3, no_local: small > 5, ..Default::default() };
                 _ = state.subscribe(&link, &text, options, None);
             }
             (7, Some(link)) => _ = state.unsubscribe(&link, &text),
@@ -82,10 +90,60 @@ pub fn exercise(input: &[u8]) {
         }
     }
     state.stop();
-    state.clock.ms += 60_000;
+    state.clock.ms += 8 * 24 * 3_600_000;
     state.tick();
     let stats = state.stats();
     assert_eq!((stats.clients, stats.sessions, stats.queued_bytes), (0, 0, 0));
+}
+
+fn start(saved: Vec<log::Record>) -> State {
+    State::new(0, Box::new(AllowAll), Limits::DEFAULT, 1_800_000_000_000, saved)
+}
+
+/// Encodes a value, applies pairs of a place and a new byte, and parses the result.
+fn patched<T: Codec + std::fmt::Debug>(value: &T, patch: &[u8]) -> Option<T> {
+    let mut bytes = value.to_bytes();
+    assert_eq!(T::parse(&bytes).map(|it| it.to_bytes()).as_ref(), Ok(&bytes), "{value:?}");
+    for [place, byte] in patch.as_chunks().0 {
+        let place = usize::from(*place) % bytes.len();
+        bytes[place] = *byte;
+    }
+    T::parse(&bytes).ok()
+}
+
+/// Feeds calls, answers and stored sessions: arbitrary ones, and altered ones of the broker itself.
+fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body: &[u8]) {
+    let may_publish = &|_: &str| agent > 0;
+    match operation % 6 {
+        0 => match Call::parse(body) {
+            Ok(Call::Fetch(fetch)) => drop(patched(&state.page(fetch), &[])),
+            Ok(Call::Copy(client, wanted)) => drop(state.copy_session(client, wanted)),
+            _ => state.receive_positions(&Vec::parse(body).unwrap_or_default()),
+        },
+        1 => {
+            for (holder, call) in state.take_catch_up_calls() {
+                let Call::Fetch(fetch) = call else { continue };
+                state.receive_page(holder, fetch, Page::parse(body).ok(), may_publish);
+            }
+        }
+        2 => state.receive_claim(agent, client, Codec::parse(body).ok()),
+        kind @ (3 | 4) => {
+            let own = patched(&state.copy_session(client, 0..u64::MAX), body);
+            let Some(copy) = SessionCopy::parse(body).ok().or(own) else { return };
+            if kind == 3 {
+                state.finish_search((client, 1), vec![Answer { copy, may_publish }], true);
+            } else {
+                state.merge_session(client, Answer { copy, may_publish }, true);
+            }
+        }
+        _ => {
+            let own: Option<Vec<SessionRecord>> = patched(&state.take_unsaved_sessions(true), body);
+            let mut restarted = start(Vec::new());
+            restarted.restore_sessions(own.unwrap_or_default());
+            restarted.tick();
+        }
+    }
+    while state.deliver_next().is_some() {}
 }
 
 #[cfg(test)]
@@ -96,6 +154,22 @@ mod tests {
         let corpus = std::fs::read(path).unwrap();
         for (at, byte) in (0..corpus.len()).flat_map(|at| [(at, 0), (at, 0xff)]) {
             super::exercise(&[&corpus[..at], &[byte], &corpus[at + 1..]].concat());
+        }
+    }
+
+    #[test]
+    fn altered_calls_and_stored_sessions_break_no_invariant() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/seed-move");
+        let corpus = std::fs::read(path).unwrap();
+        for seed in spinglass_testbed::seeds(0..500) {
+            let (mut rng, mut input) = (spinglass_core::Prng::new(seed), corpus.clone());
+            for _ in 0..8 {
+                input.extend([b'\n', 0x80 + rng.below(6) as u8]);
+                for _ in 0..=rng.below(16) {
+                    input.push((rng.below(256) >> (rng.below(2) * 6)) as u8);
+                }
+            }
+            super::exercise(&input);
         }
     }
 }

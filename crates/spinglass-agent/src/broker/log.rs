@@ -1,4 +1,4 @@
-//! The file of retained messages and retained wills: a snapshot, followed by changes.
+//! A file of the broker: a snapshot, followed by changes.
 
 use std::io;
 use std::ops::Range;
@@ -7,16 +7,22 @@ use std::path::{Path, PathBuf};
 use spinglass::env::fs::{self, File};
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
+use super::codec::Codec;
 use super::wire::{self, ClientKey, Envelope};
 use crate::atomic_file;
 
-const MAGIC: &[u8] = b"spinglass mqtt 1\n";
-/// A new snapshot is due when the changes exceed the last one by this much.
-const SLACK_BYTES: usize = 4 << 20;
+/// The records of one kind of file.
+pub(super) trait Format: Codec + Send + 'static {
+    /// The file's first line.
+    const MAGIC: &[u8];
+    /// A new snapshot is due when the changes exceed the last one by this much.
+    const SLACK_BYTES: usize;
+}
 
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
 
+/// A record of the file of retained messages and retained wills.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Record {
     Retained(Envelope),
@@ -24,23 +30,23 @@ pub(super) enum Record {
     Will(ClientKey, Option<Envelope>),
 }
 
-impl Record {
+impl Format for Record {
+    const MAGIC: &[u8] = b"spinglass mqtt 1\n";
+    const SLACK_BYTES: usize = 4 << 20;
+}
+
+impl Codec for Record {
     fn encode(&self, out: &mut Vec<u8>) {
         let (kind, client, envelope) = match self {
             Self::Retained(envelope) => (RETAINED, None, Some(envelope)),
             Self::Will(client, will) => (WILL, Some(*client), will.as_ref()),
         };
-        let mut body = vec![kind];
-        client.inspect(|it| body.put_u64(*it));
-        envelope.inspect(|it| it.encode(&mut body));
-        out.put_u32(body.len() as u32);
-        out.put_u32(!(body.len() as u32));
-        out.put_u64(wire::hash(&[&body]));
-        out.put(&body);
+        out.put_u8(kind);
+        client.inspect(|it| out.put_u64(*it));
+        envelope.inspect(|it| it.encode(out));
     }
 
-    fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         match reader.u8()? {
             RETAINED => Envelope::parse(reader.rest()).map(Self::Retained),
             WILL => Ok(Self::Will(reader.u64()?, Envelope::parse(reader.rest()).ok())),
@@ -49,15 +55,24 @@ impl Record {
     }
 }
 
+/// Appends a record behind its length and its hash.
+pub(super) fn append(record: &impl Codec, out: &mut Vec<u8>) {
+    let body = record.to_bytes();
+    out.put_u32(body.len() as u32);
+    out.put_u32(!(body.len() as u32));
+    out.put_u64(wire::hash(&[&body]));
+    out.put(&body);
+}
+
 /// The intact records, and whether any was damaged. An interrupted last write is no damage.
-pub(super) fn parse(bytes: &[u8]) -> (Vec<Record>, bool) {
+pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
     let (mut reader, mut records, mut is_damaged) = (Reader::new(bytes), Vec::new(), false);
     while let (Ok(length), Ok(inverse), Ok(hash)) = (reader.u32(), reader.u32(), reader.u64()) {
         if length != !inverse {
             return (records, is_damaged || reader.rest().iter().any(|byte| *byte != 0));
         }
         let Ok(body) = reader.bytes(length as usize) else { break };
-        match Record::parse(body) {
+        match R::parse(body) {
             Ok(record) if wire::hash(&[body]) == hash => records.push(record),
             _ => is_damaged = true,
         }
@@ -76,11 +91,11 @@ pub(super) struct Log {
 }
 
 impl Log {
-    pub(super) fn open(path: &Path) -> io::Result<(Self, Vec<Record>)> {
-        let bytes = fs::read(path)?.unwrap_or_else(|| MAGIC.into());
+    pub(super) fn open<R: Format>(path: &Path) -> io::Result<(Self, Vec<R>)> {
+        let bytes = fs::read(path)?.unwrap_or_else(|| R::MAGIC.into());
         let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
-        let (records, is_damaged) = parse(bytes.strip_prefix(MAGIC).ok_or_else(unknown)?);
-        let name = || path.with_extension(format!("mqtt.damaged-{:016x}", wire::hash(&[&bytes])));
+        let (records, is_damaged) = parse(bytes.strip_prefix(R::MAGIC).ok_or_else(unknown)?);
+        let name = || with_suffix(path, &format!(".damaged-{:016x}", wire::hash(&[&bytes])));
         let damaged = is_damaged.then(name);
         damaged.iter().try_for_each(|copy| replace(copy, &bytes))?;
         Ok((Self { path: path.into(), open: None, damaged }, records))
@@ -91,9 +106,9 @@ impl Log {
         self.open.is_none()
     }
 
-    pub(super) fn write(&mut self, records: &[Record]) -> io::Result<()> {
-        let mut bytes = if self.needs_snapshot() { MAGIC.to_vec() } else { Vec::new() };
-        records.iter().for_each(|record| record.encode(&mut bytes));
+    pub(super) fn write<R: Format>(&mut self, records: &[R]) -> io::Result<()> {
+        let mut bytes = if self.needs_snapshot() { R::MAGIC.to_vec() } else { Vec::new() };
+        records.iter().for_each(|record| append(record, &mut bytes));
         if let Some((mut file, room)) = self.open.take() {
             file.write_at(room.start as u64, &bytes)?;
             file.sync()?;
@@ -101,10 +116,17 @@ impl Log {
             self.open = (end <= room.end).then_some((file, end..room.end));
         } else {
             replace(&self.path, &bytes)?;
-            self.open = Some((fs::open(&self.path)?, bytes.len()..2 * bytes.len() + SLACK_BYTES));
+            self.open =
+                Some((fs::open(&self.path)?, bytes.len()..2 * bytes.len() + R::SLACK_BYTES));
         }
         Ok(())
     }
+}
+
+pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut path = path.to_owned();
+    path.as_mut_os_string().push(suffix);
+    path
 }
 
 fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
@@ -129,7 +151,7 @@ mod tests {
     fn an_interrupted_write_is_dropped_and_any_changed_byte_is_noticed() {
         let (records, mut bytes, mut ends) = (records(), Vec::new(), Vec::new());
         for record in &records {
-            record.encode(&mut bytes);
+            append(record, &mut bytes);
             ends.push(bytes.len());
         }
         for at in 0..bytes.len() {
@@ -148,15 +170,15 @@ mod tests {
             std::env::temp_dir().join(format!("spinglass-mqtt-log-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let (path, records) = (folder.join("state.mqtt"), records());
-        let (mut log, _) = Log::open(&path).unwrap();
+        let (mut log, _) = Log::open::<Record>(&path).unwrap();
         records.chunks(1).for_each(|records| log.write(records).unwrap());
         let mut bytes = fs::read(&path).unwrap();
-        bytes[MAGIC.len() + 18] ^= 1;
+        bytes[Record::MAGIC.len() + 18] ^= 1;
         fs::write(&path, &bytes).unwrap();
-        let (log, intact) = Log::open(&path).unwrap();
+        let (log, intact) = Log::open::<Record>(&path).unwrap();
         assert_eq!((&*intact, fs::read(log.damaged.unwrap()).unwrap()), (&records[1..], bytes));
         fs::write(&path, "spinglass mqtt 2\n").unwrap();
-        assert!(Log::open(&path).is_err());
+        assert!(Log::open::<Record>(&path).is_err());
         fs::remove_dir_all(folder).unwrap();
     }
 }

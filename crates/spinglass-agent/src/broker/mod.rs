@@ -4,11 +4,15 @@
 //! connection. `docs/internals/mqtt.md` explains the design.
 
 mod alarms;
+mod calls;
 mod client;
+mod codec;
 mod fuzz;
 mod host;
+mod limits;
 mod log;
 mod native;
+mod records;
 mod rights;
 mod state;
 mod topic;
@@ -22,10 +26,12 @@ use std::sync::Arc;
 use spinglass::Node;
 use spinglass::env::Scoped;
 
+use self::alarms::Problem;
 pub use self::client::Client;
 #[doc(hidden)]
 pub use self::fuzz::exercise;
 use self::host::Host;
+pub use self::limits::{Limits, UserLimits};
 pub use self::rights::Rights;
 pub use self::topic::{is_topic_filter, is_topic_name};
 pub use self::types::{
@@ -33,8 +39,8 @@ pub use self::types::{
     SubscribeOptions,
 };
 
-/// The largest packet that a client may send.
-pub const PACKET_BYTES_MAX: usize = 2 << 20;
+/// The largest packet that a client may send, unless [`Limits`] say otherwise.
+pub const PACKET_BYTES_MAX: usize = 8 << 20;
 /// User properties of one packet.
 pub const USER_PROPERTIES_MAX: usize = 256;
 /// The unacknowledged messages that a client is asked to keep to. More are accepted.
@@ -44,17 +50,38 @@ pub const RECEIVE_MAX: u16 = 1024;
 #[derive(Clone)]
 pub struct Broker {
     host: Arc<Host>,
+    limits: Limits,
     _tasks: Arc<Vec<Scoped>>,
 }
 
 impl Broker {
-    /// Starts a node's only broker. It keeps retained messages in `file`, if one is given.
+    /// Starts a node's only broker. If a `file` is given, it keeps retained messages there, and
+    /// persistent sessions beside it.
     ///
     /// # Errors
     /// The file cannot be read, or the fleet's rules deny the broker's topics.
     pub async fn start(node: &Node, file: Option<PathBuf>) -> crate::Result<Self> {
-        let (host, tasks) = Host::start(node, file).await?;
-        Ok(Self { host, _tasks: Arc::new(tasks) })
+        Self::start_with(node, file, Limits::DEFAULT).await
+    }
+
+    /// Like [`start`](Self::start), with other limits than the default ones.
+    ///
+    /// # Errors
+    /// The file cannot be read, or the fleet's rules deny the broker's topics.
+    pub async fn start_with(
+        node: &Node,
+        file: Option<PathBuf>,
+        mut limits: Limits,
+    ) -> crate::Result<Self> {
+        limits.packet_bytes = limits.packet_bytes.min(Limits::PACKET_BYTES_CEILING);
+        let (host, tasks) = Host::start(node, file, limits).await?;
+        Ok(Self { host, limits, _tasks: Arc::new(tasks) })
+    }
+
+    /// The limits in force.
+    #[must_use]
+    pub const fn limits(&self) -> Limits {
+        self.limits
     }
 
     /// Waits until the other agents' retained messages are fetched, for at most two minutes.
@@ -63,7 +90,7 @@ impl Broker {
         let _ = self.host.is_ready.subscribe().wait_for(|it| *it).await;
     }
 
-    /// Whether that is over.
+    /// Whether [`ready`](Self::ready) would return at once.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         *self.host.is_ready.borrow()
@@ -75,18 +102,48 @@ impl Broker {
         self.host.has_stalled()
     }
 
-    /// Ends all connections, publishes their wills, and waits up to 3 s to send and save the rest.
+    /// Ends all connections, publishes their wills, hands persistent sessions over to other
+    /// agents, and sends and saves the rest. That takes 13 s at most.
     pub async fn stop(&self) {
         self.host.stop().await;
     }
 
-    /// Starts or resumes a session.
+    /// Starts a session, or resumes it after fetching it from the agent that has it.
+    ///
+    /// # Errors
+    /// Those of [`connect`](Self::connect), or the session has not arrived within 8 s. Its transfer
+    /// then continues for the client's next attempt.
+    pub async fn admit(&self, mut connect: Connect) -> Result<Client, Refusal> {
+        self.fetch_session(&mut connect).await?;
+        self.connect(connect)
+    }
+
+    /// The first step of [`admit`](Self::admit), for a front end that checks afterwards whether the
+    /// client still waits.
+    ///
+    /// # Errors
+    /// Those of [`admit`](Self::admit).
+    pub async fn fetch_session(&self, connect: &mut Connect) -> Result<(), Refusal> {
+        if connect.clean_start || connect.id.is_empty() {
+            return Ok(());
+        }
+        let (client, _) = self.host.lock().check_connect(connect)?;
+        self.host.fetch_session(client).await
+    }
+
+    /// Starts a session, or resumes one that this agent has.
     ///
     /// # Errors
     /// The client id or the will is refused, or the agent is stopping.
     pub fn connect(&self, connect: Connect) -> Result<Client, Refusal> {
+        let qos_max = if connect.supports_qos_2 { 2 } else { 1 };
         let link = self.host.with(|state| state.connect(connect))?;
-        Ok(Client::new(Arc::clone(&self.host), link))
+        Ok(Client::new(Arc::clone(&self.host), link, qos_max))
+    }
+
+    /// Raises the alarm that a client was refused at the limit which this text names.
+    pub fn report_limit(&self, text: &str) {
+        self.host.report(Problem::Limit, text);
     }
 
     /// Counts a refusal, by the broker or by the front end.

@@ -100,7 +100,8 @@ fn convert(topic: Arc<str>, headers: &Row, payload: &Bytes) -> Option<Message> {
         (!user.is_empty()).then(|| Box::new(Properties { user, ..Properties::default() }));
     (topic::is_topic_name(&topic) && !topic::is_reserved(&topic)).then(|| Message {
         topic,
-        payload: payload.clone(),
+        // A copy, so that a queued message does not hold on to the node's buffers.
+        payload: Bytes::copy_from_slice(payload),
         qos: 1,
         properties,
         ..Message::default()

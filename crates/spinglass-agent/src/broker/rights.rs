@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use super::topic;
+use spinglass::gateway::{Malformed, Reader};
+
+use super::codec::{Codec, codec};
+use super::{UserLimits, topic};
 
 /// The topics that a user may publish on and subscribe to. The default allows nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -10,7 +13,11 @@ pub struct Rights {
     is_unlimited: bool,
     publish: Arc<[String]>,
     subscribe: Arc<[String]>,
+    /// `publish` for any client id. Only a limit on retained messages needs it.
+    publish_of_user: Arc<[String]>,
+    pub(super) limits: UserLimits,
 }
+codec!(Rights { is_unlimited, publish, subscribe, publish_of_user, limits });
 
 impl Rights {
     /// Allows all that the agent itself may do.
@@ -34,12 +41,16 @@ impl Rights {
         };
         match publish.iter().chain(&subscribe).find(is_invalid) {
             Some(filter) => Err(filter.clone()),
-            None => Ok(Self {
-                is_unlimited: false,
-                publish: publish.into(),
-                subscribe: subscribe.into(),
-            }),
+            None => {
+                Ok(Self { publish: publish.into(), subscribe: subscribe.into(), ..Self::default() })
+            }
         }
+    }
+
+    /// Limits what all clients of the user take together.
+    #[must_use]
+    pub fn with_limits(self, limits: UserLimits) -> Self {
+        Self { limits, ..self }
     }
 
     /// Fills in the placeholders. A name that is not a single level gets nothing from them.
@@ -57,7 +68,18 @@ impl Rights {
             true => filters.iter().filter_map(expand).collect(),
             false => Arc::clone(filters),
         };
-        Self { publish: expand_all(&self.publish), subscribe: expand_all(&self.subscribe), ..*self }
+        let limited = self.publish.iter().filter(|_| self.limits.retained_bytes.is_some());
+        Self {
+            publish: expand_all(&self.publish),
+            subscribe: expand_all(&self.subscribe),
+            publish_of_user: limited.filter_map(|it| expand(&it.replace("%c", "+"))).collect(),
+            ..*self
+        }
+    }
+
+    /// The filters of the topics that any client of the user may publish on.
+    pub(super) fn publish_filters_of_user(&self) -> Arc<[String]> {
+        if self.is_unlimited { ["#".into()].into() } else { Arc::clone(&self.publish_of_user) }
     }
 
     pub(super) fn may_publish(&self, topic: &str) -> bool {

@@ -1,5 +1,11 @@
 //! MQTT's topic names and topic filters.
 
+use std::borrow::Cow;
+
+/// The start of the topics on which mosquitto's bridges publish whether they are connected.
+const BRIDGES: &str = "$SYS/broker/connection/";
+/// Takes its place between agents, since released ones drop a batch from its first `$SYS` topic on.
+const BRIDGES_ON_WIRE: &str = "$BRG/broker/connection/";
 /// Bytes of a topic name, a topic filter or a client id.
 pub(super) const NAME_BYTES_MAX: usize = 255;
 
@@ -39,7 +45,27 @@ pub(super) fn split_share(text: &str) -> (Option<&str>, &str) {
 /// Whether clients are barred from publishing on a topic.
 pub(super) fn is_reserved(topic: &str) -> bool {
     topic.starts_with('&')
-        || topic.starts_with('$') && matches!(topic.split('/').next(), Some("$SYS" | "$share"))
+        || topic.starts_with('$')
+            && (matches!(topic.split('/').next(), Some("$SYS" | "$share"))
+                && !is_bridge_state(topic)
+                || topic.starts_with(BRIDGES_ON_WIRE))
+}
+
+pub(super) fn is_bridge_state(topic: &str) -> bool {
+    topic.strip_prefix(BRIDGES).is_some_and(|rest| rest.ends_with("/state"))
+}
+
+/// The name of a topic in batches, items and files.
+pub(super) fn to_wire(topic: &str) -> Cow<'_, str> {
+    replace_prefix(topic, BRIDGES, BRIDGES_ON_WIRE)
+}
+
+pub(super) fn from_wire(topic: &str) -> Cow<'_, str> {
+    replace_prefix(topic, BRIDGES_ON_WIRE, BRIDGES)
+}
+
+fn replace_prefix<'a>(topic: &'a str, old: &str, new: &str) -> Cow<'a, str> {
+    topic.strip_prefix(old).map_or(Cow::Borrowed(topic), |rest| format!("{new}{rest}").into())
 }
 
 /// Whether a filter matches a topic, or all topics that another filter matches.

@@ -58,6 +58,8 @@ pub struct Connect {
     pub session_expiry: u32,
     /// The most unacknowledged messages that the client accepts.
     pub receive_maximum: Option<u16>,
+    /// Whether the front end can deliver with quality of service 2. Otherwise 1 is granted.
+    pub supports_qos_2: bool,
     /// Published if the connection ends abnormally.
     pub will: Option<Message>,
     /// Seconds for which the will waits for the client to return.
@@ -105,8 +107,12 @@ pub struct SubscribeOptions {
 pub struct Delivery {
     /// The topic, payload and properties.
     pub message: Arc<Message>,
-    /// Present if the client has to acknowledge it (quality of service 1).
+    /// Present if the client has to acknowledge it.
     pub packet_id: Option<u16>,
+    /// The quality of service of this delivery.
+    pub qos: u8,
+    /// Whether the client has the message already, and is only sent the release of its packet id.
+    pub is_release: bool,
     /// Whether an earlier connection may have received it.
     pub is_duplicate: bool,
     /// The retain flag.
@@ -142,6 +148,9 @@ pub enum Refusal {
     /// The agent is stopping.
     #[error("the agent is stopping")]
     ShuttingDown,
+    /// The client's session has not yet arrived from another agent.
+    #[error("the session has not arrived from another agent yet: connect again")]
+    SessionUnavailable,
 }
 
 /// A session at this agent.
@@ -195,7 +204,7 @@ pub struct BrokerStats {
     pub received: u64,
     /// Counts messages to them.
     pub sent: u64,
-    /// Counts messages dropped at a limit, or because their client has moved to another agent.
+    /// Counts messages dropped at a limit, or because a session or a right has ended elsewhere.
     pub dropped: u64,
     /// Counts gaps in the messages of other members.
     pub gaps: u64,

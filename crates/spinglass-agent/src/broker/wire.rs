@@ -1,10 +1,12 @@
 //! The values that brokers exchange and store. `docs/internals/mqtt.md` has the formats.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
+use super::codec::{Codec, codec};
 use super::topic::{self, NAME_BYTES_MAX};
 use super::{Message, Properties, USER_PROPERTIES_MAX};
 
@@ -14,6 +16,12 @@ pub(super) type Stamp = u64;
 pub(super) type ClientKey = u64;
 /// The front of a member id.
 pub(super) type AgentId = u64;
+/// An agent and the stamp of its start. Each run has one stream of messages.
+pub(super) type RunId = (AgentId, Stamp);
+/// A stream, and a sequence number in it.
+pub(super) type MessageId = (RunId, u64);
+/// The sequence number of the next message in each stream.
+pub(super) type Positions = BTreeMap<RunId, u64>;
 
 const FORMAT: u8 = 1;
 
@@ -22,6 +30,8 @@ const RETAIN: u8 = 4;
 const HAS_EXPIRY: u8 = 8;
 const HAS_PROPERTIES: u8 = 16;
 const HAS_VERSION: u8 = 32;
+/// Ends the item of a connection without a clean start. No will has such a delay.
+const RESUMES: u32 = u32::MAX;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Cause {
@@ -62,6 +72,11 @@ pub(super) struct Envelope {
 }
 
 impl Message {
+    /// When it expires, if it was published at this time.
+    pub(super) fn expires_ms(&self, wall_ms: u64) -> Option<u64> {
+        self.expiry.map(|seconds| wall_ms.saturating_add(u64::from(seconds) * 1000))
+    }
+
     /// An estimate of its memory.
     pub(super) fn bytes(&self) -> usize {
         let properties = self.properties.as_ref().map_or(0, |it| {
@@ -79,7 +94,7 @@ impl Envelope {
     }
 
     pub(super) fn expires_ms(&self) -> Option<u64> {
-        self.message.expiry.map(|seconds| self.wall_ms.saturating_add(u64::from(seconds) * 1000))
+        self.message.expires_ms(self.wall_ms)
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
@@ -98,7 +113,7 @@ impl Envelope {
             (has_version, HAS_VERSION),
         ];
         out.put_u8(flags.iter().fold(*qos, |all, (is_set, bit)| all | (u8::from(*is_set) * bit)));
-        put_bytes(out, topic.as_bytes());
+        put_bytes(out, topic::to_wire(topic).as_bytes());
         if has_version || expiry.is_some() {
             out.put_varint(self.wall_ms);
         }
@@ -121,11 +136,17 @@ impl Envelope {
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let (flags, topic) = (reader.u8()?, read_text(reader)?);
+        Some(Self::read_any(reader)?)
+            .filter(|it| !topic::is_reserved(&it.message.topic))
+            .ok_or(Malformed)
+    }
+
+    /// Also accepts the broker's own topics, which a session's queue may have.
+    pub(super) fn read_any(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (flags, topic) = (reader.u8()?, &*topic::from_wire(read_text(reader)?));
         let has = |bits: u8| flags & bits != 0;
         let is_valid = topic.len() <= NAME_BYTES_MAX && topic::is_topic_name(topic);
-        if !is_valid || topic::is_reserved(topic) || flags & QOS == QOS || flags >= 2 * HAS_VERSION
-        {
+        if !is_valid || flags & QOS == QOS || flags >= 2 * HAS_VERSION {
             return Err(Malformed);
         }
         let wall_ms = if has(HAS_VERSION | HAS_EXPIRY) { reader.varint()? } else { 0 };
@@ -228,13 +249,30 @@ pub(super) struct Heartbeat {
     pub(super) replicated: u64,
     /// The oldest stamp of those for which it has yet to put one.
     pub(super) oldest_pending: Stamp,
+    /// Released agents send none, and answer no calls.
+    pub(super) status: Option<Status>,
 }
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Status {
+    /// The number of messages that have left the sender's outbox.
+    pub(super) sent: u64,
+    /// A digest of its positions in the streams of the runs that it cannot reach.
+    pub(super) orphans: u32,
+    /// The hash of its address. Without a disk, it has a new id at each start.
+    pub(super) address: u32,
+    /// Whether it saves sessions and its history.
+    pub(super) is_durable: bool,
+    pub(super) is_stopping: bool,
+}
+codec!(Status { sent, orphans, is_durable, is_stopping, address });
 
 impl Heartbeat {
     pub(super) fn to_bytes(self) -> Vec<u8> {
         let mut out = vec![FORMAT];
         let fields = [self.run, self.stamp, self.replicated, self.oldest_pending];
         fields.into_iter().for_each(|it| out.put_u64(it));
+        self.status.inspect(|it| it.encode(&mut out));
         out
     }
 
@@ -245,6 +283,7 @@ impl Heartbeat {
             stamp: reader.u64()?,
             replicated: reader.u64()?,
             oldest_pending: reader.u64()?,
+            status: Status::read(&mut reader).ok(),
         })
     }
 }
@@ -256,6 +295,8 @@ pub(super) struct Presence {
     pub(super) connection: Stamp,
     pub(super) will_delay: u32,
     pub(super) will: Option<Envelope>,
+    /// Whether the connection continues a session of another agent, rather than ending it.
+    pub(super) resumes: bool,
 }
 
 impl Presence {
@@ -263,20 +304,26 @@ impl Presence {
         let mut out = vec![FORMAT];
         out.put_u64(self.run);
         out.put_u64(self.connection);
-        out.put_u32(self.will_delay);
-        self.will.as_ref().inspect(|will| will.encode(&mut out));
+        // Released agents ignore what follows a will, and the delay of a missing one.
+        if let Some(will) = &self.will {
+            out.put_u32(self.will_delay);
+            will.encode(&mut out);
+        }
+        out.put_u32(if self.resumes { RESUMES } else { 0 });
         out
     }
 
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
-        Ok(Self {
-            run: reader.u64()?,
-            connection: reader.u64()?,
-            will_delay: reader.u32()?,
-            will: (!reader.is_empty()).then(|| Envelope::read(&mut reader)).transpose()?,
-        })
+        let (run, connection, will_delay) = (reader.u64()?, reader.u64()?, reader.u32()?);
+        let will = (!reader.is_empty()).then(|| Envelope::read(&mut reader)).transpose()?;
+        let resumes = reader.u32().unwrap_or(will_delay) == RESUMES;
+        Ok(Self { run, connection, will_delay, will, resumes })
     }
+}
+
+pub(super) fn client_key(user: Option<&str>, id: &str) -> ClientKey {
+    hash(&[user.unwrap_or_default().as_bytes(), id.as_bytes()])
 }
 
 /// A hash of several parts.
@@ -290,12 +337,12 @@ pub(super) fn hash(parts: &[&[u8]]) -> u64 {
     u64::from_le_bytes(front)
 }
 
-fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+pub(super) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     out.put_varint(bytes.len() as u64);
     out.put(bytes);
 }
 
-fn read_bytes<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
+pub(super) fn read_bytes<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
     let length = usize::try_from(reader.varint()?).map_err(|_| Malformed)?;
     reader.bytes(length)
 }
@@ -305,6 +352,6 @@ fn read_field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
     Some(read_bytes(reader)?).filter(|it| it.len() <= u16::MAX.into()).ok_or(Malformed)
 }
 
-fn read_text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
+pub(super) fn read_text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
     str::from_utf8(read_field(reader)?).ok().filter(|it| !it.contains('\0')).ok_or(Malformed)
 }

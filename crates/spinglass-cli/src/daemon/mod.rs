@@ -22,6 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
+use futures_util::future::OptionFuture;
 use sd_notify::NotifyState;
 use serde::Serialize;
 use spinglass::{Node, Store, Table, Value};
@@ -180,7 +181,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         dns: dns_sockets
             .as_ref()
             .and_then(|listener| Some(listener.tcp.local_addr().ok()?.to_string())),
-        mqtt: mqtt_endpoint.as_ref().map(|endpoint| endpoint.address.to_string()),
+        mqtt: mqtt_endpoint.as_ref().map(|endpoint| endpoint.listeners[0].address.to_string()),
     };
     // These tasks end with the command.
     let mut tasks = JoinSet::new();
@@ -191,8 +192,9 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     node.probe_absent_seeds();
     let (store, counts) = (Store::with_options(&node, options.store_options()), Counts::default());
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
+    let (file, limits) = (options.join.state_sibling(".mqtt"), options.mqtt_options.limits());
     let broker = match mqtt {
-        Some(_) => Some(Broker::start(&node, options.join.state_sibling(".mqtt")).await?),
+        Some(_) => Some(Broker::start_with(&node, file, limits).await?),
         None => None,
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
@@ -219,7 +221,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
             is_open,
         ));
     }
-    let mqtt = mqtt.map(|mqtt| mqtt.serve(agent.clone()));
+    let mqtt = OptionFuture::from(mqtt.map(|mqtt| mqtt.serve(agent.clone()))).await;
     options.spawn_reporters(&node, &agent, &mut tasks).await;
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
@@ -228,13 +230,24 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         let reload = Reload::new(options, agent.clone(), shared_keys, mqtt_endpoint)?;
         tasks.spawn(reload.on_hang_up());
     }
-    if let Err(error) = format.print(&started, Started::sentence) {
-        // The log's disk may be full, or the reader gone. The agent works without them.
-        tracing::warn!(%error, "the standard output can't be written");
+    match mqtt.as_ref().map(mqtt::Running::opened) {
+        // Programs connect as soon as they read that the agent has started.
+        Some(opened) => drop(tasks.spawn(async move {
+            let _ = tokio::time::timeout(READY_TIMEOUT, opened).await;
+            print_started(&started, format);
+        })),
+        None => print_started(&started, format),
     }
     tasks.spawn(notify_ready(store.clone(), agent.broker().cloned()));
     let server = Server::new(Arc::clone(&node), agent, listener, datagram);
     Ok((server, shutdown::Parts { node, store, registry, mqtt, tasks }))
+}
+
+fn print_started(started: &Started, format: Format) {
+    if let Err(error) = format.print(started, Started::sentence) {
+        // The log's disk may be full, or the reader gone. The agent works without them.
+        tracing::warn!(%error, "the standard output can't be written");
+    }
 }
 
 /// Offers again what commands had declared before the agent's restart.

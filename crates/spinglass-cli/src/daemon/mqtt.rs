@@ -2,44 +2,57 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use spinglass::Alarm;
 use spinglass_agent::Agent;
 use spinglass_doors::mqtt::{self, Access, HANDSHAKES_MAX, Options};
-use tokio::net::{TcpListener, TcpSocket};
+use tokio::net::TcpSocket;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
-use super::mqtt_options::MqttOptions;
+use super::mqtt_options::{Listener, MqttOptions};
 
 /// Room for all clients to reconnect at once. The system may lower it (`net.core.somaxconn`).
 const BACKLOG: u32 = 32_768;
+/// How long the agent's start waits for the ports. With other agents, they open later.
+const OPEN_TIMEOUT: Duration = Duration::from_millis(300);
 /// The file descriptors that MQTT leaves to the rest of the agent.
 const RESERVED_FILES: usize = 2048;
 
 /// The parts of the server that a reload needs.
 #[derive(Debug, Clone)]
 pub(super) struct Endpoint {
-    pub(super) address: SocketAddr,
+    pub(super) listeners: Vec<Listener>,
     pub(super) access: watch::Sender<Access>,
 }
 
-/// A server that listens, but does not accept clients yet.
+/// A server that has its addresses, but does not listen yet.
 pub(super) struct Bound {
     pub(super) endpoint: Endpoint,
-    listener: TcpListener,
+    sockets: Vec<TcpSocket>,
     options: Options,
 }
 
 impl Bound {
-    /// Reads the server's files and binds its address, if MQTT is on.
+    /// Reads the server's files and binds its addresses, if MQTT is on.
     pub(super) fn open(settings: &MqttOptions) -> Result<Option<Self>> {
         settings.check()?;
-        let Some(address) = settings.mqtt else { return Ok(None) };
-        let access = watch::Sender::new(settings.load_access(address)?);
-        let listener =
-            listen(address).with_context(|| format!("--mqtt cannot listen on {address}"))?;
+        if settings.mqtt.is_empty() {
+            return Ok(None);
+        }
+        let access = watch::Sender::new(settings.load_access(&settings.mqtt)?);
+        let (mut sockets, mut listeners) = (Vec::new(), Vec::<Listener>::new());
+        for &Listener { address, encryption } in &settings.mqtt {
+            let is_free = !listeners.iter().any(|it| overlap(it.address, address));
+            ensure!(is_free, "--mqtt has two listeners for {address}: give each its own port");
+            let socket = bind(address, &settings.mqtt)
+                .with_context(|| format!("--mqtt cannot listen on {address}"))?;
+            listeners.push(Listener { address: socket.local_addr()?, encryption });
+            sockets.push(socket);
+        }
         let mut options = Options::new(access.subscribe());
         options.origins.clone_from(&settings.mqtt_origin);
 
@@ -54,16 +67,34 @@ impl Bound {
                 options.connections_max
             );
         }
-        let endpoint = Endpoint { address: listener.local_addr()?, access };
-        Ok(Some(Self { endpoint, listener, options }))
+        let endpoint = Endpoint { listeners, access };
+        Ok(Some(Self { endpoint, sockets, options }))
     }
 
-    /// Serves the agent's broker.
-    pub(super) fn serve(self, agent: Agent) -> Running {
+    /// Serves the agent's broker. That of a single agent listens when this returns.
+    pub(super) async fn serve(self, agent: Agent) -> Running {
         let (stop, stopped) = oneshot::channel();
         let stopped = async { _ = stopped.await };
-        let task = tokio::spawn(mqtt::serve(self.listener, agent, self.options, stopped));
-        Running { stop, task }
+        let (sockets, alarmed) =
+            (self.sockets.into_iter().zip(self.endpoint.listeners), agent.clone());
+        let listen = move |(socket, Listener { address, encryption }): (TcpSocket, _)| {
+            let listener = socket.listen(BACKLOG).inspect_err(|error| {
+                let says = format!("MQTT cannot listen on {address}: {error}");
+                let advice = "stop the program that has taken the port, and restart the agent";
+                let _ =
+                    alarmed.node().map(|it| it.raise_alarm(Alarm::new("mqtt_port", says, advice)));
+            });
+            Some((listener.ok()?, encryption))
+        };
+        let (opened, opening) = watch::channel(());
+        let listeners = async move {
+            let _opened = opened;
+            sockets.filter_map(listen).collect()
+        };
+        let task = tokio::spawn(mqtt::serve_all(listeners, agent, self.options, stopped));
+        let running = Running { stop, task, opening };
+        let _ = tokio::time::timeout(OPEN_TIMEOUT, running.opened()).await;
+        running
     }
 }
 
@@ -71,9 +102,17 @@ impl Bound {
 pub(super) struct Running {
     stop: oneshot::Sender<()>,
     task: JoinHandle<()>,
+    /// Its sender is dropped when the ports open.
+    opening: watch::Receiver<()>,
 }
 
 impl Running {
+    /// Completes when the ports accept connections.
+    pub(super) fn opened(&self) -> impl Future<Output = ()> + use<> {
+        let mut opening = self.opening.clone();
+        async move { _ = opening.changed().await }
+    }
+
     /// Disconnects all clients and publishes their wills, within a few seconds.
     pub(super) async fn stop(self) {
         drop(self.stop);
@@ -81,11 +120,21 @@ impl Running {
     }
 }
 
-fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+fn bind(address: SocketAddr, listeners: &[Listener]) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.set_reuseaddr(true)?;
+    let has_ipv4 = |it: &Listener| it.address.is_ipv4() && it.address.port() == address.port();
+    if address.is_ipv6() && listeners.iter().any(has_ipv4) {
+        rustix::net::sockopt::set_ipv6_v6only(&socket, true)?;
+    }
     socket.bind(address)?;
-    socket.listen(BACKLOG)
+    Ok(socket)
+}
+
+/// Whether two sockets could not both listen. Binding them does not show that.
+fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
+    let has_wildcard = one.ip().is_unspecified() || other.ip().is_unspecified();
+    one == other || has_wildcard && (one.port(), one.is_ipv4()) == (other.port(), other.is_ipv4())
 }
 
 /// Raises the soft limit on open files towards `needed`, and returns the limit in force.

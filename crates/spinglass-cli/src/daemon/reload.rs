@@ -15,12 +15,13 @@ use crate::logs::Logging;
 use crate::{Cli, Command};
 
 /// Keys of settings that take effect at once.
-const AT_ONCE: [&str; 11] = [
+const AT_ONCE: [&str; 12] = [
     "http_token",
     "log_level",
     "mqtt_anonymous",
     "mqtt_plain",
     "mqtt_tls_cert",
+    "mqtt_tls_clients",
     "mqtt_tls_key",
     "mqtt_users",
     "sql_tls_cert",
@@ -85,8 +86,8 @@ impl Reload {
         );
         new.mqtt_options.check()?;
         // Turning MQTT off needs a restart. Until then the server keeps its users.
-        let mqtt = self.mqtt.as_ref().filter(|_| new.mqtt_options.mqtt.is_some());
-        let mqtt_access = mqtt.map(|it| new.mqtt_options.load_access(it.address)).transpose()?;
+        let mqtt = self.mqtt.as_ref().filter(|_| !new.mqtt_options.mqtt.is_empty());
+        let mqtt_access = mqtt.map(|it| new.mqtt_options.load_access(&it.listeners)).transpose()?;
         let differences = self.given.differences(&new.given);
         let late: Vec<String> =
             differences.into_iter().filter(|key| !AT_ONCE.contains(&key.as_str())).collect();

@@ -11,6 +11,7 @@ RIGHTS = {
     "admin": ["#", "$app/#", "$SYS/#"],
     "guest": ["+/open/#", "sentinel/#", "+/users/%u", "+/clients/%c"],
 }
+REQUEST = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
 TLS_ONLY = (
     f"--mqtt 0.0.0.0:{PORT} --mqtt-users users.toml --mqtt-tls-cert tls.crt --mqtt-tls-key tls.key"
 )
@@ -45,10 +46,9 @@ def write():
         rights += [f"{'pattern' if '%' in it else 'topic'} readwrite {it}" for it in RIGHTS[name]]
     Path("users.toml").write_text("\n".join(users) + "\n")
     Path("rights").write_text("\n".join(rights) + "\n")
-    request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
-    run(f"{request} -subj /CN=root -keyout root.key -out root.crt -addext keyUsage=keyCertSign")
+    run(f"{REQUEST} -subj /CN=root -keyout root.key -out root.crt -addext keyUsage=keyCertSign")
     run(
-        f"{request} -subj /CN=broker -keyout tls.key -out tls.crt -CA root.crt -CAkey root.key "
+        f"{REQUEST} -subj /CN=broker -keyout tls.key -out tls.crt -CA root.crt -CAkey root.key "
         "-addext basicConstraints=CA:FALSE "
-        "-addext subjectAltName=IP:192.0.2.1,IP:192.0.2.2,IP:192.0.2.3"
+        "-addext subjectAltName=IP:192.0.2.1,IP:192.0.2.2,IP:192.0.2.3,IP:192.0.2.4,IP:192.0.2.5"
     )

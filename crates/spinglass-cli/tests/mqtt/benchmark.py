@@ -1,4 +1,4 @@
-"""Measures agents beside mosquitto. The parts are: throughput, idle, retained, wills.
+"""Measures agents beside mosquitto. The parts are: throughput, persistent, idle, retained, wills.
 
 Use a release build on an idle machine. Clients connect on their broker's loopback interface, and
 brokers to each other by links with an MTU of 1,500.
@@ -71,6 +71,25 @@ def throughput():
                 ratio = rates[ours] / max(rates[theirs], rates[f"{theirs}, no delay"])
                 is_met = ratio >= share and all(it.is_exact for it in results[ours])
                 target(f"{ours} / {theirs} = {ratio:.2f}, at least {share}, no loss", is_met)
+
+
+def persistent():
+    print("QoS 1 to a persistent session, window 20, saved each second or sooner")
+    session = {"clean": False, "session_expiry": 600}
+    saving = "persistence true\nautosave_interval 1\npersistence_file {}.db\n"
+    with Network() as network:
+        a, b = network.fleet(2, ANONYMOUS + " --data-dir {name}")
+        settings = (it + saving.format(n) for n, it in enumerate((MOSQUITTO, NO_DELAY)))
+        brokers = [a, *(network.add(Mosquitto).start(it) for it in settings)]
+        rounds = [[load.stream(it, it, 20, 3, **session) for it in brokers] for _ in range(ROUNDS)]
+        ours, *theirs = (sorted(runs)[ROUNDS // 2].rate for runs in zip(*rounds, strict=True))
+        target(f"{ours:,.0f} / {max(theirs):,.0f} per second, at least 1", ours >= max(theirs))
+        a.connect("mover", **session).subscribe("moved").disconnect()
+        a.connect().publish_all(("moved", bytes(1000)) for _ in range(1000))
+        start = time.monotonic()
+        b.connect("mover", **session).messages(1000)
+        seconds = time.monotonic() - start
+        target(f"1,000 messages of 1 KB move and arrive in {seconds:.3f} s, within 1", seconds <= 1)
 
 
 def idle():

@@ -107,7 +107,11 @@ class Client:
     def message(self, ack=True):
         packet = self.inbox.popleft() if self.inbox else self.read()
         assert packet and packet.kind == p.PUBLISH, f"not a message: {packet}"
-        if ack and packet.qos:
+        if ack and packet.qos == 2:
+            self.send(p.ack(p.PUBREC, packet.number))
+            self.expect(p.PUBREL, packet.number)
+            self.send(p.ack(p.PUBCOMP, packet.number))
+        elif ack and packet.qos:
             self.send(p.ack(p.PUBACK, packet.number))
         return packet
 

@@ -1,25 +1,38 @@
-"""Runs the same scenarios against mosquitto and against two agents, with three client libraries."""
+"""Runs the same scenarios against mosquitto, agents and their balancer, with three libraries."""
 
 import hashlib
 import re
+import threading
 from functools import partial
-from itertools import product
+from itertools import permutations, product
 
 import accounts
 from client import unique
-from comparisons import DIFFERENCES, SCENARIOS
+from comparisons import DIFFERENCES, SCENARIOS, takeover_at_another_agent
 from libraries import Connection, MosquittoClients, MqttJs, Paho, Plan
 from packets import V5, VERSIONS
 from runner import MANUAL, equal, isolate, run_all
-from testbed import Host, Mosquitto, Network
+from testbed import Balancer, Host, Mosquitto, Network
+
+
+class Barrier:
+    """Waits until all agents have each other's messages, which have no order among themselves."""
+
+    def __init__(self, agents):
+        self.clients, self.lock = [agent.connect() for agent in agents], threading.Lock()
+
+    def __call__(self):
+        with self.lock:
+            for subscriber, publisher in permutations(self.clients, 2):
+                subscriber.drain(publisher)
 
 
 class Stage:
     """Subscribers connect to `near`, publishers to `far`. In topics, `~` is a unique level."""
 
-    def __init__(self, library, version, transport, near, far):
+    def __init__(self, library, version, transport, near, far, barrier=lambda: None):
         self.library, self.version, self.transport = library, version, transport
-        self.near, self.far = near, far
+        self.near, self.far, self.barrier = near, far, barrier
         self.root, self.connections = unique(), []
 
     def run(self, function):
@@ -30,6 +43,7 @@ class Stage:
                 connection.end("drop")
 
     def connect(self, at, version=None, **options):
+        self.barrier()
         port = at.ports[self.transport]
         plan = Plan(at.address, port, self.transport, version or self.version, **options)
         self.connections.append(Connection(self.library, plan))
@@ -70,7 +84,10 @@ def compare(function, library, version, transport, targets, show):
     results = tuple(Stage(library, version, transport, *it).run(function) for it in targets)
     if show:
         print(f"{function.__name__}, {VERSIONS[version]}: {results}\n", end="")
-    equal(results, DIFFERENCES.get((function.__name__, version), (results[0], results[0])))
+    equal(results[:2], DIFFERENCES.get((function.__name__, version), (results[0], results[0])))
+    # The balancer may send both connections of a takeover to one agent.
+    if function is not takeover_at_another_agent or results[2] != results[0]:
+        equal(results[2], results[1])
 
 
 def large_payload(stage):
@@ -89,9 +106,10 @@ def main():
     arguments = isolate(__doc__, cases, show="print the results of mosquitto and of the agents")
     accounts.write()
     with Network() as network:
-        agents = network.fleet(2, accounts.AGENT, accounts.ADMIN)
+        agents = network.fleet(3, accounts.AGENT, accounts.ADMIN)
         mosquitto = network.add(Mosquitto).start(accounts.MOSQUITTO)
-        targets = [(mosquitto, mosquitto), agents]
+        balancer = network.add(Balancer).start(agents)
+        targets = [(mosquitto, mosquitto), agents[:2], (balancer, balancer, Barrier(agents))]
         host = network.add(Host)
         libraries = [kind(host) for kind in (MosquittoClients, Paho, MqttJs)]
         scenarios = {"manual": the_manual_lists_the_differences}
@@ -104,7 +122,7 @@ def main():
                         compare, function, library, version, transport, targets, arguments.show
                     )
         for transport in agents[0].ports:
-            stage = Stage(libraries[-1], V5, transport, *agents)
+            stage = Stage(libraries[-1], V5, transport, *agents[:2])
             scenarios[f"large_payload, agents only, {transport}"] = partial(stage.run, large_payload)
         run_all(scenarios, arguments, workers=8)
 

@@ -113,7 +113,7 @@ def no_login(s):
     return s.publish("~/a", login=())
 
 
-@scenario(v3=((0, []), ("closed", [])))
+@scenario()
 def unauthorized_publish(s):
     watcher = s.subscribe("~/#")
     s.publish("~/secret", login=GUEST, qos=0)
@@ -125,7 +125,7 @@ def unauthorized_filter(s):
     return s.subscribe("~/open", "~/secret", login=GUEST).answer
 
 
-@scenario(differs=(([2], "~/a=x q2"), ([1], "~/a=x q1")))
+@scenario()
 def qos_2_subscription(s):
     subscriber = s.subscribe("~/a", qos=2)
     s.publish("~/a", qos=2)
@@ -144,7 +144,7 @@ def no_subscriber(s):
     return s.publish("~/a")
 
 
-@scenario(differs=(["~/a=queued q1"], []))
+@scenario()
 def session_at_another_agent(s):
     return resume(s, s.far)
 
@@ -172,16 +172,16 @@ def long_topic(s):
     return s.publish("~/" + "x" * 256)
 
 
-@scenario(v3=(0, "closed"), v5=(0x10, 0x87))
+@scenario(v5=(0x10, 0x87))
 def reserved_topic(s):
     return s.publish("&~")
 
 
 @scenario(versions=[V3], v3=(0, "closed"))
 def large_packet(s):
-    return s.publish("~/a", bytes(2 << 20))
+    return s.publish("~/a", bytes(8 << 20))
 
 
-@scenario(differs=(1, 0))
+@scenario()
 def broker_statistics(s):
     return len(s.drain(s.subscribe("$SYS/broker/version", "~/end")))

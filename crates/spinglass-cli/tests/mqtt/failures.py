@@ -96,7 +96,7 @@ def retained_messages_survive_a_restart_of_all():
         for agent in reversed(agents):
             agent.start()
         agree(agents, kept="1", changed="2", last="1", lamp="offline")
-        assert not b.connect("durable", clean=False).connack.present
+        assert b.connect("durable", clean=False).connack.present
 
 
 def an_old_disk_does_not_bring_back_a_deleted_message():
@@ -256,7 +256,7 @@ def a_connected_device_is_online_again_after_the_heal():
 
 def lost_messages_are_reported():
     with Network() as network:
-        a, b = network.fleet(2)
+        a, b = network.fleet(2, ANONYMOUS + " --mqtt-history 4MiB")
         publisher, subscriber = a.connect(), b.connect().subscribe("data")
         notices = b.connect().subscribe("$SYS/broker/gaps")
         equal(notices.drain(publisher), [])

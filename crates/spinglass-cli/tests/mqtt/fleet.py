@@ -26,7 +26,7 @@ allow = [
 """
 
 
-def takeover_discards_the_session_at_the_other_agent():
+def takeover_moves_the_session_and_a_clean_start_discards_it():
     with Network() as network:
         a, b = network.fleet(2)
         watcher = a.connect().subscribe("will")
@@ -34,14 +34,15 @@ def takeover_discards_the_session_at_the_other_agent():
         old = a.connect("device", **options)
         for agent, version in ((b, p.V5), (a, p.V3), (b, p.V3), (a, p.V5)):
             new = agent.connect("device", version, **options)
-            assert not new.connack.present
+            assert new.connack.present
             old.expelled(0x8E)
             old = new
         # The same holds for a session that is offline.
         old.disconnect()
-        b.connect("device", **options).disconnect()
+        assert b.connect("device", **options).connack.present
+        a.connect("device").disconnect()
         equal(watcher.drain(b.connect()), [])
-        assert not a.connect("device", **options).connack.present
+        assert not b.connect("device", **options).connack.present
 
 
 def one_of_two_simultaneous_connections_survives():
@@ -262,17 +263,27 @@ def fleet_rules_narrow_a_users_rights():
         equal(sorted(network.hosts[0].retained()), ["down/b", "secret/a", "up/a"])
 
 
-def a_reload_disconnects_only_changed_users():
+def a_reload_ends_only_denied_subscriptions_and_removed_users():
     users = Path("users.toml").read_text()
     Path("reloaded.toml").write_text(users)
     with Network() as network:
         options = accounts.AGENT.replace("users.toml", "reloaded.toml")
         (agent,) = network.fleet(1, options, accounts.ADMIN)
         session = {"login": accounts.GUEST, "clean": False, "session_expiry": 600}
-        admin, guest = agent.connect(), agent.connect("guest", **session).subscribe("a/open")
+        admin, guest = agent.connect(), agent.connect("guest", **session)
+        guest.subscribe("a/open", "a/users/guest")
         Path("reloaded.toml").write_text(users.replace("+/open/#", "other"))
         agent.broker.send_signal(signal.SIGHUP)
+        wait(lambda: guest.try_publish("other").code, 0)
+        admin.publish_all([("a/open", "denied"), ("a/users/guest", "kept")])
+        equal(texts(guest.drain(admin)), ["kept"])
+        Path("reloaded.toml").write_text(users.replace("users.guest", "users.renamed"))
+        agent.broker.send_signal(signal.SIGHUP)
         guest.expelled(0x87, 0x98)
+        Path("reloaded.toml").write_text(users)
+        renamed = agent.connect(login=("renamed", accounts.GUEST[1]))
+        agent.broker.send_signal(signal.SIGHUP)
+        renamed.expelled(0x87)
         admin.publish("a/open", "x")
         equal(agent.connect("guest", **session).drain(admin), [])
 

@@ -12,7 +12,7 @@ from runner import equal, isolate, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Network
 
 MIB = 1 << 20
-PACKET_MAX = 2 * MIB
+PACKET_MAX = 8 * MIB
 
 
 @contextmanager
@@ -44,14 +44,14 @@ def watched_agent(growth_mib, options=""):
 
 
 def message_of(size, topic="large"):
-    overhead = len(p.publish(p.V5, topic, bytes(MIB), 1)) - MIB
+    overhead = len(p.publish(p.V5, topic, bytes(size - 99), 1)) - (size - 99)
     return p.publish(p.V5, topic, random.Random(size).randbytes(size - overhead), 1)
 
 
 def oversized_packets_are_refused_by_their_header():
     with watched_agent(32) as agent:
         # No body follows, so an agent that waits for it fails.
-        for size in (PACKET_MAX - 3, 100 * MIB, 256 * MIB - 1) * 20:
+        for size in (PACKET_MAX - 4, 100 * MIB, 256 * MIB - 1) * 20:
             for version in p.VERSIONS:
                 client = agent.connect(version=version)
                 client.send(bytes([p.PUBLISH]) + p.varint(size))
@@ -72,6 +72,9 @@ def the_largest_packet_crosses_agents():
         for subscriber in subscribers:
             found = subscriber.message()
             assert found.size == PACKET_MAX and data.endswith(found.payload)
+        publisher.publish("kept", "x" * 7 * MIB, retain=True)
+        wait(lambda: len(network.hosts[1].retained().get("kept", "")), 7 * MIB)
+        equal(len(network.add().start(ANONYMOUS).retained()["kept"]), 7 * MIB)
 
 
 def damaged_packets_harm_nobody():
@@ -112,7 +115,7 @@ def announced_sizes_reserve_no_memory():
 
 def stalled_packets_take_bounded_memory():
     """The clients offer 800 MiB. The agent may disconnect them, or stop reading."""
-    data = message_of(PACKET_MAX)[:-1]
+    data = message_of(2 * MIB)[:-1]
     with watched_agent(384) as agent:
         for _ in range(400):
             client = agent.connect()
@@ -173,7 +176,7 @@ def connections_are_limited():
 
 
 def subscriptions_are_limited():
-    with watched_agent(48) as agent:
+    with watched_agent(48, "--mqtt-max-subscriptions 4096") as agent:
         for version, refusal in ((p.V3, 0x80), (p.V5, 0x97)):
             client = agent.connect(version=version)
             for start in range(0, 4096, 256):
@@ -182,9 +185,10 @@ def subscriptions_are_limited():
             client.unsubscribe("f/0/+")
             client.subscribe("more").publish("f/4095/a", "x")
             equal(client.message().text, "x")
-        client = agent.connect().subscribe(*(f"$share/g{number}/a" for number in range(16)))
+        client = agent.connect().subscribe(*(f"$share/g{number}/a" for number in range(32)))
         equal(client.try_subscribe({"$share/more/a": 1}).codes, [0x97])
         agent.connect().subscribe("$share/g0/a")
+        wait(lambda: 'kind="mqtt_limit"' in agent.get("/metrics"))
         client.unsubscribe("$share/g1/a")
         wait(lambda: client.try_subscribe({"$share/more/a": 1}).codes, [1])
 

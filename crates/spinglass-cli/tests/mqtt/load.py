@@ -63,13 +63,13 @@ def encoded(qos):
     return b"".join(packets)
 
 
-def stream(source, sink, window, seconds):
+def stream(source, sink, window, seconds, **session):
     """Publishes for some time: with QoS 1 and this many unacknowledged, or with QoS 0 for 0."""
     qos, topic = min(window, 1), f"load/{unique()}"
     data = encoded(qos).replace(PLACEHOLDER.encode(), topic.encode())
     view, size = memoryview(data), len(data) // CYCLE
     publisher = source.connect(version=p.V3)
-    subscriber = sink.connect(version=p.V3).subscribe(topic, options=qos)
+    subscriber = sink.connect(version=p.V3, **session).subscribe(topic, options=qos)
     subscriber.drain(publisher)
     receiver, out = Receiver(subscriber, size, qos), publisher.socket
     # With a timeout, Python polls before each call.

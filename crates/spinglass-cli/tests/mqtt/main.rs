@@ -55,7 +55,7 @@ macro_rules! cases {
 }
 
 cases! {
-    compare ["mosquitto", "mosquitto_pub", "mosquitto_passwd", "node", "openssl"] {
+    compare ["haproxy", "mosquitto", "mosquitto_pub", "mosquitto_passwd", "node", "openssl"] {
         broker_statistics each_qos large_packet large_payload long_topic manual no_login
         no_subscriber overlapping_filters payloads persistent_session properties_and_mixed_versions
         qos_2_subscription reserved_topic retained_messages rights_filter_deliveries
@@ -84,7 +84,7 @@ cases! {
     fleet ["mosquitto_passwd", "openssl"] {
         a_group_outlives_the_agent_of_a_member
         a_message_that_is_too_large_for_a_client_is_passed_on_or_counted
-        a_reload_disconnects_only_changed_users
+        a_reload_ends_only_denied_subscriptions_and_removed_users
         a_tls_listener_refuses_plain_clients
         each_group_gets_each_message_once
         five_hundred_filters_match_both_kinds_of_messages
@@ -93,7 +93,7 @@ cases! {
         native_messages_reach_mqtt_clients
         one_of_two_simultaneous_connections_survives
         native_subscribers_receive_any_number_of_topics
-        takeover_discards_the_session_at_the_other_agent
+        takeover_moves_the_session_and_a_clean_start_discards_it
         ten_thousand_topics_cross_agents
         unacknowledged_jobs_go_to_a_member_at_another_agent
     }
@@ -110,6 +110,23 @@ cases! {
         the_largest_packet_crosses_agents
         topics_and_properties_are_limited
     }
+    listeners ["mosquitto", "mosquitto_passwd", "openssl"] {
+        a_default_bridge_works_in_both_directions_without_echoes
+        clients_log_in_by_password_by_certificate_or_anonymously
+        statistics_answer_at_once_and_follow_changes
+        the_port_is_closed_until_the_agent_serves
+    }
+    sessions ["haproxy", "mosquitto_passwd", "openssl"] {
+        a_crashed_agent_fetches_what_its_sessions_have_missed
+        a_rolling_restart_behind_a_balancer_loses_nothing
+        a_session_survives_a_stop_and_a_crash_with_its_open_deliveries
+        a_shared_subscription_moves_and_restarts_with_its_session
+        a_stopping_agent_without_a_disk_hands_its_sessions_over
+        a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member
+        an_unreachable_session_is_merged_after_the_heal
+        an_unseen_restart_without_a_disk_is_a_gap
+        an_unused_session_returns_to_its_restarted_agent
+    }
     standards ["mosquitto_passwd", "openssl"] {
         aliases_end_with_the_connection answers_fit_a_small_packet_size assigned_client_ids
         clean_session_is_not_inherited_by_takeover clean_start_discards_the_session
@@ -121,6 +138,7 @@ cases! {
         message_above_the_clients_limit_is_skipped no_local no_problem_information order_is_kept
         overlapping_filters packets_need_not_align_with_frames portable_client_ids
         properties_are_forwarded qos_1_identifier_is_free_after_puback qos_2_completes_after_expiry
+        qos_2_delivery_repeats_only_its_last_step qos_2_shared_delivery_stays_with_its_member
         qos_2_identifier_is_free_after_a_refusal qos_2_is_forwarded_once queued_messages_expire
         receive_maximum reconnecting_cancels_a_delayed_will refused_connect_has_no_effect
         rejected_message_is_not_sent_again rejected_shared_message_goes_to_nobody_else

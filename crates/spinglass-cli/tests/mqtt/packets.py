@@ -47,6 +47,7 @@ CODES = {
         CONNACK: "00 80 81 82 83 84 85 86 87 88 89 8a 8c 90 95 97 99 9a 9b 9c 9d 9f",
         PUBACK: "00 10 80 83 87 90 91 97 99",
         PUBREC: "00 10 80 83 87 90 91 97 99",
+        PUBREL: "00 92",
         PUBCOMP: "00 92",
         SUBACK: "00 01 02 80 83 87 8f 91 97 9e a1 a2",
         UNSUBACK: "00 11 80 83 87 8f 91",
@@ -201,14 +202,14 @@ def decode(version, first, body):
         packet.dup, packet.qos, packet.retain = bool(first & 8), first >> 1 & 3, bool(first & 1)
         assert packet.qos < 3 and (packet.qos or not packet.dup), packet
         packet.topic = take(stream, "text")
-    if packet.qos or kind in (PUBACK, PUBREC, PUBCOMP, SUBACK, UNSUBACK):
+    if packet.qos or kind in (PUBACK, PUBREC, PUBREL, PUBCOMP, SUBACK, UNSUBACK):
         packet.number = take(stream, 2)
         assert packet.number, "a packet identifier is zero"
     if kind == CONNACK:
         flags = take(stream, 1)
         assert flags < 2, "reserved flags of CONNACK are set"
         packet.present, packet.codes = bool(flags), [take(stream, 1)]
-    may_be_short = kind in (PUBACK, PUBREC, PUBCOMP, DISCONNECT, PINGRESP)
+    may_be_short = kind in (PUBACK, PUBREC, PUBREL, PUBCOMP, DISCONNECT, PINGRESP)
     if may_be_short:
         packet.codes = list(stream.read(1))
     if version == V5 and not (may_be_short and stream.tell() == len(body)):

@@ -10,8 +10,9 @@ from types import MappingProxyType
 
 import packets as p
 from client import Client, unique
-from runner import DEADLINE, fixtures, wait
+from runner import DEADLINE, MANUAL, fixtures, wait
 
+GUIDE = MANUAL.parent / "mqtt.md"
 PORT = 1883
 ANONYMOUS = f"--mqtt 127.0.0.1:{PORT} --mqtt-anonymous"
 
@@ -128,6 +129,21 @@ class Mosquitto(Host):
         Path(f"{self.name}.conf").write_text(f"user root\nlistener {PORT}\n{settings}\n")
         self.broker = self.spawn(["mosquitto", "-c", f"{self.name}.conf"])
         wait(lambda: " running" in self.log.read_text(), pause=0.05)
+        return self
+
+
+class Balancer(Host):
+    """HAProxy in round robin, with the configuration of the manual."""
+
+    ports = AgentHost.ports
+
+    def start(self, agents):
+        (settings,) = re.findall(r"(?s)```text\n(listen mqtt.*?)```", GUIDE.read_text())
+        for number, agent in enumerate(agents, 1):
+            settings = settings.replace(f"10.0.0.{number}", agent.address)
+        Path(f"{self.name}.cfg").write_text(settings)
+        self.broker = self.spawn(["haproxy", "-db", "-f", f"{self.name}.cfg"])
+        wait(self.listens, pause=0.05)
         return self
 
 

@@ -5,16 +5,19 @@
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
+use std::future::poll_fn;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::task::Poll;
 use std::time::Duration;
 
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::packet::Reason;
-use super::{Server, Subject, handshake};
+use super::{Encryption, Server, Subject, handshake};
 use crate::listener::keep_alive;
 
 /// The time that a handshake may take while their limit is reached.
@@ -29,13 +32,30 @@ struct Started {
     task: AbortHandle,
 }
 
+/// The next socket of any listener. They take turns.
+async fn accept(
+    listeners: &mut VecDeque<(TcpListener, Encryption)>,
+) -> (io::Result<(TcpStream, SocketAddr)>, Encryption) {
+    poll_fn(|cx| {
+        for _ in 0..listeners.len() {
+            listeners.rotate_left(1);
+            if let Poll::Ready(accepted) = listeners[0].0.poll_accept(cx) {
+                return Poll::Ready((accepted, listeners[0].1));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
 /// Adds a task to `connections` for each admitted client.
 pub(super) async fn run(
-    listener: TcpListener,
+    listeners: impl Future<Output = Vec<(TcpListener, Encryption)>>,
     server: &Arc<Server>,
     connections: &mut JoinSet<()>,
 ) -> Infallible {
     server.broker.ready().await;
+    let mut listeners = VecDeque::from(listeners.await);
     let mut handshakes = JoinSet::new();
     let mut started = VecDeque::<Started>::new();
     loop {
@@ -43,7 +63,7 @@ pub(super) async fn run(
         let limit = server.options.handshakes_max;
         let crowded_until = started.front().map_or_else(Instant::now, |it| it.at + CROWDED_TIMEOUT);
         tokio::select! {
-            accepted = listener.accept(), if handshakes.len() < limit => {
+            (accepted, encryption) = accept(&mut listeners), if handshakes.len() < limit => {
                 let Ok((stream, address)) = accepted else {
                     sleep(ACCEPT_BACKOFF).await;
                     continue;
@@ -52,8 +72,8 @@ pub(super) async fn run(
                     tracing::debug!(%error, "cannot set the TCP options of an MQTT client");
                 }
                 // Boxed, since the task's own memory lasts as long as any waker of it.
-                let handshake = Box::pin(handshake::run(Arc::clone(server), stream, address));
-                let task = handshakes.spawn(handshake);
+                let handshake = handshake::run(Arc::clone(server), stream, address, encryption);
+                let task = handshakes.spawn(Box::pin(handshake));
                 started.push_back(Started { at: Instant::now(), address, task });
             }
             Some(finished) = handshakes.join_next() => {

@@ -1,4 +1,4 @@
-//! Authentication, and the end of a client's access when the settings change.
+//! Authentication, and the change or end of a client's access when the settings change.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use tokio_rustls::rustls::ServerConfig;
 
 use super::packet::Fault;
 use super::packet::Reason::NotAuthorized;
-use super::users::{User, Users};
+use super::users::{Proof, User, Users};
 use super::workers::Workers;
 
 /// The conditions under which clients may connect.
@@ -23,66 +23,119 @@ pub struct Access {
     pub allows_plain: bool,
 }
 
-impl Access {
-    fn check_transport(&self, is_tls: bool) -> Result<(), Fault> {
-        let is_allowed = is_tls || self.allows_plain || self.tls.is_none();
-        NotAuthorized.unless(is_allowed, "this server requires TLS")
+/// The transports that one listener accepts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Encryption {
+    /// Those that [`Access`] allows.
+    #[default]
+    AsConfigured,
+    /// Only connections without TLS.
+    Plain,
+    /// Only connections with TLS.
+    Tls,
+}
+
+/// The proofs of identity that a client has presented.
+pub(super) struct Credentials {
+    pub(super) user: Option<String>,
+    pub(super) password: Option<Vec<u8>>,
+    /// The common name of its verified certificate.
+    pub(super) certified_name: Option<String>,
+    /// Whether it is a web page of an origin that has no anonymous access.
+    pub(super) is_foreign_page: bool,
+}
+
+impl Credentials {
+    async fn authenticate(
+        self,
+        users: Users,
+        workers: &Workers,
+    ) -> Result<(Arc<User>, Proof), Fault> {
+        let certified = self.certified_name.and_then(|name| users.get(&name));
+        let certified = certified.filter(|it| it.accepts_certificate);
+        let anonymous = users.anonymous().filter(|_| self.user.iter().all(String::is_empty));
+        let found = certified.map(|it| (Arc::clone(it), Proof::Certificate));
+        let found = found.or_else(|| anonymous.map(|it| (Arc::clone(it), Proof::None)));
+        // A browser lends its network and its certificate to any page, but no password.
+        if let Some(found) = found.filter(|_| !self.is_foreign_page) {
+            return Ok(found);
+        }
+        let missing = || NotAuthorized.because("a user name and a password are required");
+        let (name, password) = self.user.zip(self.password).ok_or_else(missing)?;
+        let user = workers.run(move || users.authenticate(&name, &password)).await?;
+        let wrong = || NotAuthorized.because("wrong user name or password");
+        Ok((user.ok_or_else(wrong)?, Proof::Password))
     }
 }
 
 /// The access that one client was given.
 pub(super) struct Grant {
     access: watch::Receiver<Access>,
-    user: Option<Arc<User>>,
+    user: Option<(Arc<User>, Proof)>,
+    listener: Encryption,
     is_tls: bool,
 }
 
 impl Grant {
-    /// Authenticates a client by its user name and password.
+    /// Authenticates a client.
     pub(super) async fn request(
         mut access: watch::Receiver<Access>,
-        is_tls: bool,
-        credentials: Option<(String, Vec<u8>)>,
+        (listener, is_tls): (Encryption, bool),
+        credentials: Credentials,
         workers: &Workers,
     ) -> Result<Self, Fault> {
         let current = access.borrow_and_update().clone();
-        current.check_transport(is_tls)?;
-        let Some(users) = current.users else { return Ok(Self { access, user: None, is_tls }) };
-        let missing = || NotAuthorized.because("a user name and a password are required");
-        let (name, password) = credentials.ok_or_else(missing)?;
-        let user = workers.run(move || users.authenticate(&name, &password)).await?;
-        NotAuthorized.unless(user.is_some(), "wrong user name or password")?;
-        let grant = Self { access, user, is_tls };
+        let mut grant = Self { access, user: None, listener, is_tls };
+        grant.check_transport(&current)?;
+        if let Some(users) = current.users {
+            grant.user = Some(credentials.authenticate(users, workers).await?);
+        }
         // The settings may have changed while the password was hashed.
-        grant.check()?;
+        grant.refresh()?;
         Ok(grant)
     }
 
     /// The user's name and rights.
     pub(super) fn identity(&self) -> (Option<String>, Rights) {
         match &self.user {
-            Some(user) => (Some(user.name.clone()), user.rights.clone()),
+            Some((user, _)) => (Some(user.name.clone()), user.rights.clone()),
             None => (None, Rights::all()),
         }
     }
 
-    /// Resolves when new settings no longer give this access.
-    pub(super) async fn revoked(&mut self) -> Fault {
+    /// Resolves when new settings change the client's rights, or no longer admit it.
+    pub(super) async fn changed(&mut self) -> Result<Rights, Fault> {
         while self.access.changed().await.is_ok() {
-            if let Err(fault) = self.check() {
-                return fault;
+            if self.refresh()? {
+                return Ok(self.identity().1);
             }
         }
         std::future::pending().await
     }
 
-    fn check(&self) -> Result<(), Fault> {
-        let access = self.access.borrow();
-        access.check_transport(self.is_tls)?;
-        let is_unchanged = match (&access.users, &self.user) {
-            (Some(users), Some(user)) => users.get(&user.name) == Some(user),
-            (users, user) => users.is_none() && user.is_none(),
+    fn check_transport(&self, access: &Access) -> Result<(), Fault> {
+        let allows_plain = match self.listener {
+            Encryption::AsConfigured => access.allows_plain || access.tls.is_none(),
+            Encryption::Plain => true,
+            Encryption::Tls => false,
         };
-        NotAuthorized.unless(is_unchanged, "the user was changed or removed")
+        NotAuthorized.unless(self.is_tls || allows_plain, "this server requires TLS")
+    }
+
+    /// Takes the user's present entry. Returns whether its rights have changed.
+    fn refresh(&mut self) -> Result<bool, Fault> {
+        let access = self.access.borrow();
+        self.check_transport(&access)?;
+        let revoked = || NotAuthorized.because("the user was removed, or its login was changed");
+        match (&access.users, &mut self.user) {
+            (Some(users), Some((user, proof))) => {
+                let present = users.get(&user.name).filter(|it| it.still_admits(user, *proof));
+                let former = std::mem::replace(user, Arc::clone(present.ok_or_else(revoked)?));
+                Ok(former.rights != user.rights)
+            }
+            (None, None) => Ok(false),
+            _ => Err(revoked()),
+        }
     }
 }

@@ -69,25 +69,33 @@ impl Connection {
 
     /// Serves the client to the end. Rare steps are boxed, to keep an idle connection's task small.
     pub(super) async fn run(mut self: Box<Self>, mut grant: Grant) {
-        let end = tokio::select! {
-            biased;
-            Err(end) = self.serve() => end,
-            fault = grant.revoked() => fault.into(),
-        };
+        let Err(end) = self.serve(&mut grant).await;
         Box::pin(self.close(end)).await;
     }
 
-    async fn serve(&mut self) -> Result<std::convert::Infallible, End> {
+    async fn serve(&mut self, grant: &mut Grant) -> Result<std::convert::Infallible, End> {
         let mut timer = pin!(sleep(self.silence_max.unwrap_or_default()));
+        loop {
+            tokio::select! {
+                biased;
+                rights = grant.changed() => self.handler.client.set_rights(&rights?),
+                subscribe = self.take_turns(timer.as_mut()) => {
+                    Box::pin(self.handler.subscribe(subscribe?)).await?;
+                    self.committed = self.handler.replies.len();
+                    self.last_heard = Instant::now();
+                }
+            }
+        }
+    }
+
+    /// Takes turns until a SUBSCRIBE is due. Cancelling this loses nothing.
+    async fn take_turns(&mut self, mut timer: Pin<&mut Sleep>) -> Result<Subscribe, End> {
         loop {
             poll_fn(|cx| self.poll_turn(cx, timer.as_mut())).await?;
             if let Some(subscribe) = self.subscribe.take_if(|_| self.commit.is_none()) {
-                Box::pin(self.handler.subscribe(subscribe)).await?;
-                self.committed = self.handler.replies.len();
-                self.last_heard = Instant::now();
-            } else {
-                tokio::task::yield_now().await;
+                return Ok(subscribe);
             }
+            tokio::task::yield_now().await;
         }
     }
 
@@ -158,7 +166,9 @@ impl Connection {
         let uncommitted = replies.split_off(std::mem::take(&mut self.committed));
         let mut batch = Batch::from(std::mem::replace(replies, uncommitted));
         for delivery in &deliveries {
-            if encoder.publish(&mut batch.tail, &delivery.into()) {
+            if let Some(id) = delivery.packet_id.filter(|_| delivery.is_release) {
+                encoder.release(&mut batch.tail, id, true);
+            } else if encoder.publish(&mut batch.tail, &delivery.into()) {
                 batch.push_payload(&delivery.message.payload);
             } else {
                 client.skip(delivery);

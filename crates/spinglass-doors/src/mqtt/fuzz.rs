@@ -45,10 +45,17 @@ fn read_packets(mut bytes: &[u8], encoder: &mut Encoder) -> Result<(), Fault> {
 }
 
 fn round_trip(mut message: Message, id: Option<u16>, encoder: Encoder) {
-    message.qos = id.is_some().into();
-    let Message { retain, expiry, .. } = message;
-    let outgoing =
-        Outgoing { message: &message, id, is_duplicate: false, retain, expiry, identifiers: &[] };
+    message.qos *= u8::from(id.is_some());
+    let Message { qos, retain, expiry, .. } = message;
+    let outgoing = Outgoing {
+        message: &message,
+        id,
+        qos,
+        is_duplicate: false,
+        retain,
+        expiry,
+        identifiers: &[],
+    };
     let mut bytes = Vec::new();
     if !encoder.publish(&mut bytes, &outgoing) {
         return assert!(bytes.is_empty());
@@ -57,7 +64,7 @@ fn round_trip(mut message: Message, id: Option<u16>, encoder: Encoder) {
     let header = Header::parse(&bytes).ok().flatten().expect("the encoder writes a header");
     assert_eq!(header.packet_size, bytes.len());
     let decoded = decode(header, &bytes[header.size..], encoder.version);
-    assert_eq!(decoded, Ok(Packet::Publish { message, id, alias: None }));
+    assert_eq!(decoded, Ok(Packet::Publish { message, id, alias: None, is_duplicate: false }));
 }
 
 #[cfg(test)]

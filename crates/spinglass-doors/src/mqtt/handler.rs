@@ -23,6 +23,8 @@ pub(super) struct Handler {
     pub(super) replies: Vec<u8>,
     address: SocketAddr,
     aliases: BTreeMap<u16, Arc<str>>,
+    /// A bridge gets no message of its own back, and needs the retain flag of live ones.
+    is_bridge: bool,
 }
 
 impl Handler {
@@ -31,22 +33,39 @@ impl Handler {
         client: Client,
         encoder: Encoder,
         address: SocketAddr,
+        is_bridge: bool,
     ) -> Self {
-        Self { server, client, encoder, replies: Vec::new(), address, aliases: BTreeMap::new() }
+        Self {
+            server,
+            client,
+            encoder,
+            replies: Vec::new(),
+            address,
+            aliases: BTreeMap::new(),
+            is_bridge,
+        }
     }
 
     /// Handles a packet. SUBSCRIBE may have to wait, and is returned for [`Self::subscribe`].
     pub(super) fn handle(&mut self, packet: Packet) -> Result<Option<Subscribe>, End> {
         match packet {
-            Packet::Publish { mut message, id, alias } => {
+            Packet::Publish { mut message, id, alias, is_duplicate } => {
                 if let Some(alias) = alias {
                     self.apply_alias(alias, &mut message.topic)?;
+                }
+                if let Some(id) = id.filter(|_| message.qos == 2 && !is_duplicate) {
+                    self.client.reuse_packet_id(id);
                 }
                 self.publish(message, id)?;
             }
             Packet::PubAck(id) => self.client.acknowledge(id),
+            Packet::PubRec(id) => {
+                let is_known = self.client.mark_received(id).map_err(Fault::from)?;
+                self.encoder.release(&mut self.replies, id, is_known);
+            }
             Packet::PubRel(id) => {
                 let is_known = self.client.release(id);
+                self.client.check_open().map_err(Fault::from)?;
                 let fault = Reason::UnknownPacketId.unless(is_known, "unknown packet identifier");
                 self.encoder.ack(&mut self.replies, kind::PUBCOMP, id, fault.err().as_ref());
             }
@@ -54,6 +73,7 @@ impl Handler {
             Packet::Unsubscribe { id, filters } => {
                 let existed: Vec<_> =
                     filters.iter().map(|it| self.client.unsubscribe(it)).collect();
+                self.client.check_open().map_err(Fault::from)?;
                 self.encoder.unsuback(&mut self.replies, id, &existed);
             }
             Packet::PingReq => Encoder::pingresp(&mut self.replies),
@@ -92,7 +112,8 @@ impl Handler {
         if let Some(fault) = &fault {
             let has_reason_code = id.is_some() && self.encoder.version == Version::V5;
             let stays_open = match fault.reason {
-                Reason::NotAuthorized => has_reason_code || id.is_none(),
+                // A client of 3.1.1 would repeat the message for ever, ahead of all others.
+                Reason::NotAuthorized => true,
                 Reason::InvalidTopic | Reason::QuotaExceeded | Reason::Unspecified => {
                     has_reason_code
                 }
@@ -109,7 +130,10 @@ impl Handler {
         Ok(())
     }
 
-    pub(super) async fn subscribe(&mut self, subscribe: Subscribe) -> Result<(), Fault> {
+    pub(super) async fn subscribe(&mut self, mut subscribe: Subscribe) -> Result<(), Fault> {
+        for (_, options) in subscribe.filters.iter_mut().filter(|_| self.is_bridge) {
+            (options.no_local, options.retain_as_published) = (true, true);
+        }
         let mut results = Vec::new();
         for filters in subscribe.filters.chunks(FILTERS_PER_TURN) {
             for (result, (filter, _)) in

@@ -10,7 +10,7 @@ use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::access::Grant;
+use super::access::{Credentials, Encryption, Grant};
 use super::connection::Connection;
 use super::handler::Handler;
 use super::input::Input;
@@ -31,6 +31,7 @@ pub(super) async fn run(
     server: Arc<Server>,
     stream: TcpStream,
     address: SocketAddr,
+    encryption: Encryption,
 ) -> Option<(Box<Connection>, Grant)> {
     let deadline = Instant::now() + TIMEOUT;
     // A client that has given up waiting may be connected elsewhere by now. Its old CONNECT would
@@ -38,9 +39,11 @@ pub(super) async fn run(
     if server.broker.has_stalled() && is_closed(&stream).await {
         return None;
     }
-    let tls = server.options.access.borrow().tls.clone();
+    let tls =
+        server.options.access.borrow().tls.clone().filter(|_| encryption != Encryption::Plain);
     let encoder = Encoder::new(Version::V311);
-    let mut handshake = Handshake { server: &server, address, encoder, id: None, user: None };
+    let mut handshake =
+        Handshake { server: &server, address, encryption, encoder, id: None, user: None };
     let transport = within(deadline, Transport::accept(stream, tls, &server.workers)).await;
     let mut transport = transport.inspect_err(|end| handshake.report(end)).ok()?;
     match within(deadline, handshake.admit(&mut transport)).await {
@@ -87,6 +90,7 @@ struct Admitted {
 struct Handshake<'a> {
     server: &'a Arc<Server>,
     address: SocketAddr,
+    encryption: Encryption,
     encoder: Encoder,
     id: Option<String>,
     user: Option<String>,
@@ -94,26 +98,38 @@ struct Handshake<'a> {
 
 impl Handshake<'_> {
     async fn admit(&mut self, transport: &mut Transport) -> Result<Admitted, End> {
-        let Server { options, workers, budget, .. } = &**self.server;
+        let Server { broker, options, workers, budget, .. } = &**self.server;
         // A foreign page has no password, so only anonymous access depends on the origin.
-        let is_anonymous = options.access.borrow().users.is_none();
-        let bytes = transport.upgrade(is_anonymous.then_some(&options.origins)).await?;
-        let (login, rest) = self.read_connect(transport, bytes).await?;
-        let Login { mut connect, user, password, keep_alive } = login;
+        let has_users = options.access.borrow().users.is_some();
+        let bytes = transport.upgrade(&options.origins, has_users).await?;
+        let (login, mut rest) = self.read_connect(transport, bytes).await?;
+        let Login { mut connect, user, password, keep_alive, is_bridge } = login;
         (self.id, self.user) = (Some(connect.id.clone()), user);
 
         // A full server refuses before it hashes, but only authenticated clients hold a slot.
         drop(self.server.take_slot()?);
-        let credentials = self.user.clone().zip(password);
+        let credentials = Credentials {
+            user: self.user.clone(),
+            password,
+            certified_name: transport.certified_name.take(),
+            is_foreign_page: transport.is_foreign_page,
+        };
+        let encryption = (self.encryption, transport.is_tls());
         let grant =
-            Grant::request(options.access.clone(), transport.is_tls(), credentials, workers)
-                .await?;
+            Grant::request(options.access.clone(), encryption, credentials, workers).await?;
         let slot = self.server.take_slot()?;
         (connect.user, connect.rights) = grant.identity();
         connect.address = Some(self.address);
         connect.transport = transport.name();
-        let handler = self.connect(connect)?;
-        Ok(Admitted { input: Input::new(rest, budget.account()), handler, keep_alive, slot, grant })
+        tokio::select! {
+            biased;
+            fetched = broker.fetch_session(&mut connect) => fetched.map_err(Fault::from)?,
+            // A client that has given up may be connected elsewhere by now.
+            Err(end) = transport.read(&mut rest), if rest.is_empty() => return Err(end),
+        }
+        let handler = self.connect(connect, is_bridge)?;
+        let input = Input::new(rest, broker.limits().packet_bytes, budget.account());
+        Ok(Admitted { input, handler, keep_alive, slot, grant })
     }
 
     /// Returns CONNECT, and the bytes that arrived behind it.
@@ -139,13 +155,15 @@ impl Handshake<'_> {
     }
 
     /// Connects to the broker. The handler's first reply is CONNACK.
-    fn connect(&self, connect: Connect) -> Result<Handler, Fault> {
+    fn connect(&self, connect: Connect, is_bridge: bool) -> Result<Handler, Fault> {
         let (needs_id, requested_expiry) = (connect.id.is_empty(), connect.session_expiry);
         let client = self.server.broker.connect(connect)?;
-        let mut handler = Handler::new(Arc::clone(self.server), client, self.encoder, self.address);
+        let mut handler =
+            Handler::new(Arc::clone(self.server), client, self.encoder, self.address, is_bridge);
         let Handler { client, replies, .. } = &mut handler;
         let accepted = Accepted {
             session_present: client.session_present(),
+            packet_bytes_max: self.server.broker.limits().packet_bytes,
             assigned_id: needs_id.then(|| client.id()),
             session_expiry: Some(client.session_expiry()).filter(|it| *it != requested_expiry),
         };

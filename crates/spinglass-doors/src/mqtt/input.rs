@@ -4,7 +4,6 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use spinglass_agent::broker::PACKET_BYTES_MAX;
 use tokio::time::{Instant, Sleep, sleep};
 
 use super::End;
@@ -20,13 +19,14 @@ pub(super) struct Input {
     bytes: Vec<u8>,
     /// The offset of the next packet.
     start: usize,
+    packet_bytes_max: usize,
     account: Account,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
 impl Input {
-    pub(super) const fn new(bytes: Vec<u8>, account: Account) -> Self {
-        Self { bytes, start: 0, account, pause: None }
+    pub(super) const fn new(bytes: Vec<u8>, packet_bytes_max: usize, account: Account) -> Self {
+        Self { bytes, start: 0, packet_bytes_max, account, pause: None }
     }
 
     /// Whether reading waits for the budget, and not for the client.
@@ -42,7 +42,7 @@ impl Input {
     fn peek(&self) -> Result<Option<(Header, &[u8])>, Fault> {
         let bytes = &self.bytes[self.start..];
         let Some(header) = Header::parse(bytes)? else { return Ok(None) };
-        Ok(header.body(bytes, PACKET_BYTES_MAX)?.map(|body| (header, body)))
+        Ok(header.body(bytes, self.packet_bytes_max)?.map(|body| (header, body)))
     }
 
     /// Reads once, unless a complete packet is waiting.

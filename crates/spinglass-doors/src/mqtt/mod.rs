@@ -38,7 +38,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-pub use self::access::Access;
+pub use self::access::{Access, Encryption};
 use self::budget::Budget;
 #[doc(hidden)]
 pub use self::fuzz::fuzz;
@@ -64,7 +64,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// Users and certificate. A change disconnects the clients whose access it alters.
+    /// Users and certificate. A change applies to connected clients too.
     pub access: watch::Receiver<Access>,
     /// The pages that may connect anonymously by WebSocket, beside those of loopback.
     pub origins: Vec<Origin>,
@@ -95,6 +95,17 @@ pub async fn serve(
     options: Options,
     stop: impl Future<Output = ()>,
 ) {
+    serve_all(async { vec![(listener, Encryption::AsConfigured)] }, agent, options, stop).await;
+}
+
+/// Like [`serve`], on several listeners. They are awaited once the broker is ready, so that a load
+/// balancer's TCP check need not pass before.
+pub async fn serve_all(
+    listeners: impl Future<Output = Vec<(TcpListener, Encryption)>>,
+    agent: Agent,
+    options: Options,
+    stop: impl Future<Output = ()>,
+) {
     let Some(broker) = agent.broker().cloned() else { return };
     let server = Arc::new(Server {
         broker,
@@ -107,7 +118,7 @@ pub async fn serve(
     });
     let mut connections = JoinSet::new();
     tokio::select! {
-        never = accept::run(listener, &server, &mut connections) => match never {},
+        never = accept::run(listeners, &server, &mut connections) => match never {},
         never = server.alarm_while_full(&agent) => match never {},
         () = stop => (),
     }
@@ -156,6 +167,12 @@ impl Server {
 
     /// Counts and logs a refusal. A takeover or a shutdown is none.
     fn report(&self, address: SocketAddr, subject: Subject<'_>, fault: &Fault) {
+        // A stranger's packet must not raise an alarm.
+        if matches!(fault.reason, Reason::QuotaExceeded | Reason::TooLarge)
+            && subject.client.is_some()
+        {
+            self.broker.report_limit(&fault.text);
+        }
         if !matches!(fault.reason, Reason::TakenOver | Reason::ShuttingDown) {
             self.broker.count_refusal();
             self.log.lock().unwrap_or_else(PoisonError::into_inner).write(address, subject, fault);

@@ -1,4 +1,4 @@
-//! The file of MQTT users: their password hashes and their rights by topic.
+//! The file of MQTT users: how they log in, their rights by topic, and their limits.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use serde::Deserialize;
-use spinglass_agent::broker::Rights;
+use spinglass_agent::broker::{Rights, UserLimits};
 use toml::Spanned;
 
 use super::password::PasswordHash;
@@ -27,24 +27,107 @@ pub struct InvalidUsers {
 #[serde(deny_unknown_fields)]
 struct File {
     /// Required, so that a reload of a truncated file does not disconnect every client.
-    users: BTreeMap<String, Entry>,
+    users: BTreeMap<Spanned<String>, Entry>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = "a table with password, publish and subscribe")]
 struct Entry {
-    password: Spanned<String>,
+    password: Option<Spanned<String>>,
+    #[serde(default)]
+    certificate: bool,
+    #[serde(default)]
+    anonymous: bool,
     #[serde(default)]
     publish: Vec<Spanned<String>>,
     #[serde(default)]
     subscribe: Vec<Spanned<String>>,
+    max_connections: Option<usize>,
+    max_sessions: Option<usize>,
+    max_subscriptions: Option<usize>,
+    max_shared_subscriptions: Option<usize>,
+    max_queued_bytes: Option<usize>,
+    max_retained_bytes: Option<usize>,
 }
 
-#[derive(PartialEq, Eq)]
+/// The place of a mistake in the file, and its description.
+type Mistake = (Range<usize>, String);
+
+impl Entry {
+    fn into_user(self, key: &Spanned<String>) -> Result<User, Mistake> {
+        let name = key.get_ref();
+        if !Users::is_valid_name(name) {
+            let rule = format!("1 to {NAME_BYTES_MAX} bytes and no control characters");
+            return Err((key.span(), format!("the name {name:?} must have {rule}")));
+        } else if self.anonymous == (self.password.is_some() || self.certificate) {
+            let ways = "a password or `certificate = true`, or else `anonymous = true`";
+            return Err((key.span(), format!("{name} needs {ways}")));
+        }
+        let parse = |password: &Spanned<String>| {
+            PasswordHash::parse(password.get_ref()).ok_or_else(|| {
+                let message = format!(
+                    "the password of {name} must be a hash from `spinglass keygen \
+                     --mqtt-password`, or a $7$ or $6$ hash from mosquitto_passwd"
+                );
+                (password.span(), message)
+            })
+        };
+        Ok(User {
+            name: name.clone(),
+            password: self.password.as_ref().map(parse).transpose()?,
+            rights: self.rights()?,
+            accepts_certificate: self.certificate,
+            is_anonymous: self.anonymous,
+        })
+    }
+
+    fn rights(&self) -> Result<Rights, Mistake> {
+        let Self { publish, subscribe, .. } = self;
+        let texts = |list: &[Spanned<String>]| list.iter().map(|it| it.get_ref().clone()).collect();
+        let rights = Rights::new(texts(publish), texts(subscribe)).map_err(|filter| {
+            let found = publish.iter().chain(subscribe).find(|it| *it.get_ref() == filter);
+            let message = format!(
+                "invalid topic filter {filter:?}: +, #, %u and %c are whole levels, and # is \
+                 the last"
+            );
+            (found.map(Spanned::span).unwrap_or_default(), message)
+        })?;
+        let mut limits = UserLimits::default();
+        limits.connections = self.max_connections;
+        limits.sessions = self.max_sessions;
+        limits.subscriptions = self.max_subscriptions;
+        limits.shared_subscriptions = self.max_shared_subscriptions;
+        limits.queued_bytes = self.max_queued_bytes;
+        limits.retained_bytes = self.max_retained_bytes;
+        Ok(rights.with_limits(limits))
+    }
+}
+
+/// How a client has shown that it is a user.
+#[derive(Clone, Copy)]
+pub(super) enum Proof {
+    Password,
+    Certificate,
+    None,
+}
+
 pub(super) struct User {
     pub(super) name: String,
     pub(super) rights: Rights,
-    password: PasswordHash,
+    password: Option<PasswordHash>,
+    pub(super) accepts_certificate: bool,
+    is_anonymous: bool,
+}
+
+impl User {
+    /// Whether a client that logged in under an earlier entry would also pass this one.
+    pub(super) fn still_admits(&self, earlier: &Self, proof: Proof) -> bool {
+        match proof {
+            Proof::Password => self.password == earlier.password,
+            Proof::Certificate => self.accepts_certificate,
+            Proof::None => self.is_anonymous,
+        }
+    }
 }
 
 /// The users of MQTT. Cheap to clone.
@@ -52,6 +135,9 @@ pub(super) struct User {
 pub struct Users {
     /// Sorted by name.
     users: Arc<[Arc<User>]>,
+    anonymous: Option<Arc<User>>,
+    /// Those with a password.
+    hashed: Arc<[Arc<User>]>,
     /// Chooses the user whose hash is computed for an unknown name.
     decoys: RandomState,
 }
@@ -65,7 +151,7 @@ impl fmt::Debug for Users {
 impl Users {
     /// Parses tables `[users.NAME]`, each with a `password` from
     /// [`hash_password`](super::hash_password), and the topic filters `publish` and `subscribe`.
-    /// A missing list allows nothing.
+    /// A missing list allows nothing. `docs/reference/mqtt.md` has the other keys.
     ///
     /// # Errors
     /// The text is malformed, or has an unknown key, an invalid hash or an invalid filter.
@@ -76,41 +162,28 @@ impl Users {
         };
         let file: File = toml::from_str(text)
             .map_err(|error| invalid(error.span().unwrap_or_default(), error.message().into()))?;
-        let mut users = Vec::new();
-        for (name, Entry { password, publish, subscribe }) in file.users {
-            if !Self::is_valid_name(&name) {
-                let rule = format!("1 to {NAME_BYTES_MAX} bytes and no control characters");
-                return Err(invalid(
-                    password.span(),
-                    format!("the name {name:?} must have {rule}"),
-                ));
+        let (mut users, mut anonymous) = (Vec::new(), None);
+        for (name, entry) in file.users {
+            let user = entry.into_user(&name).map_err(|(span, message)| invalid(span, message))?;
+            let user = Arc::new(user);
+            if user.is_anonymous && anonymous.replace(Arc::clone(&user)).is_some() {
+                return Err(invalid(name.span(), "only one user can be anonymous".into()));
             }
-            let password = PasswordHash::parse(password.get_ref()).ok_or_else(|| {
-                let message = format!(
-                    "the password of {name} must be a hash from `spinglass keygen \
-                     --mqtt-password`, or a $7$ or $6$ hash from mosquitto_passwd"
-                );
-                invalid(password.span(), message)
-            })?;
-            let texts =
-                |list: &[Spanned<String>]| list.iter().map(|it| it.get_ref().clone()).collect();
-            let rights = Rights::new(texts(&publish), texts(&subscribe)).map_err(|filter| {
-                let found = publish.iter().chain(&subscribe).find(|it| *it.get_ref() == filter);
-                let message = format!(
-                    "invalid topic filter {filter:?}: +, #, %u and %c are whole levels, and # is \
-                     the last"
-                );
-                invalid(found.map(Spanned::span).unwrap_or_default(), message)
-            })?;
-            users.push(Arc::new(User { name, rights, password }));
+            users.push(user);
         }
-        Ok(Self { users: users.into(), decoys: RandomState::new() })
+        let hashed = users.iter().filter(|it| it.password.is_some()).cloned().collect();
+        Ok(Self { users: users.into(), anonymous, hashed, decoys: RandomState::new() })
     }
 
     /// Whether a name has 1 to 255 bytes and no control characters.
     #[must_use]
     pub fn is_valid_name(name: &str) -> bool {
         (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
+    }
+
+    /// The user of the clients that give no name.
+    pub(super) const fn anonymous(&self) -> Option<&Arc<User>> {
+        self.anonymous.as_ref()
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&Arc<User>> {
@@ -120,10 +193,9 @@ impl Users {
     /// Checks a password, which takes milliseconds. An unknown name takes as long as some user's,
     /// so the time does not reveal which names exist.
     pub(super) fn authenticate(&self, name: &str, password: &[u8]) -> Option<Arc<User>> {
-        let decoy =
-            &self.users[(self.decoys.hash_one(name) as usize).checked_rem(self.users.len())?];
-        let user = self.get(name);
-        let matches = user.unwrap_or(decoy).password.matches(password);
+        let decoy = (self.decoys.hash_one(name) as usize).checked_rem(self.hashed.len())?;
+        let user = self.get(name).filter(|it| it.password.is_some());
+        let matches = user.unwrap_or(&self.hashed[decoy]).password.as_ref()?.matches(password);
         user.filter(|_| matches).cloned()
     }
 }
@@ -158,6 +230,8 @@ mod tests {
             (format!("'{PBKDF2}'\npublish = ['a',\n'#/b']"), "line 4: invalid topic filter"),
             ("'secret'".into(), "line 2: the password of lamp must be a hash"),
             ("secret".into(), "line 2: "),
+            (format!("'{PBKDF2}'\nanonymous = true"), "line 1: lamp needs a password or"),
+            (format!("'{PBKDF2}'\nmax_sessions = -1"), "line 3: "),
         ];
         for (rest, expected) in cases {
             let error = Users::parse(&format!("[users.lamp]\npassword = {rest}")).unwrap_err();

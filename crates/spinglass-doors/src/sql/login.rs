@@ -316,7 +316,7 @@ impl StartupHandler for Login {
 }
 
 /// The common name of a certificate's subject.
-fn common_name(certificate: &[u8]) -> Option<String> {
+pub(crate) fn common_name(certificate: &[u8]) -> Option<String> {
     let certificate = Certificate::from_der(certificate).ok()?;
     let subject = certificate.tbs_certificate().subject();
     let names = subject.iter().filter(|named| named.oid == COMMON_NAME);

@@ -33,7 +33,7 @@ mod keys;
 mod lexer;
 mod listen;
 mod live;
-mod login;
+pub(crate) mod login;
 mod portals;
 mod quota;
 mod read_set;

@@ -30,6 +30,8 @@ pub(crate) const PROGRESS: &[Promise] = &[
     JobsKept,
     JobsBalanced,
     MqttKept,
+    MqttSession,
+    WorkerReady,
     CallsSucceed,
     LinkLoad,
     IdleCost,
@@ -67,50 +69,5 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         contains: |plan| plan.peak_idle_utilization() > 0.8,
         promises: &[LinkLoad],
         failing_seed: Some(2242),
-    },
-    Exclusion {
-        name: "MQTT sessions",
-        issue: 70,
-        contains: |plan| {
-            let Plan { features, faults, .. } = plan;
-            features.mqtt_roaming || features.mqtt && (faults.crashes || faults.restarts)
-        },
-        promises: &[MqttSession],
-        failing_seed: Some(128),
-    },
-    Exclusion {
-        name: "MQTT roaming, bursts and partitions",
-        issue: 70,
-        contains: |plan| {
-            let Plan { features, faults, loss, .. } = plan;
-            let is_cut = faults.partitions || faults.pauses && (faults.cold_start || *loss > 0.1);
-            features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
-        },
-        promises: &[MqttKept],
-        // Few seeds here fail, and none is known for today's traces.
-        failing_seed: None,
-    },
-    Exclusion {
-        name: "MQTT order after a move",
-        issue: 70,
-        contains: |plan| plan.features.mqtt_roaming,
-        promises: &[MqttOrder],
-        // About one seed in a hundred here fails, and none is known for today's traces.
-        failing_seed: None,
-    },
-    Exclusion {
-        name: "workers that end",
-        issue: 70,
-        contains: |plan| plan.features.jobs && (plan.faults.crashes || plan.faults.restarts),
-        promises: &[JobsKept],
-        // About one seed in thousands loses a job, and none is known for today's traces.
-        failing_seed: None,
-    },
-    Exclusion {
-        name: "workers",
-        issue: 70,
-        contains: |plan| plan.features.jobs || plan.features.new_workers,
-        promises: &[JobsBalanced, WorkerReady],
-        failing_seed: Some(3012),
     },
 ];

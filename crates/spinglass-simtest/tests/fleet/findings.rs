@@ -38,7 +38,7 @@ pub(crate) enum Promise {
     JobsBalanced,
     /// A worker is reachable in its region once it has started.
     WorkerReady,
-    /// An MQTT client's messages arrive in order.
+    /// An MQTT client's messages arrive in order, and those of QoS 2 once.
     MqttOrder,
     /// An acknowledged MQTT message reaches each session that was subscribed.
     MqttKept,

@@ -4,6 +4,7 @@
 //! Devices use far more topics than a node has streams. So gateways exchange their clients'
 //! messages on one topic, and [forward](Gateway::try_forward) to the topic itself only on demand.
 
+mod calls;
 mod routes;
 mod subscription;
 
@@ -14,6 +15,7 @@ use spinglass_core::identity::SpiffeId;
 use spinglass_core::rules::Action;
 pub use spinglass_core::wire::{Malformed, Put, Reader};
 
+pub use self::calls::{Calls, IncomingCall};
 use self::routes::{DemandFeed, Route, Routes};
 pub use self::subscription::PatternSet;
 pub use crate::items::ItemSpace;

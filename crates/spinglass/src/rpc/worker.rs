@@ -211,6 +211,14 @@ impl Worker {
         if let Poll::Ready(job) = self.poll(None) { job } else { None }
     }
 
+    /// For how long its first queued job has waited, without another worker taking it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn longest_wait(&self) -> Duration {
+        let since = self.shared.rpc.lock().endpoint.server.waiting_since(self.id);
+        since.map_or(Duration::ZERO, |since| self.shared.rpc.clock.monotonic().since(since))
+    }
+
     /// Accepts no further jobs. [`next`](Self::next) still returns the queued ones.
     pub fn close(&self) {
         self.shared.rpc.change(|state, _| state.endpoint.server.close(self.id));

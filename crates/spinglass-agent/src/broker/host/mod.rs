@@ -1,35 +1,52 @@
 //! Connects the broker's state to the node, the clock and the disk.
 
-mod history;
+mod calls;
+mod catch_up;
+mod disk;
+mod moves;
 mod readiness;
 mod receive;
+mod released;
 mod send;
+mod shares;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
-use spinglass::env::{self, Instant, Scoped, Ticks, sleep, timeout};
+use futures_util::future::join;
+use spinglass::env::{Instant, Scoped, Ticks, sleep, timeout};
 use spinglass::gateway::{Gateway, ItemSpace, PatternSet};
-use spinglass::{Alarm, Group, Node};
+use spinglass::{Group, MemberId, Node};
 use tokio::sync::{Notify, watch};
 
+pub(super) use self::disk::File;
+use self::disk::{Saves, open_log};
+use self::moves::Searches;
+use super::Limits;
 use super::alarms::{Alarms, Problem};
-use super::log::{Log, Record};
+use super::log;
 use super::native::agent_id;
 use super::state::{Rules, State, TICK_MS};
-use super::wire::AgentId;
+use super::wire::{self, AgentId};
 use crate::{Error, ErrorKind, Result};
 
 /// The topic of batches and heartbeats, and the two topics of items.
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
+/// Begins the key of a claim among the items of clients. Released agents ignore such keys.
+const CLAIM_PREFIX: &str = "session/";
+/// The largest packet, and the headers of its message.
+const ITEM_BYTES_MAX: usize = Limits::PACKET_BYTES_CEILING + (64 << 10);
 
 /// The index for those items. Agents of one fleet must agree on its quota.
-const ITEMS: ItemSpace =
-    ItemSpace::new("&mqtt/").quota(3 << 20, 300_000, 192 << 20).memory(448 << 20, 512 << 20).alarm(
+const ITEMS: ItemSpace = ItemSpace::new("&mqtt/")
+    .quota(ITEM_BYTES_MAX, 300_000, 192 << 20)
+    .memory(448 << 20, 512 << 20)
+    .alarm(
         "mqtt_index_full",
         "The index of MQTT's retained messages and wills is full, so agents may disagree.",
         "Delete retained messages, and give each agent a --data-dir.",
@@ -38,7 +55,6 @@ const ITEMS: ItemSpace =
 const TICK: Duration = Duration::from_millis(TICK_MS);
 /// A publisher waits while more bytes than this are in the outbox, up to its last message.
 const UNSENT_BYTES_MAX: u64 = 64 << 10;
-const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) struct Host {
@@ -51,12 +67,14 @@ pub(super) struct Host {
     /// These wake the tasks of `send.rs`.
     has_batches: Notify,
     has_presences: Notify,
+    has_claims: Notify,
     has_forwards: Notify,
     /// The outbox's position up to which the node has taken it.
     sent: watch::Sender<u64>,
-    /// The numbers of the last requested save, and of the last finished one.
-    save_requested: watch::Sender<u64>,
-    saved: watch::Sender<u64>,
+    saves: [Saves; 2],
+    /// The members behind the other brokers.
+    members: Mutex<BTreeMap<AgentId, MemberId>>,
+    searches: Searches,
     /// Whether all announced items of retained messages, and of clients, have arrived.
     is_complete: watch::Sender<[Option<bool>; 2]>,
     pub(super) is_ready: watch::Sender<bool>,
@@ -78,6 +96,7 @@ impl Host {
     pub(super) async fn start(
         node: &Node,
         file: Option<PathBuf>,
+        limits: Limits,
     ) -> Result<(Arc<Self>, Vec<Scoped>)> {
         let (gateway, agent) = (node.gateway_with(ITEMS), agent_id(node.id()));
         let topics = [MESSAGES, RETAINED, CLIENTS];
@@ -86,10 +105,19 @@ impl Host {
                         &mqtt/**, &items and &items/&mqtt/**";
             return Err(Error::new(ErrorKind::Denied, text));
         }
+        let sessions_file = file.as_deref().map(|it| log::with_suffix(it, ".sessions"));
         let (log, saved) = open_log(file, &gateway).await?;
+        let (sessions_log, sessions) = open_log(sessions_file, &gateway).await?;
         let retained = gateway.items().watch(RETAINED, None).await?;
         let clients = gateway.items().watch(CLIENTS, None).await?;
-        let state = State::new(agent, Box::new(gateway.clone()), wall_ms(&gateway), saved);
+        let rules = Box::new(gateway.clone());
+        let mut state = State::new(agent, rules, limits, wall_ms(&gateway), saved);
+        state.address = wire::hash(&[node.local_addr().to_string().as_bytes()]) as u32;
+        state.restore_sessions(sessions);
+        if log.is_none() {
+            tracing::warn!("MQTT's retained messages and sessions are not saved: set --data-dir");
+            state.set_durable(false);
+        }
         let host = Arc::new(Self {
             gateway,
             agent,
@@ -99,10 +127,12 @@ impl Host {
             patterns: Mutex::default(),
             has_batches: Notify::new(),
             has_presences: Notify::new(),
+            has_claims: Notify::new(),
             has_forwards: Notify::new(),
             sent: watch::Sender::new(0),
-            save_requested: watch::Sender::new(0),
-            saved: watch::Sender::new(0),
+            saves: Default::default(),
+            members: Mutex::default(),
+            searches: Searches::default(),
             is_complete: watch::Sender::new([None; 2]),
             backlog_until_ms: AtomicU64::new(0),
             is_ready: watch::Sender::new(false),
@@ -119,7 +149,13 @@ impl Host {
             Scoped::spawn(it().send_presences()),
             Scoped::spawn(it().send_retained()),
             Scoped::spawn(it().forward_wills()),
-            Scoped::spawn(it().keep_saving(log, node.disk())),
+            Scoped::spawn(it().send_claims()),
+            Scoped::spawn(it().answer_calls()),
+            Scoped::spawn(it().catch_up()),
+            Scoped::spawn(it().save_shared_backlogs()),
+            Scoped::spawn(it().merge_sessions()),
+            Scoped::spawn(it().save_retained(log, node.disk())),
+            Scoped::spawn(it().save_sessions(sessions_log, node.disk())),
         ];
         Ok((host, tasks))
     }
@@ -141,13 +177,16 @@ impl Host {
         if !state.presences.is_empty() {
             self.has_presences.notify_one();
         }
+        if !state.claim_writes.is_empty() {
+            self.has_claims.notify_one();
+        }
         if !state.forwards.is_empty() {
             self.has_forwards.notify_one();
         }
         result
     }
 
-    fn report(&self, problem: Problem, detail: impl ToString) {
+    pub(super) fn report(&self, problem: Problem, detail: impl ToString) {
         self.lock().problems.insert(problem, detail.to_string());
     }
 
@@ -165,35 +204,29 @@ impl Host {
         let _ = self.sent.subscribe().wait_for(|sent| sent + UNSENT_BYTES_MAX >= position).await;
     }
 
-    /// Saves the changes so far. The result waits for that, or for the alarm about its failure.
-    pub(super) fn save(self: &Arc<Self>) -> impl Future<Output = ()> + use<> {
-        self.save_requested.send_modify(|number| *number += 1);
-        let (host, number) = (Arc::clone(self), *self.save_requested.borrow());
-        async move {
-            let mut saved = host.saved.subscribe();
-            if timeout(SAVE_TIMEOUT, saved.wait_for(|it| *it >= number)).await.is_none() {
-                host.report(Problem::Disk, "a write takes more than 5 s");
-            }
-        }
-    }
-
     pub(super) async fn stop(self: &Arc<Self>) {
         self.with(State::stop);
+        // A supervisor may kill the agent during the handover.
+        drop(self.save(File::Sessions));
+        self.hand_over().await;
+        self.with(State::stop_shares);
         let is_flushed = |state: &mut State| {
             state.presences.is_empty()
+                && state.claim_writes.is_empty()
+                && state.heartbeat.is_none()
                 && state.forwards.is_empty()
                 && (*self.sent.borrow() == state.outbox.added || state.agent_count() == 1)
         };
         let flush = async {
-            self.save().await;
             while !self.with(is_flushed) {
                 sleep(TICK / 10).await;
             }
             self.gateway.flush_items(STOP_TIMEOUT).await;
         };
         if timeout(STOP_TIMEOUT, flush).await.is_none() {
-            tracing::warn!("the agent stops before all MQTT messages are sent and saved");
+            tracing::warn!("the agent stops before all MQTT messages are sent");
         }
+        join(self.save(File::Retained), self.save(File::Sessions)).await;
     }
 
     async fn keep_time(self: Arc<Self>) {
@@ -221,24 +254,4 @@ impl Host {
 
 fn wall_ms(gateway: &Gateway) -> u64 {
     gateway.items().now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
-}
-
-async fn open_log(file: Option<PathBuf>, gateway: &Gateway) -> Result<(Option<Log>, Vec<Record>)> {
-    let Some(file) = file else {
-        tracing::warn!("MQTT's retained messages are not saved at this agent: set --data-dir");
-        return Ok((None, Vec::new()));
-    };
-    let name = file.display().to_string();
-    let opened = env::blocking(move || Log::open(&file)).await;
-    let (log, records) = opened
-        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
-        .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
-    if let Some(copy) = &log.damaged {
-        let says =
-            format!("{name} was damaged, so retained messages may be missing or out of date.");
-        let advice =
-            format!("Check the disk, and restart the agent. {} is a copy.", copy.display());
-        gateway.raise_alarm(Alarm::new("mqtt_file_damaged", says, advice));
-    }
-    Ok((Some(log), records))
 }

@@ -11,6 +11,8 @@ use spinglass::env::sleep;
 
 /// After this time a broker serves what it has.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
+/// For so long it also waits until its restored sessions are announced and up to date.
+const CATCH_UP_MS: u64 = 15_000;
 /// A longer time between two calls of the state is a stall.
 const STALL_MS: u64 = 1_000;
 /// The time in which the connections that have waited during a stall are accepted.
@@ -29,7 +31,9 @@ impl Host {
                     && !state.lacks_retained();
                 state.is_fetching = !was_complete && !is_late;
                 state.settle_inherited_wills();
-                was_complete && !state.awaits_retained()
+                let awaits_messages = state.is_catching_up() && state.clock.ms < CATCH_UP_MS;
+                let awaits_claims = !state.claim_writes.is_empty() && state.clock.ms < CATCH_UP_MS;
+                was_complete && !state.awaits_retained() && !awaits_messages && !awaits_claims
             });
             if is_late {
                 self.report(Problem::Incomplete, "");

@@ -8,11 +8,14 @@ use spinglass::items::{Item, ItemEvent, ItemWatch};
 use spinglass::{Event, Gap, Lagged};
 use tokio::task::{consume_budget, yield_now};
 
-use super::{Host, RETAINED};
+use super::{CLAIM_PREFIX, Host, RETAINED};
 use crate::broker::alarms::Problem;
 use crate::broker::client::FAN_OUT_MAX;
+use crate::broker::codec::Codec as _;
 use crate::broker::native::{self, agent_id};
-use crate::broker::wire::{ClientKey, Envelope, Header, Heartbeat, Presence};
+use crate::broker::records::Claim;
+use crate::broker::topic;
+use crate::broker::wire::{ClientKey, Envelope, Heartbeat, Presence};
 
 /// The pause after the node has refused a pattern.
 const RESUBSCRIBE_DELAY: Duration = Duration::from_secs(5);
@@ -21,7 +24,7 @@ const TURN_BYTES_MAX: usize = 96 << 10;
 
 /// The work since a task last yielded. Subscribers must run as often, or their queues grow.
 #[derive(Default)]
-struct Turn {
+pub(super) struct Turn {
     bytes: usize,
     fan_out: usize,
 }
@@ -37,7 +40,7 @@ impl Turn {
 }
 
 impl Host {
-    /// Gaps need no handling here: the next header shows how many messages are missing.
+    /// Gaps need no handling here: the next header shows which messages to fetch.
     pub(super) async fn receive_batches(self: Arc<Self>) {
         let (mut subscription, mut turn) = (self.topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {
@@ -46,21 +49,23 @@ impl Host {
             if batch.stream.topic.is_for_all() {
                 if let Ok(heartbeat) = Heartbeat::parse(&batch.payload) {
                     self.with(|state| state.receive_heartbeat(agent, heartbeat));
+                    self.remember_member(batch.stream.sender);
                 }
                 continue;
             }
-            let Ok((header, envelopes)) = Header::parse(&batch.payload) else { continue };
             let name = self.gateway.certified_name(batch.stream.sender).await;
             let may_publish = self.gateway.publish_check(name.as_deref());
-            let envelopes: Vec<_> = envelopes.collect();
-            self.with(|state| state.receive_batch(agent, header, envelopes.len()));
-            for envelope in envelopes.iter().filter(|it| may_publish(&it.message.topic)) {
-                let fan_out = self.with(|state| {
-                    state.receive(envelope);
-                    state.last_fan_out()
-                });
-                turn.spend(envelope.message.bytes(), fan_out).await;
-            }
+            self.with(|state| state.receive_batch(agent, &batch.payload, &may_publish));
+            self.deliver(&mut turn).await;
+        }
+    }
+
+    /// Delivers the messages of other agents that are next in their streams.
+    pub(super) async fn deliver(&self, turn: &mut Turn) {
+        while let Some((bytes, fan_out)) =
+            self.with(|state| Some((state.deliver_next()?, state.last_fan_out())))
+        {
+            turn.spend(bytes, fan_out).await;
         }
     }
 
@@ -116,9 +121,14 @@ impl Host {
         let may_publish = self.gateway.publish_check(item.publisher().certified.as_deref());
         if item.topic() == RETAINED {
             let envelope = payload.and_then(|it| Envelope::parse(it).ok());
-            let envelope =
-                envelope.filter(|it| *it.message.topic == *item.key() && may_publish(item.key()));
-            self.with(|state| state.receive_retained(agent, item.key(), envelope.as_ref()));
+            let topic = &*topic::from_wire(item.key());
+            let envelope = envelope.filter(|it| *it.message.topic == *topic && may_publish(topic));
+            self.with(|state| state.receive_retained(agent, topic, envelope.as_ref()));
+        } else if let Some(key) = item.key().strip_prefix(CLAIM_PREFIX)
+            && let Ok(client) = ClientKey::from_str_radix(key, 16)
+        {
+            let claim = payload.and_then(|it| Claim::parse(it).ok());
+            self.with(|state| state.receive_claim(agent, client, claim));
         } else if let Ok(client) = ClientKey::from_str_radix(item.key(), 16) {
             let presence = payload.and_then(|it| Presence::parse(it).ok());
             let presence =

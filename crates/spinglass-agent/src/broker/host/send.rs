@@ -1,34 +1,32 @@
-//! The tasks that pass the state's output to the node and the disk.
+//! The tasks that pass the state's output to the node.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass::env::{Disk, Instant, sleep, timeout};
+use spinglass::env::sleep;
 use spinglass::items::{ItemError, TTL_MAX};
 use spinglass::{Keep, PublishError};
 use tokio::task::{consume_budget, yield_now};
 
-use super::history::History;
-use super::{CLIENTS, Host, RETAINED, TICK};
+use super::released::KeptBatches;
+use super::{CLAIM_PREFIX, CLIENTS, File, Host, RETAINED, TICK};
 use crate::broker::alarms::Problem;
-use crate::broker::log::Log;
+use crate::broker::codec::Codec as _;
 use crate::broker::native::Outgoing;
 use crate::broker::state::State;
+use crate::broker::topic;
 
-/// Changes that no acknowledgement waits for are saved after this time.
-const SAVE_INTERVAL: Duration = Duration::from_millis(200);
-/// The pause after a failed write.
-const SAVE_BACKOFF: Duration = Duration::from_secs(2);
 /// Signing a larger item takes so long that other tasks run afterwards.
 const LARGE_ITEM_BYTES: usize = 16 << 10;
 
 impl Host {
     pub(super) async fn send_batches(self: Arc<Self>) {
-        let mut history = History::default();
+        let mut kept = KeptBatches::default();
         loop {
             self.has_batches.notified().await;
-            while let Some(batch) = self.with(|state| state.outbox.pop()) {
-                if let Some(count) = history.add(batch.len(), self.lock().agent_count()) {
+            while let Some(batch) = self.with(State::take_batch) {
+                let agents = self.with(|it| it.knows_released_agent().then(|| it.agent_count()));
+                if let Some(count) = agents.and_then(|agents| kept.add(batch.len(), agents)) {
                     self.topic.keep(Keep::Last(count));
                 }
                 let bytes = batch.len() as u64;
@@ -52,11 +50,29 @@ impl Host {
         }
     }
 
+    /// A claim makes other agents drop their copies, so this one must be saved and working.
+    pub(super) async fn send_claims(self: Arc<Self>) {
+        loop {
+            self.has_claims.notified().await;
+            let claims = self.lock().claim_writes.clone();
+            self.start_shares(claims.keys().copied()).await;
+            if self.lock().agent_count() > 1 {
+                self.save(File::Sessions).await;
+            }
+            for (client, claim) in claims {
+                let key = format!("{CLAIM_PREFIX}{client:016x}");
+                self.write_item(CLIENTS, &key, claim.map(|it| it.to_bytes()), TTL_MAX).await;
+                self.with(|state| state.on_claim_written(client, claim));
+            }
+        }
+    }
+
     pub(super) async fn send_retained(self: Arc<Self>) {
         loop {
             sleep(TICK).await;
             for (topic, envelope) in self.with(State::take_retained_writes) {
-                self.write_item(RETAINED, &topic, envelope.map(|it| it.to_bytes()), TTL_MAX).await;
+                let (key, value) = (topic::to_wire(&topic), envelope.map(|it| it.to_bytes()));
+                self.write_item(RETAINED, &key, value, TTL_MAX).await;
             }
         }
     }
@@ -86,30 +102,6 @@ impl Host {
                 self.gateway.forward(&Outgoing(will, self.agent)).await;
                 consume_budget().await;
             }
-        }
-    }
-
-    /// All changes that arrive during one write share the next one.
-    pub(super) async fn keep_saving(self: Arc<Self>, mut log: Option<Log>, disk: Disk) {
-        let (mut requests, mut retry_at) = (self.save_requested.subscribe(), Instant::now());
-        loop {
-            let number = *requests.borrow_and_update();
-            let may_write = retry_at <= Instant::now();
-            let is_snapshot = may_write && log.as_ref().is_some_and(Log::needs_snapshot);
-            let records = self.lock().take_unsaved(is_snapshot);
-            if let Some(mut open) =
-                log.take_if(|_| may_write && (is_snapshot || !records.is_empty()))
-            {
-                let write = disk.run(move || (open.write(&records), open));
-                let Ok((written, open)) = write.await else { return };
-                log = Some(open);
-                if let Err(error) = written {
-                    self.report(Problem::Disk, error);
-                    retry_at = Instant::now() + SAVE_BACKOFF;
-                }
-            }
-            self.saved.send_replace(number);
-            let _ = timeout(SAVE_INTERVAL, requests.changed()).await;
         }
     }
 }

@@ -8,6 +8,8 @@ const SHIFT: u32 = 20;
 pub(super) const STEP: Stamp = 1 << 10;
 /// The clock follows other agents' stamps that are at most this far ahead.
 const AHEAD_MAX_MS: u64 = 60_000;
+/// Ages come from other agents. This bound of 35 years keeps sums of them from overflowing.
+const AGE_MAX_MS: u64 = 1 << 40;
 
 #[derive(Debug, Default)]
 pub(crate) struct Clock {
@@ -21,6 +23,16 @@ pub(crate) struct Clock {
 impl Clock {
     pub(crate) const fn wall_ms(&self) -> u64 {
         self.epoch_ms + self.ms
+    }
+
+    /// The monotonic time that was `age_ms` ago. It is negative if that precedes the start.
+    pub(super) fn before(&self, age_ms: u64) -> i64 {
+        self.ms.cast_signed() - age_ms.min(AGE_MAX_MS).cast_signed()
+    }
+
+    /// The time since such a moment.
+    pub(super) fn age(&self, ms: i64) -> u64 {
+        (self.ms.cast_signed() - ms).try_into().unwrap_or(0)
     }
 
     /// A new stamp, which is also later than `earlier`.

@@ -1,15 +1,14 @@
 //! The other agents: their heartbeats, their messages and their clients.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use super::publish::Origin;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
-use crate::broker::alarms::Problem;
 use crate::broker::wire::{
-    AgentId, Cause, ClientKey, Envelope, Header, Heartbeat, Presence, Stamp,
+    AgentId, Cause, ClientKey, Envelope, Heartbeat, Presence, RunId, Stamp, Status,
 };
-use crate::broker::{Message, Refusal};
 
 /// Ticks between two heartbeats. They are more frequent while this agent or another one is new.
 const HEARTBEAT_TICKS: u64 = 20;
@@ -19,13 +18,8 @@ const NEW_TICKS: u64 = 50;
 const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was heard within this many ticks.
 const REACHABLE_TICKS: u64 = 60;
-/// Without receivers the multicast is slow. So an isolated agent does not make publishers wait for
-/// it, and skips the messages beyond this backlog.
-const ISOLATED_BYTES_MAX: u64 = 1 << 20;
 /// Runs of other agents that are remembered.
 const PEERS_MAX: usize = 16_384;
-/// The topic on which this agent reports lost messages to its own clients.
-const GAPS_TOPIC: &str = "$SYS/broker/gaps";
 
 /// One run of another agent.
 #[derive(Debug, Default)]
@@ -34,8 +28,11 @@ pub(super) struct Peer {
     pub(super) heard_tick: u64,
     /// Its latest stamp.
     pub(super) last_alive: Stamp,
-    /// The sequence number of its next message.
-    expected: Option<u64>,
+    status: Option<Status>,
+    is_released: bool,
+    /// Its digest of unreachable runs when they were last listed, and whether it has a new one.
+    listed: u32,
+    has_other_orphans: bool,
     replicated: u64,
 }
 
@@ -53,7 +50,7 @@ pub(super) const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey
 }
 
 impl State {
-    fn reachable(&self) -> impl Iterator<Item = &(Stamp, AgentId)> {
+    pub(super) fn reachable(&self) -> impl Iterator<Item = &(Stamp, AgentId)> {
         self.peers.keys().filter(|(run, agent)| self.is_reachable(*run, *agent))
     }
 
@@ -71,11 +68,75 @@ impl State {
         self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
     }
 
-    pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) {
-        if self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX {
-            self.outbox.skip(envelope.is_some().into());
-        } else if !self.peers.is_empty() {
-            self.outbox.push(envelope, self.run, self.clock.latest());
+    /// Whether no further messages of a run can come by multicast for now.
+    pub(super) fn is_orphaned(&self, (agent, run): RunId) -> bool {
+        (agent, run) != (self.agent, self.run) && !self.is_reachable(run, agent)
+    }
+
+    /// Whether a run is reachable, or this one is too new to know.
+    pub(super) fn is_expected(&self, run: Stamp, agent: AgentId) -> bool {
+        self.is_reachable(run, agent) || self.ticks < REACHABLE_TICKS
+    }
+
+    /// Whether a run is of a release that answers no calls.
+    pub(super) fn is_released(&self, (agent, run): RunId) -> bool {
+        self.peers.get(&(run, agent)).is_some_and(|it| it.is_released)
+    }
+
+    pub(crate) fn knows_released_agent(&self) -> bool {
+        self.peers.values().any(|it| it.is_released)
+    }
+
+    pub(super) fn reaches_released_agent(&self) -> bool {
+        self.reachable().any(|id| self.peers[id].is_released)
+    }
+
+    pub(crate) fn reaches_stopping_agent(&self) -> bool {
+        self.reachable().any(|id| self.peers[id].status.is_some_and(|it| it.is_stopping))
+    }
+
+    /// The status of each reachable agent's latest run, if it answers calls.
+    fn statuses(&self) -> BTreeMap<AgentId, Status> {
+        self.reachable().filter_map(|id| Some((id.1, self.peers[id].status?))).collect()
+    }
+
+    pub(crate) fn callable_agents(&self) -> Vec<AgentId> {
+        self.statuses().into_keys().collect()
+    }
+
+    /// The agents that can take over this one's sessions: those with a disk, if there are any.
+    pub(crate) fn successors(&self) -> Vec<AgentId> {
+        let mut agents = self.statuses();
+        agents.retain(|_, it| !it.is_stopping);
+        let has_durable = agents.values().any(|it| it.is_durable);
+        agents.into_iter().filter(|(_, it)| it.is_durable == has_durable).map(|it| it.0).collect()
+    }
+
+    /// A digest of the positions in the streams of unreachable runs.
+    fn orphans_digest(&self) -> u32 {
+        let orphans = self.streams.keys().filter(|run| self.is_orphaned(**run));
+        let terms = orphans.map(|run| self.position(*run).wrapping_mul(run.0 ^ run.1 >> 20 | 1));
+        terms.fold(0, u64::wrapping_add) as u32
+    }
+
+    pub(super) fn send_heartbeat(&mut self) {
+        let pending =
+            self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
+        let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
+        let replicated =
+            self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
+        let status = Some(Status {
+            sent: self.outbox.sent(),
+            orphans: self.orphans_digest(),
+            address: self.address,
+            is_durable: self.is_durable,
+            is_stopping: self.is_stopping,
+        });
+        let (run, stamp) = (self.run, self.clock.after(0));
+        let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status };
+        self.heartbeat = Some(heartbeat.to_bytes());
+        if self.knows_released_agent() {
+            self.broadcast(None);
         }
     }
 
@@ -83,33 +144,65 @@ impl State {
         if !self.ticks.is_multiple_of(FAST_HEARTBEAT_TICKS) {
             return;
         }
-        self.peers.retain(|_, peer| (self.ticks - peer.heard_tick) * TICK_MS < PRESENCE_TTL_MS);
+        let ticks = self.ticks;
+        let is_forgotten = |peer: &Peer| (ticks - peer.heard_tick) * TICK_MS >= PRESENCE_TTL_MS;
+        self.report_volatile_runs(|_, peer| is_forgotten(peer));
+        self.peers.retain(|_, peer| !is_forgotten(peer));
         self.count_agents();
         self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
         let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
         let fast = FAST_HEARTBEAT_TICKS * (self.stats.agents / FAST_AGENTS).next_power_of_two();
         let is_fast = self.ticks < met_tick + NEW_TICKS && self.ticks.is_multiple_of(fast);
         if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
-            let pending =
-                self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
-            let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
-            let replicated =
-                self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
-            let (run, stamp) = (self.run, self.clock.after(0));
-            self.heartbeat = Some(Heartbeat { run, stamp, replicated, oldest_pending }.to_bytes());
-            self.broadcast(None);
+            self.send_heartbeat();
         }
         self.deliver_orphaned_wills();
     }
 
     /// Handles a heartbeat, which may overtake messages.
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
-        self.hear(agent, heartbeat.run, heartbeat.stamp);
-        self.peers
-            .entry((heartbeat.run, agent))
-            .and_modify(|it| it.replicated = heartbeat.replicated);
-        if heartbeat.oldest_pending < self.run {
+        let Heartbeat { run, stamp, replicated, oldest_pending, status } = heartbeat;
+        let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
+        self.hear(agent, run, stamp);
+        if oldest_pending < self.run {
             self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
+        }
+        let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
+        let last = std::mem::replace(&mut peer.status, status);
+        (peer.replicated, peer.is_released) = (replicated, status.is_none());
+        let Some(status) = status else { return };
+        // Agents notice a loss at different times, so only a lasting difference counts.
+        let differs = ![0, orphans, peer.listed].contains(&status.orphans);
+        if std::mem::replace(&mut peer.has_other_orphans, differs) && differs {
+            peer.listed = status.orphans;
+            self.wanted_lists.insert(agent);
+        }
+        let is_first_run = self.streams.range((agent, 0)..(agent, run)).next().is_none();
+        if let Some(stream) = self.extend_stream((agent, run), status.sent) {
+            stream.next = stream.next.or_else(|| (status.sent == 0 && is_first_run).then_some(0));
+        }
+        if !was_reachable || last.is_none() {
+            self.hasten_fetches(agent);
+            self.report_volatile_runs(|id, peer| {
+                id.0 < run
+                    && (id.1 == agent || peer.status.is_some_and(|it| it.address == status.address))
+            });
+        }
+    }
+
+    /// Has the next heartbeat of an agent cause another attempt to list its positions.
+    pub(crate) fn on_list_failed(&mut self, agent: AgentId) {
+        self.peers.iter_mut().filter(|(id, _)| id.1 == agent).for_each(|(_, it)| it.listed = 0);
+    }
+
+    /// Reports a gap for runs that have ended unseen, and whose history was on no disk.
+    fn report_volatile_runs(&mut self, has_ended: impl Fn(&(Stamp, AgentId), &Peer) -> bool) {
+        let ended = self.peers.iter_mut().filter(|(id, peer)| has_ended(id, peer));
+        let lost = ended.filter_map(|(id, peer)| {
+            peer.status.take_if(|it| !it.is_durable && !it.is_stopping).map(|_| id.1)
+        });
+        for agent in lost.collect::<Vec<_>>() {
+            self.report_gap(agent, None);
         }
     }
 
@@ -125,7 +218,7 @@ impl State {
         self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
     }
 
-    fn hear(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
+    pub(super) fn hear(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
         self.clock.observe(stamp);
         if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(run, agent)) {
             let was_reachable = self.is_reachable(run, agent);
@@ -134,47 +227,29 @@ impl State {
             (peer.heard_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
                 self.count_agents();
+                self.hasten_fetches(agent);
             }
         }
     }
 
-    /// Handles the header of a batch with `count` messages, before those.
-    pub(crate) fn receive_batch(&mut self, agent: AgentId, header: Header, count: usize) {
-        self.hear(agent, header.run, header.stamp);
-        let Some(peer) = self.peers.get_mut(&(header.run, agent)) else { return };
-        let expected = peer.expected.replace(header.sequence.saturating_add(count as u64));
-        if let Some(missed @ 1..) = expected.map(|it| header.sequence.saturating_sub(it)) {
-            self.report_gap(agent, Some(missed));
-        }
-    }
-
-    pub(crate) fn report_gap(&mut self, agent: AgentId, messages: Option<u64>) {
-        let member = format!("{agent:016x}");
-        let payload =
-            serde_json::json!({ "member": member, "messages": messages }).to_string().into();
-        self.stats.gaps += 1;
-        self.problems.insert(Problem::Gap, member);
-        self.receive_native(Message {
-            topic: GAPS_TOPIC.into(),
-            payload,
-            qos: 1,
-            ..Message::default()
-        });
+    /// Whether a message is the will of a client that has since connected at another agent.
+    pub(super) fn is_void(&self, envelope: &Envelope) -> bool {
+        let version = envelope.version;
+        version.cause == Cause::Will
+            && self.connections(version.client).any(|(agent, connection)| {
+                agent != version.agent && connection > version.connection
+            })
     }
 
     /// Handles a message of another agent's client.
-    pub(crate) fn receive(&mut self, envelope: &Envelope) {
+    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin) {
         let version = envelope.version;
         self.clock.observe(version.stamp);
-        let mut is_current = true;
         if version.cause == Cause::Will {
-            // The client may have moved to a third agent, or to this one.
-            let others = self.connections(version.client).filter(|it| it.0 != version.agent);
-            is_current = others.map(|it| it.1).max() <= Some(version.connection);
             self.cancel_remote_wills(version.client, version.connection.saturating_add(1));
         }
-        if is_current {
-            self.accept(envelope, None);
+        if !self.is_void(envelope) {
+            self.accept(envelope, origin);
         } else if envelope.message.retain {
             self.merge(envelope);
         }
@@ -207,7 +282,7 @@ impl State {
         let Some(mut presence) = item.filter(|it| (it.run, agent) != (self.run, self.agent)) else {
             return;
         };
-        let connection = presence.connection;
+        let Presence { connection, resumes, .. } = presence;
         let old = old.filter(|old| old.presence.connection == connection);
         if old.as_ref().is_some_and(|old| old.presence.will.is_none()) {
             presence.will = None;
@@ -222,14 +297,19 @@ impl State {
         {
             // The will would arrive after the new connection's first messages.
             self.take_will(client);
-            self.stats.dropped += self.sessions.get(&client).map_or(0, |it| it.queue.len() as u64);
-            self.end_session(client, Refusal::TakenOver);
+            self.yield_session(client);
+            self.review(client);
+            self.settle_claims(client);
+            if !resumes {
+                self.drop_copy(client);
+            }
         }
     }
 
     fn connections(&self, client: ClientKey) -> impl Iterator<Item = (AgentId, Stamp)> {
         let remote = self.remotes.range(at_any_agent(client));
-        let local = self.sessions.get(&client).map(|session| (self.agent, session.connection));
+        // A copy from elsewhere has a new stamp, but is no connection that cancels a will.
+        let local = self.sessions.get(&client).map(|session| (self.agent, session.connected));
         remote.map(|((_, agent), it)| (*agent, it.presence.connection)).chain(local)
     }
 

@@ -1,17 +1,27 @@
 //! The broker as a state machine without I/O. Its host sets the clock, passes in what clients and
 //! other agents send, and takes out what has to be sent or saved.
 
+mod account;
+mod catch_up;
+mod claims;
 mod clock;
 mod cover;
+mod eviction;
 mod fleet;
+mod history;
 mod index;
+mod moves;
 mod outbox;
 mod publish;
 mod queue;
 mod retained;
 mod sessions;
+mod shares;
 #[cfg(test)]
 mod simulation;
+mod snapshot;
+mod statistics;
+mod streams;
 mod subscribe;
 #[cfg(test)]
 mod tests;
@@ -19,28 +29,36 @@ mod wills;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use spinglass::Pattern;
 
+use self::account::{Account, Usage};
 use self::clock::Clock;
 pub(super) use self::cover::pattern_for;
 use self::fleet::{Peer, Remote};
+use self::history::History;
 use self::index::{Index, Match};
+pub(super) use self::moves::Answer;
 use self::outbox::Outbox;
-use self::queue::Account;
+use self::queue::{Held, QUEUE_BYTES_MAX};
 use self::retained::Retained;
 pub(super) use self::sessions::Link;
 use self::sessions::Session;
+use self::snapshot::Saved;
+use self::streams::Stream;
 use super::alarms::Problem;
 use super::log::Record;
-use super::wire::{AgentId, ClientKey, Envelope, Presence, Stamp};
-use super::{BrokerStats, ClientInfo};
+use super::records::Claim;
+use super::wire::{AgentId, ClientKey, Envelope, MessageId, Presence, RunId, Stamp};
+use super::{BrokerStats, ClientInfo, Limits, Message};
 
 /// The interval at which the host calls [`State::tick`].
 pub(super) const TICK_MS: u64 = 100;
-/// Ticks after which the patterns are narrowed to the remaining subscriptions.
-const COVER_TICKS: u64 = 300;
+/// Ticks after which unused state is freed, and the patterns are narrowed.
+const SWEEP_TICKS: u64 = 300;
+/// Ticks between two looks at sessions of which other agents have copies.
+const CONTESTED_TICKS: u64 = 10;
 
 /// The fleet's rules for this agent.
 pub(super) trait Rules: Send {
@@ -55,20 +73,48 @@ pub(super) struct State {
     agent: AgentId,
     run: Stamp,
     rules: Box<dyn Rules>,
-    is_stopping: bool,
+    limits: Limits,
+    /// The hash of this agent's address.
+    pub(super) address: u32,
+    is_durable: bool,
+    pub(super) is_stopping: bool,
     /// Whether items are still arriving after the start, so that a missing one means nothing.
     pub(super) is_fetching: bool,
     pub(super) stats: BrokerStats,
 
     sessions: BTreeMap<ClientKey, Box<Session>>,
     timers: BTreeSet<(u64, ClientKey)>,
+    /// The memory of all queues.
     account: Account,
+    users: BTreeMap<Option<String>, Usage>,
     will_bytes: usize,
     index: Index,
     matches: Vec<Match>,
     /// The number of members of each shared subscription.
     shares: BTreeMap<Arc<str>, usize>,
     has_unsubscribed: bool,
+    last_statistics: Vec<Message>,
+
+    streams: BTreeMap<RunId, Stream>,
+    /// The streams that may have a message to deliver.
+    deliverable: BTreeSet<RunId>,
+    pending_bytes: Account,
+    /// Since when sessions here have been subscribed, possibly at other agents or in earlier runs.
+    owed_since_ms: i64,
+    history: History,
+    /// The agents whose positions are to be listed.
+    wanted_lists: BTreeSet<AgentId>,
+
+    saved: Saved,
+    /// The messages of the sessions that have arrived lately.
+    loaded: BTreeMap<MessageId, Weak<Held>>,
+    claims: BTreeMap<(ClientKey, AgentId), Claim>,
+    /// The sessions here of which another agent claims a copy.
+    contested: BTreeSet<ClientKey>,
+    /// The clients with a session to merge or to take back, its agent, and its last connection.
+    merges: BTreeMap<ClientKey, (AgentId, Stamp)>,
+    /// The latest connections that searches have found, before their items have arrived.
+    stamp_floors: BTreeMap<ClientKey, Stamp>,
 
     retained: Retained,
     /// Topics whose subscribers have not received the retained message last, and when they will.
@@ -86,6 +132,8 @@ pub(super) struct State {
     pub(super) heartbeat: Option<Vec<u8>>,
     /// Items to put for clients, with their TTLs in milliseconds.
     pub(super) presences: BTreeMap<ClientKey, (Presence, u64)>,
+    /// Claims to put or to delete, once their sessions are saved.
+    pub(super) claim_writes: BTreeMap<ClientKey, Option<Claim>>,
     /// Wills for native subscribers and queue groups.
     pub(super) forwards: VecDeque<Envelope>,
     forward_bytes: usize,
@@ -101,6 +149,7 @@ impl State {
     pub(super) fn new(
         agent: AgentId,
         rules: Box<dyn Rules>,
+        limits: Limits,
         wall_ms: u64,
         saved: Vec<Record>,
     ) -> Self {
@@ -112,6 +161,9 @@ impl State {
             ticks: 0,
             agent,
             rules,
+            limits,
+            address: agent as u32,
+            is_durable: true,
             is_stopping: false,
             is_fetching: false,
             stats: BrokerStats { agents: 1, ..BrokerStats::default() },
@@ -123,6 +175,21 @@ impl State {
             matches: Vec::new(),
             shares: BTreeMap::new(),
             has_unsubscribed: false,
+            users: BTreeMap::new(),
+            last_statistics: Vec::new(),
+            streams: BTreeMap::new(),
+            deliverable: BTreeSet::new(),
+            pending_bytes: Account::default(),
+            owed_since_ms: 0,
+            history: History::new(agent, limits.history_bytes),
+            wanted_lists: BTreeSet::new(),
+            saved: Saved::default(),
+            loaded: BTreeMap::new(),
+            claims: BTreeMap::new(),
+            contested: BTreeSet::new(),
+            merges: BTreeMap::new(),
+            stamp_floors: BTreeMap::new(),
+            claim_writes: BTreeMap::new(),
             retained: Retained::new(agent),
             corrections: BTreeMap::new(),
             disputed: BTreeMap::new(),
@@ -153,13 +220,34 @@ impl State {
     pub(super) fn tick(&mut self) {
         self.ticks += 1;
         self.run_session_timers();
+        self.bound_sessions();
+        self.seal_batch();
         self.watch_peers();
+        self.watch_streams();
+        self.update_statistics();
         self.retained.expire(&self.clock);
         self.send_corrections();
         self.bound_queues();
-        if self.ticks.is_multiple_of(COVER_TICKS) && std::mem::take(&mut self.has_unsubscribed) {
+        if self.ticks.is_multiple_of(CONTESTED_TICKS) {
+            std::mem::take(&mut self.contested).into_iter().for_each(|it| self.settle_claims(it));
+        }
+        if self.ticks.is_multiple_of(SWEEP_TICKS) {
+            self.sweep();
+        }
+    }
+
+    fn sweep(&mut self) {
+        self.forget_idle_streams();
+        self.loaded.clear();
+        self.stamp_floors.clear();
+        self.users.retain(|_, usage| usage.sessions.total() > 0);
+        for session in self.sessions.values_mut() {
+            let position = |run: &RunId| self.streams.get(run).map(|it| it.next);
+            session.ahead.retain(|run, next| position(run).is_some_and(|it| it < Some(*next)));
+        }
+        if std::mem::take(&mut self.has_unsubscribed) {
             self.patterns.clear();
-            let filters = self.sessions.values().flat_map(|session| &session.filters);
+            let filters = self.sessions.values().flat_map(|session| session.filters.keys());
             filters.for_each(|filter| cover::add(&mut self.patterns, filter));
         }
     }
@@ -191,11 +279,17 @@ impl State {
         retained.map(Record::Retained).chain(wills).collect()
     }
 
+    /// The bytes in those queues of connected clients that are over a quarter full.
+    pub(super) fn backlog_bytes(&self) -> usize {
+        let connected = self.sessions.values().filter(|it| it.link.is_some());
+        connected.map(|it| it.queue.bytes()).filter(|bytes| *bytes > QUEUE_BYTES_MAX / 4).sum()
+    }
+
     pub(super) fn stats(&self) -> BrokerStats {
         BrokerStats {
             sessions: self.sessions.len() as u64,
             subscriptions: self.sessions.values().map(|it| it.subscriptions() as u64).sum(),
-            queued_bytes: self.account.bytes() as u64,
+            queued_bytes: self.account.total() as u64,
             retained: self.retained.count() as u64,
             retained_bytes: self.retained.bytes as u64,
             ..self.stats

@@ -1,50 +1,105 @@
-//! Batches of messages that wait for the node's send queue.
+//! This agent's stream: its messages in batches, for the history and for the node's send queue.
 
 use std::collections::VecDeque;
 
-use crate::broker::wire::{Envelope, Header, Stamp};
+use bytes::Bytes;
 
-/// A batch is closed once it has this many bytes.
+use super::State;
+use super::history::Batch;
+use crate::broker::wire::{Envelope, Header, MessageId};
+
+/// A batch is sealed once it has this many bytes.
 const BATCH_BYTES: usize = 16 << 10;
+/// Without receivers the multicast is slow. So an isolated agent does not make publishers wait for
+/// it: messages beyond this backlog go to the history alone.
+const ISOLATED_BYTES_MAX: u64 = 1 << 20;
+
+/// The batch that takes further messages.
+#[derive(Debug)]
+struct Open {
+    bytes: Vec<u8>,
+    first: u64,
+    is_multicast: bool,
+    is_acknowledged: bool,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
-    batches: VecDeque<Vec<u8>>,
+    open: Option<Open>,
+    sealed: VecDeque<Batch>,
     sequence: u64,
-    has_skipped: bool,
-    /// Bytes that have been added, and taken, since the start.
+    /// Bytes for the multicast that have been added, and taken, since the start.
     pub(crate) added: u64,
     pub(crate) taken: u64,
 }
 
 impl Outbox {
-    /// Adds a message. Without one, the batch only shows receivers how many they should have.
-    pub(super) fn push(&mut self, envelope: Option<&Envelope>, run: Stamp, stamp: Stamp) {
-        if std::mem::take(&mut self.has_skipped)
-            || self.batches.back().is_none_or(|batch| batch.len() >= BATCH_BYTES)
-        {
-            let header = Header { run, stamp, sequence: self.sequence }.to_bytes();
-            self.added += header.len() as u64;
-            self.batches.push_back(header);
-        }
-        if let (Some(envelope), Some(batch)) = (envelope, self.batches.back_mut()) {
-            let before = batch.len();
-            envelope.encode(batch);
-            self.added += (batch.len() - before) as u64;
-            self.sequence += 1;
-        }
-    }
-
-    /// Counts messages that are not sent, so that receivers report them as a gap.
-    pub(super) const fn skip(&mut self, count: u64) {
-        (self.sequence, self.has_skipped) = (self.sequence + count, true);
-    }
-
-    pub(crate) fn pop(&mut self) -> Option<Vec<u8>> {
-        self.batches.pop_front().inspect(|batch| self.taken += batch.len() as u64)
-    }
-
     pub(crate) const fn bytes(&self) -> u64 {
         self.added - self.taken
+    }
+
+    /// The number of messages before the first one that still waits here.
+    pub(super) fn sent(&self) -> u64 {
+        let waiting = self.sealed.front().map(|it| it.first);
+        waiting.or_else(|| self.open.as_ref().map(|it| it.first)).unwrap_or(self.sequence)
+    }
+}
+
+impl State {
+    /// Adds a message to this agent's stream. Without one, a batch only shows released agents how
+    /// many they should have.
+    pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) -> MessageId {
+        let is_isolated = self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX;
+        let is_multicast = !is_isolated && !self.peers.is_empty();
+        let is_unfit = |it: &Open| it.bytes.len() >= BATCH_BYTES || it.is_multicast != is_multicast;
+        if self.outbox.open.as_ref().is_some_and(is_unfit) {
+            self.seal_batch();
+        }
+        let outbox = &mut self.outbox;
+        let (sequence, before) = (outbox.sequence, outbox.open.as_ref().map(|it| it.bytes.len()));
+        let open = outbox.open.get_or_insert_with(|| Open {
+            bytes: Header { run: self.run, stamp: self.clock.latest(), sequence }.to_bytes(),
+            first: sequence,
+            is_multicast,
+            is_acknowledged: false,
+        });
+        if let Some(envelope) = envelope {
+            envelope.encode(&mut open.bytes);
+            open.is_acknowledged |= envelope.message.qos > 0;
+            outbox.sequence += 1;
+        }
+        if is_multicast {
+            outbox.added += (open.bytes.len() - before.unwrap_or(0)) as u64;
+        }
+        ((self.agent, self.run), sequence)
+    }
+
+    /// Closes the open batch. Only then do the history and the positions include its messages.
+    pub(super) fn seal_batch(&mut self) {
+        let Some(open) = self.outbox.open.take() else { return };
+        let batch = Batch {
+            run: (self.agent, self.run),
+            first: open.first,
+            end: self.outbox.sequence,
+            // A copy has no spare capacity.
+            bytes: Bytes::copy_from_slice(&open.bytes),
+            published_ms: self.clock.before(0),
+            is_acknowledged: open.is_acknowledged,
+        };
+        if batch.first < batch.end {
+            self.streams.entry(batch.run).or_default().advance(batch.end, batch.published_ms);
+        }
+        self.outbox.sealed.extend(open.is_multicast.then(|| batch.clone()));
+        self.history.add(batch);
+    }
+
+    /// The next batch to multicast.
+    pub(crate) fn take_batch(&mut self) -> Option<Bytes> {
+        if self.outbox.sealed.is_empty() {
+            self.seal_batch();
+        }
+        let batch = self.outbox.sealed.pop_front()?;
+        self.outbox.taken += batch.bytes.len() as u64;
+        Some(batch.bytes)
     }
 }

@@ -1,19 +1,26 @@
 //! Accepts messages, retains them, and routes them to sessions.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::queue::{PLACE_BYTES, Queued};
-use super::sessions::{self, Link};
+use super::queue::{Held, Queued};
+use super::sessions::{self, Link, Session};
 use super::{Rules, State};
 use crate::broker::alarms::Problem;
 use crate::broker::topic::{self, NAME_BYTES_MAX};
-use crate::broker::wire::{Cause, ClientKey, Envelope, Version};
-use crate::broker::{Message, Refusal, Rights};
+use crate::broker::wire::{Cause, ClientKey, Envelope, MessageId, Version};
+use crate::broker::{BrokerStats, Message, Refusal, Rights};
 
 /// Publishers wait long before the outbox has this many bytes.
 pub(super) const OUTBOX_BYTES_MAX: u64 = 128 << 20;
 /// The time for a live message to arrive, before subscribers get the retained one in its place.
 const CORRECTION_DELAY_MS: u64 = 2_000;
+/// The same while missed messages are being fetched, among which it may be.
+const CATCH_UP_DELAY_MS: u64 = 20_000;
+/// Released agents replicate no larger retained message.
+const RELEASED_BYTES_MAX: usize = 2 << 20;
+/// How long the sum of a user's retained messages is trusted.
+const RECOUNT_MS: u64 = 1_000;
 /// Bytes of corrections per tick.
 const CORRECTION_BYTES_MAX: usize = 512 << 10;
 
@@ -28,9 +35,57 @@ pub(super) fn check(message: &Message, rights: &Rights, rules: &dyn Rules) -> Re
     }
 }
 
-/// The word and the bit of a packet id in a bitmap.
-const fn place(packet_id: u16) -> (u16, u64) {
-    (packet_id / 64, 1 << (packet_id % 64))
+/// Where a message comes from.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Origin {
+    /// Its publisher, for subscriptions that leave out a client's own messages.
+    pub(super) client: Option<ClientKey>,
+    pub(super) id: Option<MessageId>,
+    pub(super) published_ms: i64,
+}
+
+impl Origin {
+    /// A message that this agent makes now.
+    pub(super) const fn local(client: Option<ClientKey>, id: Option<MessageId>) -> Self {
+        Self { client, id, published_ms: i64::MAX }
+    }
+}
+
+impl Session {
+    /// Whether it has not been offered a message at its last agent. A transient session also skips
+    /// late messages from before its time.
+    fn is_owed(&self, origin: Origin) -> bool {
+        (self.expiry > 0 || self.created_ms <= origin.published_ms)
+            && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
+    }
+
+    /// Queues a message that its subscriptions match, or counts it as dropped.
+    pub(super) fn offer(
+        &mut self,
+        queued: Queued,
+        wall_ms: u64,
+        stats: &mut BrokerStats,
+        problems: &mut BTreeMap<Problem, String>,
+    ) {
+        let Held { message, bytes, .. } = &*queued.held;
+        if !self.rights.may_receive(&message.topic) || self.link.is_none() && queued.qos == 0 {
+            return;
+        }
+        // An empty queue takes a message also at its user's limit, so absent clients of a user do
+        // not silence the others.
+        let user_limit = self.rights.limits.queued_bytes;
+        let user_limit = user_limit.filter(|_| self.link.is_none() || self.queue.len() > 0);
+        if self.queue.has_room(*bytes, wall_ms)
+            && user_limit.is_none_or(|it| self.queue.user_bytes.account().total() + bytes <= it)
+        {
+            self.queue.push(queued);
+            self.wake();
+        } else {
+            self.info.dropped += 1;
+            stats.dropped += 1;
+            problems.entry(Problem::QueueFull).or_insert_with(|| self.info.id.clone());
+        }
+    }
 }
 
 impl State {
@@ -42,10 +97,8 @@ impl State {
         packet_id: Option<u16>,
     ) -> Result<Option<Envelope>, Refusal> {
         let session = sessions::of(&mut self.sessions, link)?;
-        let place = packet_id.filter(|_| message.qos == 2).map(place);
-        if place
-            .is_some_and(|(word, bit)| session.unreleased.get(&word).is_some_and(|it| it & bit > 0))
-        {
+        let packet_id = packet_id.filter(|_| message.qos == 2);
+        if packet_id.is_some_and(|id| session.queue.is_unreleased(id)) {
             return Ok(None);
         }
         check(&message, &session.rights, &*self.rules)?;
@@ -54,11 +107,8 @@ impl State {
         }
         let mut version = Version::default();
         if message.retain {
-            if let Err(refusal) = self.retained.check_room(&message, 1) {
-                self.problems.insert(Problem::RetainedFull, message.topic.to_string());
-                return Err(refusal);
-            }
             let (connection, mut client, agent) = (session.connection, link.client, self.agent);
+            self.check_room_to_retain(client, &message)?;
             let current = self.retained.version(&message.topic);
             let stamp = self.clock.after(current.stamp.max(connection));
             if current.is_after(client, connection) {
@@ -70,29 +120,66 @@ impl State {
             }
             version = Version { stamp, cause: Cause::Publish, connection, client, agent };
         }
-        if let Some((word, bit)) = place {
-            *session.unreleased.entry(word).or_default() |= bit;
+        if let Some(id) = packet_id {
+            sessions::of(&mut self.sessions, link)?.queue.set_unreleased(id, true);
         }
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
         self.stats.received += 1;
-        self.broadcast(Some(&envelope));
-        self.accept(&envelope, Some(link.client));
+        let id = self.broadcast(Some(&envelope));
+        self.accept(&envelope, Origin::local(Some(link.client), Some(id)));
         self.bound_queues();
         Ok(Some(envelope))
+    }
+
+    fn check_room_to_retain(
+        &mut self,
+        client: ClientKey,
+        message: &Message,
+    ) -> Result<(), Refusal> {
+        if let Err(refusal) = self.retained.check_room(message, 1) {
+            self.problems.insert(Problem::RetainedFull, message.topic.to_string());
+            return Err(refusal);
+        } else if message.payload.len() > RELEASED_BYTES_MAX && self.reaches_released_agent() {
+            return Err(Refusal::Quota("a retained message while older agents serve MQTT (2 MiB)"));
+        }
+        let Session { rights, info, .. } = &*self.sessions[&client];
+        let Some(limit) = rights.limits.retained_bytes else { return Ok(()) };
+        let (bytes, until_ms) =
+            &mut self.users.entry(info.user.clone()).or_default().retained_bytes;
+        // Writes at other agents and expiry change the sum too, so it is counted again.
+        if *until_ms <= self.clock.ms {
+            let filters = rights.publish_filters_of_user();
+            (*bytes, *until_ms) = (self.retained.bytes_on(&filters), self.clock.ms + RECOUNT_MS);
+        }
+        let size = |it: &Message| if it.payload.is_empty() { 0 } else { it.bytes() };
+        let old = self.retained.get(&message.topic).map_or(0, |it| size(&it.message));
+        let sum = (*bytes + size(message)).saturating_sub(old);
+        if sum > limit.max(*bytes) {
+            return Err(Refusal::Quota("a user's retained messages (max_retained_bytes)"));
+        }
+        *bytes = sum;
+        Ok(())
     }
 
     /// Completes a message of quality of service 2. Returns whether it was pending.
     pub(crate) fn release(&mut self, link: &Link, packet_id: u16) -> bool {
         let Ok(session) = sessions::of(&mut self.sessions, link) else { return false };
-        let (word, bit) = place(packet_id);
-        let bits = session.unreleased.remove(&word).unwrap_or(0);
-        session.unreleased.extend(Some((word, bits & !bit)).filter(|it| it.1 > 0));
-        bits & bit > 0
+        let was_pending = session.queue.is_unreleased(packet_id);
+        session.queue.set_unreleased(packet_id, false);
+        was_pending
+    }
+
+    /// Frees a packet id that the client uses for a new message, if a crash may have lost its
+    /// release. Otherwise that message would be dropped as a repeat.
+    pub(crate) fn reuse_packet_id(&mut self, link: &Link, packet_id: u16) {
+        if sessions::of(&mut self.sessions, link).is_ok_and(|session| session.was_restored) {
+            self.release(link, packet_id);
+        }
     }
 
     /// Delivers a message that did not come from an MQTT client.
     pub(crate) fn receive_native(&mut self, message: Message) {
-        self.route(&Envelope::new(message, self.clock.wall_ms()), None);
+        self.route(&Envelope::new(message, self.clock.wall_ms()), Origin::local(None, None));
         self.bound_queues();
     }
 
@@ -102,17 +189,20 @@ impl State {
     }
 
     /// Retains and delivers a live message.
-    pub(super) fn accept(&mut self, envelope: &Envelope, from: Option<ClientKey>) {
+    pub(super) fn accept(&mut self, envelope: &Envelope, mut origin: Origin) {
         let Message { topic, retain, payload, .. } = &*envelope.message;
         if *retain {
-            self.store(envelope, true);
+            // Even a session that began after a late message must learn the topic's new value.
+            if self.store(envelope, true) || self.corrections.contains_key(topic) {
+                origin.published_ms = i64::MAX;
+            }
             if self.retained.get(topic).is_some_and(|it| it.message.payload != payload) {
                 self.corrections.insert(Arc::clone(topic), self.clock.ms + CORRECTION_DELAY_MS);
             } else {
                 self.corrections.remove(topic);
             }
         }
-        self.route(envelope, from);
+        self.route(envelope, origin);
     }
 
     /// Retains a message that subscribers may have missed.
@@ -154,8 +244,9 @@ impl State {
 
     pub(super) fn send_corrections(&mut self) {
         let (mut due, mut bytes) = (Vec::new(), 0);
+        let delay_ms = if self.is_catching_up() { CATCH_UP_DELAY_MS } else { 0 };
         self.corrections.retain(|topic, at| {
-            let is_due = *at <= self.clock.ms && bytes < CORRECTION_BYTES_MAX;
+            let is_due = *at + delay_ms <= self.clock.ms && bytes < CORRECTION_BYTES_MAX;
             if is_due && let Some(envelope) = self.retained.get(topic) {
                 bytes += envelope.message.bytes();
                 due.push(envelope.clone());
@@ -163,33 +254,26 @@ impl State {
             !is_due
         });
         for envelope in due {
-            self.route(&envelope, Some(envelope.version.client));
+            self.route(&envelope, Origin::local(Some(envelope.version.client), None));
             self.bound_queues();
         }
     }
 
-    fn route(&mut self, envelope: &Envelope, from: Option<ClientKey>) {
+    fn route(&mut self, envelope: &Envelope, origin: Origin) {
         let topic = &*envelope.message.topic;
         self.index.find(topic, &mut self.matches);
-        self.matches.retain(|(client, options)| !(options.no_local && from == Some(*client)));
+        self.matches
+            .retain(|(client, options)| !(options.no_local && origin.client == Some(*client)));
         if self.matches.is_empty() || !self.rules.may_subscribe(topic) {
             return;
         }
-        let bytes = envelope.message.bytes();
-        let held = self.account.hold(envelope, bytes + PLACE_BYTES * self.matches.len());
+        let (held, wall_ms) = (Held::new(envelope, origin.id, &self.account), self.clock.wall_ms());
         for matches in self.matches.chunk_by(|one, other| one.0 == other.0) {
-            let Some(session) = self.sessions.get_mut(&matches[0].0) else { continue };
-            let queued = Queued::new(Arc::clone(&held), matches.iter().map(|it| it.1));
-            if !session.rights.may_receive(topic) || session.link.is_none() && !queued.needs_ack {
-                continue;
-            }
-            if session.queue.has_room(bytes, self.clock.wall_ms()) {
-                session.queue.push(queued);
-                session.wake();
-            } else {
-                session.info.dropped += 1;
-                self.stats.dropped += 1;
-                self.problems.entry(Problem::QueueFull).or_insert_with(|| session.info.id.clone());
+            if let Some(session) = self.sessions.get_mut(&matches[0].0)
+                && session.is_owed(origin)
+            {
+                let queued = Queued::new(Arc::clone(&held), matches.iter().map(|it| it.1));
+                session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
             }
         }
     }

@@ -11,7 +11,7 @@ use std::sync::{Arc, Weak};
 use super::clock::Clock;
 use super::queue::Held;
 use crate::broker::wire::{AgentId, Envelope, Version};
-use crate::broker::{Message, Refusal};
+use crate::broker::{Message, Refusal, topic};
 
 /// Limits for this agent's clients. Others' writes may reach twice as much, as after a partition.
 const TOPICS_MAX: usize = 100_000;
@@ -92,6 +92,20 @@ impl Retained {
 
     pub(super) fn range(&self, start: Bound<&str>) -> impl Iterator<Item = &Entry> + use<'_> {
         self.entries.range::<str, _>((start, Bound::Unbounded)).map(|(_, entry)| entry)
+    }
+
+    /// The size of the messages that match any of these filters.
+    pub(super) fn bytes_on(&self, filters: &[String]) -> usize {
+        let bytes = filters.iter().enumerate().flat_map(|(at, filter)| {
+            let prefix = topic::literal_prefix(filter);
+            let messages = self.range(Bound::Included(prefix)).map(|it| &it.envelope.message);
+            messages.take_while(move |it| it.topic.starts_with(prefix)).filter_map(move |it| {
+                let first_match =
+                    filters.iter().position(|filter| topic::covers(filter, &it.topic));
+                (first_match == Some(at) && !it.payload.is_empty()).then(|| it.bytes())
+            })
+        });
+        bytes.sum()
     }
 
     /// Checks a write against a multiple of the limits.

@@ -1,25 +1,23 @@
-//! The life of a session: connections, takeover, expiry and eviction.
+//! Sessions: their connections, takeover and expiry.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, OnceLock};
 use std::task::Waker;
 
+use spinglass::rpc::Job;
+
 use super::State;
+use super::account::{Charges, Usage};
 use super::queue::Queue;
-use super::subscribe::Share;
-use crate::broker::alarms::Problem;
-use crate::broker::topic::NAME_BYTES_MAX;
-use crate::broker::wire::{self, Cause, ClientKey, Envelope, Presence, Stamp, Version};
-use crate::broker::{ClientInfo, Connect, Refusal, Rights};
+use super::shares::Share;
+use crate::broker::records::{Claim, Lineage};
+use crate::broker::topic::{self, NAME_BYTES_MAX};
+use crate::broker::wire::{self, Cause, ClientKey, Envelope, Positions, Presence, Stamp, Version};
+use crate::broker::{ClientInfo, Connect, Refusal, Rights, SubscribeOptions};
 
 /// Seconds for which a session outlasts its connection: seven days.
-const EXPIRY_MAX: u32 = 7 * 24 * 3600;
-/// Sessions without a connection. Beyond that, a hundredth of them is ended.
-const OFFLINE_MAX: usize = 50_000;
-/// The memory of all queues. Beyond that, the largest sessions are ended.
-const QUEUED_BYTES_MAX: usize = 256 << 20;
+pub(super) const EXPIRY_MAX: u32 = 7 * 24 * 3600;
 /// The memory of all wills. Small ones are accepted beyond it.
 const WILL_BYTES_MAX: usize = 16 << 20;
 const SMALL_WILL_BYTES: usize = 1024;
@@ -39,27 +37,54 @@ pub(crate) struct Link {
     pub(crate) ended: OnceLock<Refusal>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Session {
     pub(super) info: ClientInfo,
     pub(super) rights: Rights,
+    pub(super) charges: Charges,
+    /// The stamp of its last connection or move. It orders the copies of a session.
     pub(super) connection: Stamp,
+    /// The stamp of its last connection at this agent; 0 if there was none.
+    pub(super) connected: Stamp,
     pub(super) link: Option<Arc<Link>>,
     pub(super) waker: Option<Waker>,
-    pub(super) filters: BTreeSet<Arc<str>>,
+    pub(super) filters: BTreeMap<Arc<str>, SubscribeOptions>,
     pub(super) shares: Vec<Share>,
     pub(super) queue: Queue,
-    /// A sparse bitmap of the packet ids that wait for their release.
-    pub(super) unreleased: BTreeMap<u16, u64>,
     pub(super) will: Option<Envelope>,
     pub(super) will_delay: u32,
     /// When the client was last known to be alive, once it is disconnected.
     pub(super) last_alive: Stamp,
     pub(super) expiry: u32,
-    closed_ms: u64,
+    pub(super) created_ms: i64,
+    pub(super) closed_ms: u64,
     timer_ms: u64,
     /// Whether other agents need to know of it.
     is_announced: bool,
+    /// Whether its last connection was made without a clean start.
+    resumes: bool,
+
+    pub(super) lineage: Lineage,
+    /// Its last agent's positions, where they are beyond those of this agent.
+    pub(super) ahead: Positions,
+    /// The positions at its first subscription, if an unreachable agent may have an earlier session
+    /// of the client. That one's messages up to here are merged into this one.
+    pub(super) subscribed_at: Option<Positions>,
+    /// Whether its client was last connected here, and no other agent has copied it since.
+    pub(super) is_current: bool,
+    /// Whether another agent may have a later copy.
+    pub(super) is_copied: bool,
+    /// Whether this copy was on this agent's disk at its start.
+    pub(super) is_from_disk: bool,
+    pub(super) may_have_copies: bool,
+    /// Whether only this copy ends, and not the session.
+    pub(super) has_moved: bool,
+    pub(super) claim: Option<Box<Claim>>,
+    /// Whether it has been read from a disk, and so may lack its last changes before a crash.
+    pub(super) was_restored: bool,
+    /// Whether the file has it, and whether it has changed since, apart from its queue.
+    pub(super) is_saved: bool,
+    pub(super) is_changed: bool,
 }
 
 impl Session {
@@ -93,14 +118,10 @@ impl State {
         if connect.id.is_empty() {
             connect.id = format!("auto{:016x}", RandomState::new().hash_one(self.clock.after(0)));
         }
-        let user = connect.user.as_deref().unwrap_or_default();
-        let client = wire::hash(&[user.as_bytes(), connect.id.as_bytes()]);
-        let rights = connect.rights.of_client(user, &connect.id);
-        self.check_connect(&connect, &rights)?;
-        let connection = self.clock.after(self.latest_connection(client));
+        let (client, rights) = self.check_connect(&mut connect)?;
+        let connection = self.next_connection(client);
         self.close(client, Refusal::TakenOver, 0);
-        // Queued messages were checked against the earlier rights.
-        if self.sessions.get(&client).is_some_and(|it| connect.clean_start || it.rights != rights) {
+        if connect.clean_start {
             self.end_session(client, Refusal::TakenOver);
         }
         self.take_will(client);
@@ -112,7 +133,11 @@ impl State {
             session_expiry: connect.session_expiry.min(EXPIRY_MAX),
             ended: OnceLock::new(),
         });
-        let session = self.sessions.entry(client).or_default();
+        if !link.session_present {
+            self.create_session(client, &connect, connection);
+        }
+        self.apply_rights(client, rights);
+        let session = of(&mut self.sessions, &link)?;
         session.info = ClientInfo {
             id: connect.id,
             user: connect.user,
@@ -123,7 +148,10 @@ impl State {
             ..session.info
         };
         (session.link, session.connection) = (Some(Arc::clone(&link)), connection);
-        (session.rights, session.is_announced) = (rights, is_announced);
+        (session.is_announced, session.resumes) = (is_announced, !connect.clean_start);
+        (session.connected, session.is_current, session.is_copied) = (connection, true, false);
+        session.is_from_disk = false;
+        session.charges.connection.set(1);
         (session.expiry, session.will_delay) = (link.session_expiry, connect.will_delay);
         session.queue.rewind(connect.receive_maximum);
         if let Some(will) = connect.will {
@@ -136,21 +164,98 @@ impl State {
         self.stats.connections += 1;
         self.stats.clients += 1;
         self.review(client);
+        self.settle_claims(client);
         Ok(link)
     }
 
-    fn check_connect(&self, connect: &Connect, rights: &Rights) -> Result<(), Refusal> {
+    /// A stamp that is later than all known connections of a client.
+    pub(super) fn next_connection(&mut self, client: ClientKey) -> Stamp {
+        let floor = self.stamp_floors.remove(&client);
+        let own = self.sessions.get(&client).map(|session| session.connection);
+        let claims = self.claims_of(client).map(|(_, it)| it.connection).chain(floor).chain(own);
+        let latest = claims.fold(self.latest_connection(client), Stamp::max);
+        self.clock.after(latest)
+    }
+
+    pub(super) fn new_session(&mut self, user: Option<&str>) -> Box<Session> {
+        let usage = self.users.entry(user.map(String::from)).or_default();
+        Box::new(Session {
+            info: ClientInfo::default(),
+            rights: Rights::default(),
+            charges: usage.add_session(),
+            connection: 0,
+            connected: 0,
+            link: None,
+            waker: None,
+            filters: BTreeMap::new(),
+            shares: Vec::new(),
+            queue: Queue::new(&self.account, &usage.queued_bytes),
+            will: None,
+            will_delay: 0,
+            last_alive: 0,
+            expiry: 0,
+            created_ms: self.clock.before(0),
+            closed_ms: 0,
+            timer_ms: 0,
+            is_announced: false,
+            resumes: false,
+            lineage: Lineage::default(),
+            ahead: Positions::new(),
+            subscribed_at: None,
+            is_current: false,
+            is_copied: false,
+            is_from_disk: false,
+            may_have_copies: false,
+            has_moved: false,
+            claim: None,
+            was_restored: false,
+            is_saved: false,
+            is_changed: true,
+        })
+    }
+
+    fn create_session(&mut self, client: ClientKey, connect: &Connect, created: Stamp) {
+        let mut session = self.new_session(connect.user.as_deref());
+        let replaces = if connect.clean_start { created } else { self.ended_before(client) };
+        session.lineage = Lineage::new(created, replaces);
+        let may_have_other = self.other_copies(client).next().is_some() || self.agent_count() == 1;
+        session.subscribed_at = (may_have_other && !connect.clean_start).then(Positions::new);
+        self.sessions.insert(client, session);
+    }
+
+    /// Returns the client's key and rights, unless it is refused.
+    pub(crate) fn check_connect(
+        &self,
+        connect: &mut Connect,
+    ) -> Result<(ClientKey, Rights), Refusal> {
         if self.is_stopping {
             return Err(Refusal::ShuttingDown);
         } else if connect.id.len() > NAME_BYTES_MAX {
             return Err(Refusal::ClientId);
         }
-        let Some(will) = &connect.will else { return Ok(()) };
-        super::publish::check(will, rights, &*self.rules)?;
-        if will.bytes() > SMALL_WILL_BYTES && self.will_bytes + will.bytes() > WILL_BYTES_MAX {
-            return Err(Refusal::Quota("wills (16 MiB)"));
+        let (user, limits) = (connect.user.as_deref(), connect.rights.limits);
+        let client = wire::client_key(user, &connect.id);
+        let rights = connect.rights.of_client(user.unwrap_or_default(), &connect.id);
+        let session = self.sessions.get(&client);
+        let usage = match self.users.get(&connect.user) {
+            Some(usage) => usage,
+            None => &Usage::default(),
+        };
+        let name = "a user's sessions (max_sessions)";
+        usage.sessions.check(session.is_none().into(), limits.sessions, name)?;
+        let (is_new, name) =
+            (session.is_none_or(|it| it.link.is_none()), "a user's connections (max_connections)");
+        usage.connections.check(is_new.into(), limits.connections, name)?;
+        let check = |will: &_| super::publish::check(will, &rights, &*self.rules);
+        // A mosquitto bridge has this will by default, also if its user has no right to it.
+        connect.will.take_if(|it| topic::is_bridge_state(&it.topic) && check(it).is_err());
+        if let Some(will) = &connect.will {
+            check(will)?;
+            if will.bytes() > SMALL_WILL_BYTES && self.will_bytes + will.bytes() > WILL_BYTES_MAX {
+                return Err(Refusal::Quota("wills (16 MiB)"));
+            }
         }
-        Ok(())
+        Ok((client, rights))
     }
 
     /// Ends a connection, of which nothing was heard for `silence_ms`.
@@ -178,18 +283,16 @@ impl State {
         for client in self.sessions.keys().copied().collect::<Vec<_>>() {
             self.close(client, Refusal::ShuttingDown, 0);
         }
-        for session in self.sessions.values_mut() {
-            session.shares.clear();
-            std::mem::take(&mut session.queue).abandon();
-        }
+        self.send_heartbeat();
     }
 
-    fn close(&mut self, client: ClientKey, reason: Refusal, silence_ms: u64) {
+    pub(super) fn close(&mut self, client: ClientKey, reason: Refusal, silence_ms: u64) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
         let Some(link) = session.link.take() else { return };
         link.ended.get_or_init(|| reason);
         session.wake();
         session.queue.writing = None;
+        session.charges.connection.set(0);
         (session.closed_ms, session.last_alive) = (self.clock.ms, self.clock.ago(silence_ms));
         session.info.since = self.clock.wall_ms() as f64 / 1000.0;
         self.stats.clients -= 1;
@@ -202,8 +305,8 @@ impl State {
         self.review(client);
     }
 
-    /// Does what is due for a session, updates its item, and sets its timer.
-    fn review(&mut self, client: ClientKey) {
+    /// Does what is due for a session, updates its items, and sets its timer.
+    pub(super) fn review(&mut self, client: ClientKey) {
         let now = self.clock.ms;
         let Some(session) = self.sessions.get(&client) else { return };
         let (is_closed, will_delay) =
@@ -213,15 +316,18 @@ impl State {
         if is_closed && will_ms <= now {
             self.publish_will(client);
         }
+        self.update_claim(client, is_closed && end_ms <= now);
         let Some(session) = self.sessions.get_mut(&client) else { return };
+        session.is_changed = true;
         let (timer_ms, ttl_ms) = match (is_closed, &session.will) {
             (false, _) => (now + REFRESH_MS, PRESENCE_TTL_MS),
             (true, Some(_)) => (will_ms.min(now + REFRESH_MS), PRESENCE_TTL_MS),
             (true, None) => (end_ms, CLOSED_TTL_MS),
         };
         if session.is_announced {
-            let (connection, will) = (session.connection, session.will.clone());
-            let presence = Presence { run: self.run, connection, will_delay, will };
+            let (connection, will) = (session.connected, session.will.clone());
+            let presence =
+                Presence { run: self.run, connection, will_delay, will, resumes: session.resumes };
             self.presences.insert(client, (presence, ttl_ms));
             session.is_announced = ttl_ms != CLOSED_TTL_MS;
         }
@@ -230,7 +336,8 @@ impl State {
             self.timers.insert((timer_ms, client));
         } else if let Some(mut session) = self.sessions.remove(&client) {
             self.unsubscribe_all(client, &mut session);
-            session.queue.abandon();
+            session.queue.take_jobs().for_each(Job::abandon);
+            self.saved.ended.extend(session.is_saved.then_some(client));
         }
     }
 
@@ -238,39 +345,5 @@ impl State {
         while let Some(&(_, client)) = self.timers.first().filter(|it| it.0 <= self.clock.ms) {
             self.review(client);
         }
-        let offline = self.sessions.len() - self.stats.clients as usize;
-        if offline > OFFLINE_MAX {
-            // Those that lose least go first, and of these the oldest.
-            let closed = self.sessions.iter().filter(|(_, it)| it.link.is_none());
-            let mut closed: Vec<_> = closed
-                .map(|(client, it)| {
-                    (it.queue.len() > 0, it.subscriptions() > 0, it.closed_ms, *client)
-                })
-                .collect();
-            closed.sort_unstable();
-            for (.., client) in closed.into_iter().take(offline - OFFLINE_MAX / 100 * 99) {
-                self.evict(client, "sessions without a connection (50,000)");
-            }
-        }
-    }
-
-    /// Ends the largest sessions, if all queues together exceed their limit.
-    pub(super) fn bound_queues(&mut self) {
-        if self.account.bytes() <= QUEUED_BYTES_MAX {
-            return;
-        }
-        let sizes = self.sessions.iter().map(|(client, it)| (Reverse(it.queue.bytes()), *client));
-        for (_, client) in sizes.collect::<BTreeSet<_>>() {
-            if self.account.bytes() <= QUEUED_BYTES_MAX / 8 * 7 {
-                break;
-            }
-            self.evict(client, "all queued messages (256 MiB)");
-        }
-    }
-
-    fn evict(&mut self, client: ClientKey, limit: &'static str) {
-        self.stats.dropped += self.sessions.get(&client).map_or(0, |it| it.queue.len() as u64);
-        self.problems.insert(Problem::Evicted, limit.into());
-        self.end_session(client, Refusal::Quota(limit));
     }
 }

@@ -1,34 +1,47 @@
 //! Subscriptions, and the delivery of a session's messages to its connection.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
+use std::task::{Poll, Waker};
 
-use futures_util::StreamExt as _;
 use spinglass::Pattern;
 use spinglass::rpc::Worker;
 
-use super::queue::{PLACE_BYTES, Queued, Source};
+use super::queue::Source;
 use super::sessions::{self, Link, Session};
-use super::{State, cover};
+use super::shares::Share;
+use super::{Rules, State, cover};
 use crate::broker::topic::{self, NAME_BYTES_MAX};
 use crate::broker::wire::ClientKey;
-use crate::broker::{Delivery, Refusal, RetainHandling, SubscribeOptions, native};
+use crate::broker::{Delivery, Refusal, RetainHandling, Rights, SubscribeOptions};
 
-/// Subscriptions of one session.
-const SUBSCRIPTIONS_MAX: usize = 4096;
 /// The memory of all subscriptions. Beyond it, a session still gets a few.
 const INDEX_BYTES_MAX: usize = 256 << 20;
 const SUBSCRIPTIONS_MIN: usize = 8;
-/// Distinct shared subscriptions, which leaves a third of the node's entries to other workers.
-const SHARES_MAX: usize = 16;
-const SHARE_MEMBERS_MAX: usize = 256;
 
-/// A session's membership in a shared subscription.
-#[derive(Debug)]
-pub(super) struct Share {
-    filter: Arc<str>,
-    options: SubscribeOptions,
-    worker: Worker,
+fn check(filter: &str, rights: &Rights, rules: &dyn Rules) -> Result<(), Refusal> {
+    if filter.len() > NAME_BYTES_MAX || !topic::is_topic_filter(filter) {
+        return Err(Refusal::TopicFilter);
+    }
+    let (group, topics) = topic::split_share(filter);
+    // A member of a group takes messages away from the others, so it must be allowed all.
+    let is_allowed = rights.may_receive_some(topics)
+        && (group.is_none() || rights.may_receive(topics))
+        && (Pattern::has_wildcards(topics) || rules.may_subscribe(topics));
+    (is_allowed && !topics.starts_with('&')).then_some(()).ok_or(Refusal::NotAuthorized)
+}
+
+impl Session {
+    fn has_subscription(&self, filter: &str) -> bool {
+        self.filters.contains_key(filter) || self.shares.iter().any(|it| *it.filter == *filter)
+    }
+
+    fn on_subscriptions_changed(&mut self) {
+        self.charges.subscriptions.set(self.subscriptions());
+        self.charges.shared_subscriptions.set(self.shares.len());
+        self.is_changed = true;
+        self.wake();
+    }
 }
 
 impl State {
@@ -42,69 +55,133 @@ impl State {
         worker: Option<Worker>,
     ) -> Result<bool, Refusal> {
         let session = sessions::of(&mut self.sessions, link)?;
-        if filter.len() > NAME_BYTES_MAX || !topic::is_topic_filter(filter) {
-            return Err(Refusal::TopicFilter);
-        }
-        let (group, topics) = topic::split_share(filter);
-        // A member of a group takes messages away from the others, so it must be allowed all.
-        let is_allowed = session.rights.may_receive_some(topics)
-            && (group.is_none() || session.rights.may_receive(topics))
-            && (Pattern::has_wildcards(topics) || self.rules.may_subscribe(topics));
-        if !is_allowed || topics.starts_with('&') {
-            return Err(Refusal::NotAuthorized);
-        }
-        if let Some(share) = session.shares.iter_mut().find(|it| *it.filter == *filter) {
-            share.options = options;
-            return Ok(true);
-        }
-        let (is_new, count) = (!session.filters.contains(filter), session.subscriptions());
-        if is_new && count >= SUBSCRIPTIONS_MAX {
-            return Err(Refusal::Quota("subscriptions of a session (4,096)"));
-        } else if is_new && count >= SUBSCRIPTIONS_MIN && self.index.bytes > INDEX_BYTES_MAX {
-            return Err(Refusal::Quota("all subscriptions (256 MiB)"));
-        } else if !session.queue.has_room_for_replay() {
+        check(filter, &session.rights, &*self.rules)?;
+        if !session.queue.has_room_for_replay() {
             return Err(Refusal::Quota("queued messages of a session (16 MiB)"));
         }
-        let filter = Arc::<str>::from(filter);
-        session.wake();
-        if group.is_some() {
-            let members = self.shares.get(&filter).copied().unwrap_or(0);
-            if members >= SHARE_MEMBERS_MAX || members == 0 && self.shares.len() >= SHARES_MAX {
-                return Err(Refusal::Quota("shared subscriptions (16 of 256 members at an agent)"));
-            }
-            let Some(worker) = worker else { return Ok(false) };
-            self.shares.insert(Arc::clone(&filter), members + 1);
-            session.shares.push(Share { filter, options, worker });
-            return Ok(true);
+        let (is_new, is_shared) =
+            (!session.has_subscription(filter), topic::split_share(filter).0.is_some());
+        let marks_start = session.subscriptions() == 0 && session.subscribed_at.is_some();
+        if is_new {
+            self.check_room_for_subscription(&self.sessions[&link.client], filter)?;
         }
-        self.index.insert(&filter, link.client, options);
-        cover::add(&mut self.patterns, &filter);
-        session.filters.insert(Arc::clone(&filter));
-        if let (RetainHandling::Always, _) | (RetainHandling::IfNew, true) =
-            (options.retain_handling, is_new)
+        if is_new && is_shared && worker.is_none() {
+            return Ok(false);
+        }
+        let positions = marks_start.then(|| self.positions());
+        let filter = Arc::<str>::from(filter);
+        self.add_subscription(link.client, Arc::clone(&filter), options, worker);
+        let session = sessions::of(&mut self.sessions, link)?;
+        if let Some(positions) = positions {
+            session.subscribed_at = Some(positions.iter().map(|it| (it.run, it.next)).collect());
+        }
+        if let (RetainHandling::Always, _, false) | (RetainHandling::IfNew, true, false) =
+            (options.retain_handling, is_new, is_shared)
         {
-            session.queue.push_replay(filter, options, self.retained.revision, &self.account);
+            session.queue.push_replay(Arc::clone(&filter), options, self.retained.revision);
+            self.replay_statistics(link.client, &filter, options);
         }
         self.bound_queues();
         Ok(true)
     }
 
-    pub(crate) fn has_share(&self, filter: &str) -> bool {
-        self.shares.contains_key(filter)
+    fn check_room_for_subscription(&self, session: &Session, filter: &str) -> Result<(), Refusal> {
+        let (count, limits) = (session.subscriptions(), &session.rights.limits);
+        if count >= self.limits.subscriptions {
+            return Err(Refusal::Quota("subscriptions of a session (--mqtt-max-subscriptions)"));
+        } else if count >= SUBSCRIPTIONS_MIN && self.index.bytes > INDEX_BYTES_MAX {
+            return Err(Refusal::Quota("all subscriptions (256 MiB)"));
+        } else if topic::split_share(filter).0.is_some() {
+            self.check_room_for_share(filter)?;
+            let name = "a user's shared subscriptions (max_shared_subscriptions)";
+            let account = session.charges.shared_subscriptions.account();
+            account.check(1, limits.shared_subscriptions, name)?;
+        }
+        let name = "a user's subscriptions (max_subscriptions)";
+        session.charges.subscriptions.account().check(1, limits.subscriptions, name)
+    }
+
+    fn add_subscription(
+        &mut self,
+        client: ClientKey,
+        filter: Arc<str>,
+        options: SubscribeOptions,
+        worker: Option<Worker>,
+    ) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        if let Some(share) = session.shares.iter_mut().find(|it| it.filter == filter) {
+            share.options = options;
+        } else if topic::split_share(&filter).0.is_some() {
+            *self.shares.entry(Arc::clone(&filter)).or_default() += 1;
+            session.shares.push(Share { filter, options, worker });
+        } else {
+            self.index.insert(&filter, client, options);
+            cover::add(&mut self.patterns, &filter);
+            session.filters.insert(filter, options);
+        }
+        session.on_subscriptions_changed();
+    }
+
+    /// Adds subscriptions that were granted before a restart or a move, whatever the limits here.
+    pub(super) fn restore_subscriptions(
+        &mut self,
+        client: ClientKey,
+        mut filters: BTreeMap<Arc<str>, SubscribeOptions>,
+    ) {
+        let Some(session) = self.sessions.get(&client) else { return };
+        filters.retain(|it, _| {
+            !session.has_subscription(it) && check(it, &session.rights, &*self.rules).is_ok()
+        });
+        for (filter, options) in filters {
+            self.add_subscription(client, filter, options, None);
+        }
+    }
+
+    /// Gives a connected client the changed rights of its user.
+    pub(crate) fn set_rights(&mut self, link: &Link, rights: &Rights) {
+        if let Ok(session) = sessions::of(&mut self.sessions, link) {
+            let user = session.info.user.as_deref().unwrap_or_default();
+            let rights = rights.of_client(user, &link.id);
+            self.apply_rights(link.client, rights);
+            self.review(link.client);
+        }
+    }
+
+    /// Ends the subscriptions, the queued messages and the will that new rights do not allow.
+    pub(super) fn apply_rights(&mut self, client: ClientKey, rights: Rights) {
+        let Some(session) = self.sessions.get_mut(&client).filter(|it| it.rights != rights) else {
+            return;
+        };
+        let filters = session.filters.keys().chain(session.shares.iter().map(|it| &it.filter));
+        let denied: Vec<_> =
+            filters.filter(|it| check(it, &rights, &*self.rules).is_err()).cloned().collect();
+        self.stats.dropped +=
+            session.queue.retain(|it| rights.may_receive(&it.message.topic)) as u64;
+        let keeps_will = session.will.iter().all(|it| rights.may_publish(&it.message.topic));
+        session.rights = rights;
+        session.wake();
+        if !keeps_will {
+            self.take_will(client);
+        }
+        denied.iter().for_each(|filter| _ = self.remove_subscription(client, filter));
     }
 
     pub(crate) fn unsubscribe(&mut self, link: &Link, filter: &str) -> bool {
-        let Ok(session) = sessions::of(&mut self.sessions, link) else { return false };
-        let shares = session.shares.extract_if(.., |it| *it.filter == *filter).count();
-        let has_existed = session.filters.remove(filter) || shares > 0;
-        if has_existed {
-            self.forget_subscription(link.client, filter);
-        }
-        has_existed
+        link.ended.get().is_none() && self.remove_subscription(link.client, filter)
+    }
+
+    fn remove_subscription(&mut self, client: ClientKey, filter: &str) -> bool {
+        let session = self.sessions.get_mut(&client).filter(|it| it.has_subscription(filter));
+        let Some(session) = session else { return false };
+        session.shares.retain(|it| *it.filter != *filter);
+        session.filters.remove(filter);
+        session.on_subscriptions_changed();
+        self.forget_subscription(client, filter);
+        true
     }
 
     pub(super) fn unsubscribe_all(&mut self, client: ClientKey, session: &mut Session) {
-        session.filters.iter().for_each(|filter| self.forget_subscription(client, filter));
+        session.filters.keys().for_each(|filter| self.forget_subscription(client, filter));
         session.shares.drain(..).for_each(|share| self.forget_subscription(client, &share.filter));
     }
 
@@ -114,6 +191,11 @@ impl State {
         }
         self.index.remove(filter, client);
         self.has_unsubscribed = true;
+    }
+
+    /// Handles PUBREC. Returns whether the packet id is in use.
+    pub(crate) fn mark_received(&mut self, link: &Link, packet_id: u16) -> Result<bool, Refusal> {
+        Ok(sessions::of(&mut self.sessions, link)?.queue.mark_received(packet_id))
     }
 
     pub(crate) fn acknowledge(&mut self, link: &Link, packet_id: u16) {
@@ -127,7 +209,7 @@ impl State {
 
     pub(crate) fn skip(&mut self, link: &Link, packet_id: Option<u16>) {
         let Ok(session) = sessions::of(&mut self.sessions, link) else { return };
-        if let Some(job) = packet_id.and_then(|id| session.queue.acknowledge(id)?.job) {
+        if let Some(job) = packet_id.and_then(|id| session.queue.acknowledge(id)?.take_job()) {
             job.abandon();
         } else {
             session.info.dropped += 1;
@@ -148,28 +230,13 @@ impl State {
         waker: &Waker,
         out: &mut Vec<Delivery>,
     ) -> Poll<Result<(), Refusal>> {
-        let Session { shares, queue, rights, .. } = sessions::of(&mut self.sessions, link)?;
-        let wall_ms = self.clock.wall_ms();
-        queue.writing = None;
-        for Share { filter, options, worker } in shares {
-            while queue.has_room(0, wall_ms)
-                && let Poll::Ready(Some(job)) =
-                    worker.poll_next_unpin(&mut Context::from_waker(waker))
-            {
-                // The worker's pattern may be wider than the filter.
-                let is_match = topic::covers(topic::split_share(filter).1, &job.topic);
-                if let Some(envelope) = native::of_job(&job, wall_ms).filter(|_| is_match) {
-                    let held = self.account.hold(&envelope, envelope.message.bytes() + PLACE_BYTES);
-                    let mut queued = Queued::new(held, [*options].into_iter());
-                    queued.job = Some(Box::new(job));
-                    queue.push(queued);
-                }
-            }
-        }
+        let (session, wall_ms) = (sessions::of(&mut self.sessions, link)?, self.clock.wall_ms());
+        session.queue.writing = None;
+        session.poll_shares(waker, &self.account, wall_ms);
+        let Session { queue, rights, .. } = session;
         let may_receive =
             &|topic: &str| rights.may_receive(topic) && self.rules.may_subscribe(topic);
-        let source =
-            Source { retained: &self.retained, account: &self.account, may_receive, wall_ms };
+        let source = Source { retained: &self.retained, may_receive, wall_ms };
         let (before, has_more) = (out.len(), queue.poll(&source, out));
         self.stats.sent += (out.len() - before) as u64;
         if out.len() > before {

@@ -9,7 +9,9 @@ use spinglass_core::Prng;
 use super::index::Index;
 use super::{Link, State, cover};
 use crate::broker::fuzz::AllowAll;
-use crate::broker::{Connect, Delivery, Message, Refusal, Rights, SubscribeOptions, topic};
+use crate::broker::{
+    Connect, Delivery, Limits, Message, Refusal, Rights, SubscribeOptions, UserLimits, topic,
+};
 
 pub(super) const EPOCH_MS: u64 = 1_800_000_000_000;
 
@@ -30,8 +32,8 @@ pub(super) fn retained(topic: &str, payload: &str) -> Message {
     Message { retain: true, ..message(topic, payload) }
 }
 
-fn subscribe(state: &mut State, link: &Link, filter: &str) -> Result<bool, Refusal> {
-    state.subscribe(link, filter, SubscribeOptions { qos: 1, ..SubscribeOptions::default() }, None)
+pub(super) fn subscribe(state: &mut State, link: &Link, filter: &str) -> Result<bool, Refusal> {
+    state.subscribe(link, filter, SubscribeOptions { qos: 2, ..SubscribeOptions::default() }, None)
 }
 
 pub(super) fn subscriber(state: &mut State, id: &str, filter: &str) -> Arc<Link> {
@@ -40,7 +42,7 @@ pub(super) fn subscriber(state: &mut State, id: &str, filter: &str) -> Arc<Link>
     link
 }
 
-fn poll(state: &mut State, link: &Link) -> Vec<Delivery> {
+pub(super) fn poll(state: &mut State, link: &Link) -> Vec<Delivery> {
     let mut out = Vec::new();
     let _ = state.poll_deliveries(link, Waker::noop(), &mut out);
     out
@@ -63,7 +65,7 @@ pub(super) fn drain(state: &mut State, link: &Link) -> Vec<(String, String)> {
 
 /// A broker and a publisher.
 fn start() -> (State, Arc<Link>) {
-    let mut state = State::new(1, Box::new(AllowAll), EPOCH_MS, Vec::new());
+    let mut state = State::new(1, Box::new(AllowAll), Limits::DEFAULT, EPOCH_MS, Vec::new());
     let link = state.connect(connect("publisher")).unwrap();
     (state, link)
 }
@@ -205,4 +207,98 @@ fn a_message_counts_while_stalled_connections_write_it() {
         links.iter().for_each(|link| assert_eq!(poll(&mut state, link).len(), 0));
         assert_eq!(state.stats().queued_bytes, 0);
     }
+}
+
+pub(super) fn persistent(id: &str) -> Connect {
+    Connect { session_expiry: 86_400, ..connect(id) }
+}
+
+/// Leaves a session without a connection.
+fn sleeper(state: &mut State, login: Connect, filter: &str, qos: u8) {
+    let link = state.connect(login).unwrap();
+    state.subscribe(&link, filter, SubscribeOptions { qos, ..Default::default() }, None).unwrap();
+    drain(state, &link);
+    state.disconnect(&link, 0);
+}
+
+#[test]
+fn the_charge_for_queues_is_within_a_quarter_of_their_real_memory() {
+    for seed in spinglass_testbed::seeds(0..16) {
+        let (mut rng, (mut state, _)) = (Prng::new(seed), start());
+        sleeper(&mut state, persistent("reader"), "a", 1);
+        for id in 0..1 << rng.below(9) {
+            sleeper(&mut state, persistent(&id.to_string()), "a", (seed % 2) as u8);
+        }
+        let (count, payload) = (300 + rng.below(700), "x".repeat(1 << rng.below(13)));
+        let real = allocation_counter::measure(|| {
+            (0..count).for_each(|_| state.receive_native(message("a", &payload)));
+        });
+        let ratio = state.stats().queued_bytes as f64 / real.bytes_current as f64;
+        assert!((0.8..1.25).contains(&ratio), "seed {seed}: {ratio}");
+    }
+}
+
+#[test]
+fn at_the_limit_of_all_queues_the_user_that_takes_most_loses_sessions() {
+    let (mut state, _) = start();
+    let login = |user: &str, id: &str| Connect { user: Some(user.into()), ..persistent(id) };
+    sleeper(&mut state, login("modest", "longest"), "modest", 1);
+    (0..10).for_each(|_| state.receive_native(megabyte("modest")));
+    for topic in (0..300).map(|it: u32| it.to_string()) {
+        sleeper(&mut state, login("greedy", &topic), &topic, 1);
+        state.receive_native(megabyte(&topic));
+    }
+    assert!(state.stats().sessions < 300);
+    let link = state.connect(login("modest", "longest")).unwrap();
+    assert_eq!(drain(&mut state, &link).len(), 10);
+}
+
+#[test]
+fn each_limit_of_a_user_refuses_only_that_user_and_recovers() {
+    let (mut state, other) = start();
+    let limits = UserLimits {
+        connections: Some(1),
+        sessions: Some(2),
+        subscriptions: Some(2),
+        shared_subscriptions: Some(0),
+        queued_bytes: Some(2_500_000),
+        retained_bytes: Some(1_500_000),
+    };
+    let rights =
+        Rights::new(vec!["own/%c/#".into()], vec!["#".into()]).unwrap().with_limits(limits);
+    let login =
+        |id: &str| Connect { user: Some("u".into()), rights: rights.clone(), ..persistent(id) };
+    let is_refused = |error: Option<Refusal>, key: &str| error.unwrap().to_string().contains(key);
+    sleeper(&mut state, login("a"), "news", 1);
+    let link = state.connect(login("b")).unwrap();
+    assert!(is_refused(state.connect(login("a")).err(), "max_connections"));
+    assert!(is_refused(state.connect(login("c")).err(), "max_sessions"));
+    assert!(is_refused(subscribe(&mut state, &link, "$share/g/x").err(), "max_shared"));
+    subscribe(&mut state, &link, "x").unwrap();
+    assert!(is_refused(subscribe(&mut state, &link, "y").err(), "max_subscriptions"));
+    state.unsubscribe(&link, "x");
+    subscribe(&mut state, &link, "y").unwrap();
+
+    let large = |topic| Message { retain: true, ..megabyte(topic) };
+    state.publish(&other, large("foreign"), None).unwrap();
+    (0..2).for_each(|_| drop(state.publish(&link, large("own/b/1"), None).unwrap()));
+    state.disconnect(&link, 0);
+    subscribe(&mut state, &other, "news").unwrap();
+    (0..5).for_each(|_| state.receive_native(megabyte("news")));
+    state.clock.ms += 2_000;
+    let link = state.connect(login("a")).unwrap();
+    assert!(is_refused(state.publish(&link, large("own/a/1"), None).err(), "max_retained_bytes"));
+    assert_eq!([&link, &other].map(|it| drain(&mut state, it).len()), [2, 5]);
+}
+
+#[test]
+fn narrower_rights_end_only_the_subscriptions_and_messages_that_they_deny() {
+    let (mut state, _) = start();
+    ["kept", "denied"].into_iter().for_each(|it| sleeper(&mut state, persistent("a"), it, 1));
+    ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
+    let rights = Rights::new(Vec::new(), vec!["kept".into()]).unwrap();
+    let link = state.connect(Connect { rights, ..persistent("a") }).unwrap();
+    state.set_rights(&link, &Rights::all());
+    ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
+    assert!(drain(&mut state, &link).iter().map(|it| &it.0).eq(["kept", "kept"]));
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::clock::STEP;
 use super::fleet::at_any_agent;
-use super::publish::OUTBOX_BYTES_MAX;
+use super::publish::{OUTBOX_BYTES_MAX, Origin};
 use super::retained::tombstone;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
@@ -36,12 +36,11 @@ impl State {
         let last_alive = self.sessions.get(&client).map_or(0, |session| session.last_alive);
         let will = self.take_will(client).filter(|it| self.rules.may_publish(&it.message.topic));
         let Some(will) = will.and_then(|will| self.stamp_will(will, last_alive)) else { return };
-        if self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX {
-            self.broadcast(Some(&will));
-        } else {
+        let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(Some(&will)));
+        if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }
-        self.accept(&will, Some(client));
+        self.accept(&will, Origin::local(Some(client), id));
         self.forward_will(will);
     }
 
@@ -152,7 +151,7 @@ impl State {
                 && current.connection == will.version.connection;
             let stamped = self.stamp_will(will.clone(), last_alive.unwrap_or(0));
             match (&stamped, last_alive) {
-                (Some(will), Some(_)) => self.accept(will, None),
+                (Some(will), Some(_)) => self.accept(will, Origin::local(None, None)),
                 // The agent was lost before this one met it, so this will is no news.
                 (Some(will), None) if will.message.retain && is_retained => self.merge(will),
                 _ => (),

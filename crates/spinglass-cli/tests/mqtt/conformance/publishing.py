@@ -15,7 +15,7 @@ def delivery_has_the_lower_qos(t):
     for asked in (0, 1, 2):
         client = t.connect()
         granted = client.try_subscribe({t.topic: asked}).code
-        equal(granted, min(asked, 1))
+        equal(granted, asked)
         for qos in (0, 1, 2):
             t.peer.publish(t.topic, "x", qos)
             found = client.message()
@@ -55,6 +55,42 @@ def qos_2_is_forwarded_once(t):
         offer(text, dup=True)
         equal(client.release(7).code, 0)
     equal(texts(watcher.drain(client)), ["first", "second"])
+
+
+@checks("4.3.3-1", "3.6.2-1..3 4.3.3-1..7")
+def qos_2_delivery_repeats_only_its_last_step(t):
+    def reconnect(client, broker):
+        client.drop()
+        return t.resume(broker=broker)
+
+    client = t.resume().subscribe(t.topic, options=2)
+    t.peer.publish(t.topic, "x", 2, expiry=2)
+    first = client.message(ack=False)
+    time.sleep(2.5)
+    client = reconnect(client, t.far)
+    again = client.message(ack=False)
+    equal([(it.qos, it.number, it.dup) for it in (first, again)], [(2, 1, False), (2, 1, True)])
+    client.send(p.ack(p.PUBREC, 1))
+    equal(client.expect(p.PUBREL, 1).size, 4)
+    client = reconnect(client, t.near)
+    client.expect(p.PUBREL, 1)
+    client.send(p.ack(p.PUBCOMP, 1))
+    equal(client.drain(), [])
+    equal(reconnect(client, t.far).drain(), [])
+
+
+@checks(v5="4.8.2-4,5")
+def qos_2_shared_delivery_stays_with_its_member(t):
+    share = f"$share/g/{t.topic}"
+    member = t.resume().subscribe(share, options=2)
+    t.peer.publish(t.topic, "begun", 2)
+    member.message(ack=False)
+    other = t.connect().subscribe(share, options=2)
+    member.drop()
+    equal(t.resume().message(ack=False).text, "begun")
+    t.connect(t.name)
+    t.peer.publish(t.topic, "next", 2)
+    equal(texts([other.message(), *other.drain(t.peer)]), ["next"])
 
 
 @checks(v5="4.3.3-9")

@@ -9,6 +9,9 @@ use super::properties::{Place, Properties, id};
 use super::reader::Reader;
 use super::{Encoder, Fault, Header, Version};
 
+/// The protocol level of a mosquitto bridge that speaks 3.1.1.
+const BRIDGE_LEVEL: u8 = 0x84;
+
 const RESERVED: u8 = 0x01;
 const CLEAN_START: u8 = 0x02;
 const WILL: u8 = 0x04;
@@ -25,17 +28,19 @@ pub(crate) struct Login {
     pub(crate) password: Option<Vec<u8>>,
     /// In seconds; 0 turns it off.
     pub(crate) keep_alive: u16,
+    pub(crate) is_bridge: bool,
 }
 
 /// The version at the start of a CONNECT's body, which may be incomplete.
 pub(crate) fn protocol_version(body: &[u8]) -> Option<Version> {
-    read_version(&mut Reader(body)).ok()
+    read_version(&mut Reader(body)).ok().map(|(version, _)| version)
 }
 
-fn read_version(reader: &mut Reader<'_>) -> Result<Version, Fault> {
+/// Also returns whether the client is a bridge.
+fn read_version(reader: &mut Reader<'_>) -> Result<(Version, bool), Fault> {
     match (reader.binary()?, reader.u8()?) {
-        (b"MQTT", 4) => Ok(Version::V311),
-        (b"MQTT", 5) => Ok(Version::V5),
+        (b"MQTT", level @ (4 | BRIDGE_LEVEL)) => Ok((Version::V311, level == BRIDGE_LEVEL)),
+        (b"MQTT", 5) => Ok((Version::V5, false)),
         (b"MQTT" | b"MQIsdp", _) => Err(UnsupportedVersion.because("use MQTT 3.1.1 or 5")),
         _ => Err(Malformed.because("the protocol name is not MQTT")),
     }
@@ -49,7 +54,7 @@ pub(crate) fn decode_connect(
     encoder: &mut Encoder,
 ) -> Result<Login, Fault> {
     let mut reader = Reader(body);
-    let version = read_version(&mut reader)?;
+    let (version, is_bridge) = read_version(&mut reader)?;
     encoder.version = version;
     header.check(version)?;
     let flags = reader.u8()?;
@@ -68,8 +73,10 @@ pub(crate) fn decode_connect(
     let mut connect = Connect::default();
     connect.id = reader.string()?.into();
     connect.version = version.name();
+    connect.supports_qos_2 = true;
     connect.clean_start = has(CLEAN_START);
-    connect.receive_maximum = properties.receive_maximum;
+    connect.receive_maximum =
+        properties.receive_maximum.or_else(|| (version == Version::V5).then_some(u16::MAX));
     connect.session_expiry = properties.session_expiry.unwrap_or(0);
     if has(WILL) {
         let properties = Properties::read(&mut reader, version, Place::Will)?;
@@ -93,5 +100,5 @@ pub(crate) fn decode_connect(
             connect.session_expiry = u32::MAX;
         }
     }
-    Ok(Login { connect, user, password, keep_alive })
+    Ok(Login { connect, user, password, keep_alive, is_bridge })
 }

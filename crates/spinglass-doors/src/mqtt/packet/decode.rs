@@ -8,7 +8,7 @@ use super::reader::{Reader, check_minimal, varint};
 use super::{ALIAS_MAX, Fault, Packet, Subscribe, Version, kind};
 
 /// The most filters in one SUBSCRIBE or UNSUBSCRIBE.
-const FILTERS_MAX: usize = 8192;
+const FILTERS_MAX: usize = 65_536;
 
 /// The reason codes that the standard defines for each packet.
 const PUBACK_CODES: &[u8] = &[0x00, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99];
@@ -70,8 +70,13 @@ pub(crate) fn decode(header: Header, body: &[u8], version: Version) -> Result<Pa
     let mut reader = Reader(body);
     let packet = match header.kind {
         kind::PUBLISH => return publish(reader, header.flags, version),
-        kind::PUBACK => Packet::PubAck(ack(&mut reader, version, PUBACK_CODES)?),
-        kind::PUBREL => Packet::PubRel(ack(&mut reader, version, PUBREL_CODES)?),
+        kind::PUBACK => Packet::PubAck(ack(&mut reader, version, PUBACK_CODES)?.0),
+        kind::PUBREC => match ack(&mut reader, version, PUBACK_CODES)? {
+            (id, 0x80..) => Packet::PubAck(id),
+            (id, _) => Packet::PubRec(id),
+        },
+        kind::PUBREL => Packet::PubRel(ack(&mut reader, version, PUBREL_CODES)?.0),
+        kind::PUBCOMP => Packet::PubAck(ack(&mut reader, version, PUBREL_CODES)?.0),
         kind::SUBSCRIBE => Packet::Subscribe(subscribe(&mut reader, version)?),
         kind::UNSUBSCRIBE => {
             let id = reader.packet_id()?;
@@ -85,7 +90,7 @@ pub(crate) fn decode(header: Header, body: &[u8], version: Version) -> Result<Pa
             Packet::Disconnect { keeps_will: code != 0, session_expiry: properties.session_expiry }
         }
         kind::CONNECT => return Err(ProtocolError.because("CONNECT may be sent only once")),
-        // This includes PUBREC, PUBCOMP and AUTH: the server starts no such exchange.
+        // This includes AUTH: the server starts no such exchange.
         other => return Err(ProtocolError.because(format!("unexpected packet of type {other}"))),
     };
     reader.finish()?;
@@ -111,13 +116,13 @@ fn publish(mut reader: Reader<'_>, flags: u8, version: Version) -> Result<Packet
         message: properties.into_message(topic, reader.0, qos, retain),
         id,
         alias,
+        is_duplicate,
     })
 }
 
-fn ack(reader: &mut Reader<'_>, version: Version, codes: &[u8]) -> Result<u16, Fault> {
-    let id = reader.packet_id()?;
-    outcome(reader, version, codes, Place::Ack)?;
-    Ok(id)
+/// Reads a packet id and a reason code.
+fn ack(reader: &mut Reader<'_>, version: Version, codes: &[u8]) -> Result<(u16, u8), Fault> {
+    Ok((reader.packet_id()?, outcome(reader, version, codes, Place::Ack)?.0))
 }
 
 /// Reads the optional reason code and properties at the end of a packet.

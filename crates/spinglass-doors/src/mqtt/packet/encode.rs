@@ -1,7 +1,7 @@
 //! Encodes the server's packets. None exceeds the client's Maximum Packet Size: the reason string
 //! is left out first, and then the whole packet.
 
-use spinglass_agent::broker::{Delivery, Message, PACKET_BYTES_MAX, RECEIVE_MAX};
+use spinglass_agent::broker::{Delivery, Message, RECEIVE_MAX};
 
 use super::properties::id;
 use super::reader::varint_size;
@@ -15,6 +15,7 @@ const NO_SUBSCRIPTION: u8 = 0x11;
 /// The content of a successful CONNACK.
 pub(crate) struct Accepted<'a> {
     pub(crate) session_present: bool,
+    pub(crate) packet_bytes_max: usize,
     pub(crate) assigned_id: Option<&'a str>,
     /// Present if it differs from the client's request.
     pub(crate) session_expiry: Option<u32>,
@@ -24,6 +25,7 @@ pub(crate) struct Accepted<'a> {
 pub(crate) struct Outgoing<'a> {
     pub(crate) message: &'a Message,
     pub(crate) id: Option<u16>,
+    pub(crate) qos: u8,
     pub(crate) is_duplicate: bool,
     pub(crate) retain: bool,
     pub(crate) expiry: Option<u32>,
@@ -32,9 +34,9 @@ pub(crate) struct Outgoing<'a> {
 
 impl<'a> From<&'a Delivery> for Outgoing<'a> {
     fn from(delivery: &'a Delivery) -> Self {
-        let Delivery { packet_id: id, is_duplicate, retain, expiry, .. } = *delivery;
+        let Delivery { packet_id: id, qos, is_duplicate, retain, expiry, .. } = *delivery;
         let Delivery { message, identifiers, .. } = delivery;
-        Self { message, id, is_duplicate, retain, expiry, identifiers }
+        Self { message, id, qos, is_duplicate, retain, expiry, identifiers }
     }
 }
 
@@ -60,7 +62,7 @@ impl Encoder {
         put_number(
             &mut properties,
             id::PACKET_SIZE_MAXIMUM,
-            (PACKET_BYTES_MAX as u32).to_be_bytes(),
+            (accepted.packet_bytes_max as u32).to_be_bytes(),
         );
         if let Some(seconds) = accepted.session_expiry {
             put_number(&mut properties, id::SESSION_EXPIRY, seconds.to_be_bytes());
@@ -104,6 +106,14 @@ impl Encoder {
         }
     }
 
+    /// PUBREL, given whether the packet id is in use.
+    pub(crate) fn release(self, out: &mut Vec<u8>, id: u16, is_known: bool) {
+        let has_code = !is_known && self.version == Version::V5;
+        out.extend_from_slice(&[kind::PUBREL << 4 | 0b0010, 2 + u8::from(has_code)]);
+        out.extend_from_slice(&id.to_be_bytes());
+        out.extend(has_code.then_some(Reason::UnknownPacketId as u8));
+    }
+
     /// SUBACK, with the reason string of the first refusal.
     pub(crate) fn suback(self, out: &mut Vec<u8>, id: u16, results: &[Result<u8, Fault>]) {
         let code = |result: &Result<u8, Fault>| match result {
@@ -136,7 +146,7 @@ impl Encoder {
             if self.version == Version::V5 { publish_properties(outgoing) } else { Vec::new() };
         let first = (kind::PUBLISH << 4)
             | (u8::from(outgoing.is_duplicate) << 3)
-            | (u8::from(outgoing.id.is_some()) << 1)
+            | (outgoing.qos << 1)
             | u8::from(outgoing.retain);
         let id = outgoing.id.map(u16::to_be_bytes);
         let fields = [&topic_length.to_be_bytes(), topic.as_bytes(), id.as_slice().as_flattened()];

@@ -67,6 +67,7 @@ impl From<Refusal> for Fault {
             Refusal::Quota(_) => Reason::QuotaExceeded,
             Refusal::TakenOver => Reason::TakenOver,
             Refusal::ShuttingDown => Reason::ShuttingDown,
+            Refusal::SessionUnavailable => Reason::ServerBusy,
             _ => Reason::Unspecified,
         };
         reason.because(refusal.to_string())

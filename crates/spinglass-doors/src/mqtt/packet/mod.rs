@@ -61,8 +61,11 @@ pub(crate) enum Packet {
         message: Message,
         id: Option<u16>,
         alias: Option<u16>,
+        is_duplicate: bool,
     },
+    /// Ends a delivery: PUBACK, PUBCOMP, or a PUBREC that refuses the message.
     PubAck(u16),
+    PubRec(u16),
     PubRel(u16),
     Subscribe(Subscribe),
     Unsubscribe {

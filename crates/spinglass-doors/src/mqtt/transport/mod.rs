@@ -18,6 +18,7 @@ use tokio::task::yield_now;
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::server::Acceptor;
+use tokio_rustls::server::TlsStream;
 
 pub(super) use self::frames::Frames;
 pub(super) use self::output::Batch;
@@ -27,6 +28,7 @@ use super::budget::FREE_BYTES;
 use super::packet::Reason;
 use super::workers::Workers;
 use crate::http::Origin;
+use crate::sql::login::common_name;
 
 /// The most bytes of one read.
 pub(super) const READ_BYTES_MAX: usize = 64 << 10;
@@ -42,6 +44,9 @@ impl<T: AsyncRead + AsyncWrite + Send> Socket for T {}
 pub(super) struct Transport {
     socket: Pin<Box<dyn Socket>>,
     is_tls: bool,
+    /// The common name of the client's verified certificate.
+    pub(super) certified_name: Option<String>,
+    pub(super) is_foreign_page: bool,
     frames: Option<Box<Frames>>,
     output: Output,
     /// Reported by the next read, after the data that preceded it.
@@ -60,26 +65,43 @@ impl Transport {
         let mut first = [0];
         stream.peek(&mut first).await?;
         let is_tls = first == [TLS_HANDSHAKE];
+        let mut certified_name = None;
         let socket: Pin<Box<dyn Socket>> = if is_tls {
-            let missing = "the client uses TLS, but the agent has no --mqtt-tls-cert";
+            let missing = "the client uses TLS, but this port has no --mqtt-tls-cert";
             let config = tls.ok_or_else(|| Reason::ProtocolError.because(missing))?;
-            Box::pin(Box::pin(accept_tls(stream, config, workers)).await?)
+            let stream = Box::pin(accept_tls(stream, config, workers)).await?;
+            let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+            certified_name = chain.first().and_then(|certificate| common_name(certificate));
+            Box::pin(stream)
         } else {
             Box::pin(stream)
         };
         let output = Output::default();
-        Ok(Self { socket, is_tls, frames: None, output, read_end: None, write_error: None })
+        Ok(Self {
+            socket,
+            is_tls,
+            certified_name,
+            is_foreign_page: false,
+            frames: None,
+            output,
+            read_end: None,
+            write_error: None,
+        })
     }
 
     /// Completes a WebSocket handshake if the client starts one. Returns the first bytes of MQTT.
-    pub(super) async fn upgrade(&mut self, origins: Option<&[Origin]>) -> Result<Vec<u8>, End> {
+    pub(super) async fn upgrade(
+        &mut self,
+        origins: &[Origin],
+        admits_foreign_pages: bool,
+    ) -> Result<Vec<u8>, End> {
         let mut bytes = Vec::new();
         self.read(&mut bytes).await?;
         if !bytes.starts_with(b"G") {
             return Ok(bytes);
         }
-        let (size, response) = loop {
-            match upgrade::answer(&bytes, origins) {
+        let upgrade::Upgrade { request_size: size, response, is_foreign_page } = loop {
+            match upgrade::answer(&bytes, origins, admits_foreign_pages) {
                 Ok(Some(answer)) => break answer,
                 Ok(None) => self.read(&mut bytes).await?,
                 Err(rejection) => {
@@ -88,6 +110,7 @@ impl Transport {
                 }
             }
         };
+        self.is_foreign_page = is_foreign_page;
         self.output.push(response);
         let mut data = Vec::new();
         self.read_end = self.frames.insert(Box::default()).read(&bytes[size..], &mut data).err();
@@ -199,7 +222,7 @@ async fn accept_tls(
     stream: TcpStream,
     config: Arc<ServerConfig>,
     workers: &Workers,
-) -> Result<impl Socket + use<>, End> {
+) -> Result<TlsStream<TcpStream>, End> {
     let failed = |error| Reason::ProtocolError.because(format!("TLS handshake failed: {error}"));
     let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await.map_err(failed)?;
     // This step computes the signature, the expensive part of the handshake.

@@ -26,12 +26,20 @@ impl Rejection {
     }
 }
 
-/// The size of the request at the start of `bytes` and the response, or `None` if it is incomplete.
-/// With `origins`, only their pages and those of loopback may connect.
+/// An accepted request.
+pub(super) struct Upgrade {
+    pub(super) request_size: usize,
+    pub(super) response: Vec<u8>,
+    /// Whether it comes from a page that is neither of loopback nor of an allowed origin.
+    pub(super) is_foreign_page: bool,
+}
+
+/// Answers the request at the start of `bytes`; `None` if it is incomplete.
 pub(super) fn answer(
     bytes: &[u8],
-    origins: Option<&[Origin]>,
-) -> Result<Option<(usize, Vec<u8>)>, Rejection> {
+    origins: &[Origin],
+    admits_foreign_pages: bool,
+) -> Result<Option<Upgrade>, Rejection> {
     let invalid =
         |_| Rejection(StatusCode::BAD_REQUEST, "this port serves MQTT, also by WebSocket");
     let Some((size, request)) = Request::try_parse(bytes).map_err(invalid)? else {
@@ -45,9 +53,8 @@ pub(super) fn answer(
     let values = |name| {
         request.headers().get_all(name).into_iter().map(|it| it.to_str().unwrap_or_default())
     };
-    if origins.is_some_and(|origins| {
-        !values(header::ORIGIN).all(|it| Origin::is_local_or_among(it, origins))
-    }) {
+    let is_foreign_page = !values(header::ORIGIN).all(|it| Origin::is_local_or_among(it, origins));
+    if is_foreign_page && !admits_foreign_pages {
         let text = "the page's origin is not allowed: see --mqtt-origin";
         return Err(Rejection(StatusCode::FORBIDDEN, text));
     }
@@ -59,7 +66,7 @@ pub(super) fn answer(
     response.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, chosen);
     let mut bytes = Vec::new();
     write_response(&mut bytes, &response).map_err(invalid)?;
-    Ok(Some((size, bytes)))
+    Ok(Some(Upgrade { request_size: size, response: bytes, is_foreign_page }))
 }
 
 #[cfg(test)]
@@ -74,7 +81,7 @@ mod tests {
                  Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\
                  Origin: {origin}\r\nSec-WebSocket-Protocol: {protocols}\r\n\r\n"
             );
-            let answer = answer(request.as_bytes(), Some(&["https://a.example".parse().unwrap()]));
+            let answer = answer(request.as_bytes(), &["https://a.example".parse().unwrap()], false);
             answer.map(|it| it.is_some()).map_err(|it| it.0.as_u16())
         };
         assert_eq!(status("http://localhost:3000", "chat, mqtt"), Ok(true));

@@ -1,4 +1,4 @@
-//! MQTT clients publish with QoS 1 at each agent, and two subscribers have persistent sessions.
+//! MQTT clients publish with QoS 2 at each agent, and two subscribers have persistent sessions.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,7 @@ use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};
 use crate::findings::Promise;
 use crate::member::Member;
-use crate::plan::MQTT_BURST;
+use crate::plan::{MQTT_BURST, Plan};
 use crate::world::{Phase, World};
 
 const SUBSCRIBERS: usize = 2;
@@ -26,8 +26,10 @@ type Id = (usize, usize);
 
 #[derive(Default)]
 struct Session {
-    /// When its subscription was acknowledged.
-    subscribed_at: Option<Duration>,
+    /// When its subscription was acknowledged, and by which agent.
+    subscribed: Vec<(Duration, usize)>,
+    /// Whether it has ever got a new session in place of its own.
+    has_substitute: bool,
     received: BTreeSet<Id>,
 }
 
@@ -38,6 +40,8 @@ pub(super) struct Mqtt {
     /// The number of each machine's last acknowledged retained message, and its publisher.
     retained: RefCell<BTreeMap<usize, Id>>,
     sessions: RefCell<[Session; SUBSCRIBERS]>,
+    /// For each agent, the time up to which its changes must be on its disk.
+    saved_until: RefCell<BTreeMap<usize, Duration>>,
 }
 
 async fn connect(member: &Member, id: String, is_persistent: bool) -> Result<Client, Refusal> {
@@ -46,12 +50,13 @@ async fn connect(member: &Member, id: String, is_persistent: bool) -> Result<Cli
     let mut connect = Connect::default();
     (connect.id, connect.rights, connect.clean_start) = (id, Rights::all(), !is_persistent);
     connect.session_expiry = if is_persistent { 86_400 } else { 0 };
-    broker.connect(connect)
+    connect.supports_qos_2 = true;
+    broker.admit(connect).await
 }
 
 async fn subscribe(client: &mut Client, filter: &str) -> Result<(), Refusal> {
     let mut options = SubscribeOptions::default();
-    options.qos = 1;
+    options.qos = 2;
     client.subscribe(&[(filter.into(), options)]).await.remove(0).map(drop)
 }
 
@@ -59,7 +64,7 @@ async fn subscribe(client: &mut Client, filter: &str) -> Result<(), Refusal> {
 async fn publish(client: &mut Client, topic: &str, payload: Vec<u8>, retain: bool) -> Option<()> {
     let mut message = Message::default();
     (message.topic, message.payload) = (topic.into(), payload.into());
-    (message.qos, message.retain) = (1, retain);
+    (message.qos, message.retain) = (2, retain);
     client.publish(message, None).ok()?;
     if let Some(commit) = client.commit() {
         commit.await;
@@ -86,8 +91,8 @@ fn decode(payload: &[u8]) -> Id {
 
 impl Mqtt {
     pub(super) fn start(world: Rc<World>) -> Rc<Self> {
-        let (published, retained, sessions) = Default::default();
-        let mqtt = Rc::new(Self { world, published, retained, sessions });
+        let (published, retained, sessions, saved_until) = Default::default();
+        let mqtt = Rc::new(Self { world, published, retained, sessions, saved_until });
         (0..SUBSCRIBERS).for_each(|it| simulated::spawn(Rc::clone(&mqtt).keep_connecting(it)));
         mqtt
     }
@@ -142,14 +147,11 @@ impl Mqtt {
     async fn stay_connected(self: Rc<Self>, subscriber: usize, member: Rc<Member>) -> Option<()> {
         let mut client = connect(&member, format!("subscriber{subscriber}"), true).await.ok()?;
         if !client.session_present() {
-            let former = std::mem::take(&mut self.sessions.borrow_mut()[subscriber]);
-            if former.subscribed_at.is_some() {
-                let detail = format!("{member} has no session of subscriber {subscriber}");
-                self.world.report(Promise::MqttSession, detail);
-            }
-            subscribe(&mut client, "readings").await.ok()?;
-            self.sessions.borrow_mut()[subscriber].subscribed_at = Some(time());
+            self.on_new_session(subscriber, &member);
         }
+        subscribe(&mut client, "readings").await.ok()?;
+        let now = time();
+        self.sessions.borrow_mut()[subscriber].subscribed.push((now, member.number));
         let leave = async {
             if !self.world.pause_in_load(seconds(0.5, 60.0)).await {
                 self.world.until(Phase::Idle).await;
@@ -167,23 +169,79 @@ impl Mqtt {
         }
     }
 
+    /// Whether the agent that has a session's latest copy can be out of reach, or can lose it.
+    fn may_miss_latest_copy(&self) -> bool {
+        let Plan { faults, features, .. } = self.world.plan;
+        let may_move = features.mqtt_roaming || faults.restarts;
+        let is_cut = faults.crashes || faults.pauses || faults.partitions || faults.cold_start;
+        let is_strained = self.world.plan.loss > 0.1 || self.world.plan.utilization() > 0.5;
+        may_move && (is_cut || is_strained) || self.may_lose_disk_writes()
+    }
+
+    fn may_lose_disk_writes(&self) -> bool {
+        let faults = self.world.plan.faults;
+        (faults.hung_disks || faults.full_disks) && (faults.crashes || faults.restarts)
+    }
+
+    fn on_new_session(&self, subscriber: usize, member: &Member) {
+        let session = &mut self.sessions.borrow_mut()[subscriber];
+        session.has_substitute |= !session.subscribed.is_empty();
+        if self.may_lose_disk_writes() {
+            session.subscribed.clear();
+        } else if self.owed_since(session).is_some() && !self.may_miss_latest_copy() {
+            let detail = format!("{member} has no session of subscriber {subscriber}");
+            self.world.report(Promise::MqttSession, detail);
+        }
+    }
+
+    /// The time of the first subscription that its agent has had the time to save.
+    fn owed_since(&self, session: &Session) -> Option<Duration> {
+        let is_saved = |(at, member): &&(Duration, usize)| self.has_outlasted(*member, *at);
+        session.subscribed.iter().find(is_saved).map(|(at, _)| *at)
+    }
+
+    /// Whether an agent still runs, or has had the time to save a change.
+    fn has_outlasted(&self, member: usize, change: Duration) -> bool {
+        self.world.member(member).is_running()
+            || !self.may_lose_disk_writes()
+                && self.saved_until.borrow().get(&member).is_some_and(|it| *it >= change)
+    }
+
+    /// A crash may lose the last second, and the writes that are under way.
+    async fn track_saves(self: Rc<Self>, member: Rc<Member>) {
+        while self.world.phase() < Phase::Idle {
+            let start = time();
+            // In steps, so that a pause does not count.
+            for _ in 0..10 {
+                env::sleep(Duration::from_millis(100) + self.world.plan.disk_sync).await;
+            }
+            self.saved_until.borrow_mut().insert(member.number, start);
+        }
+    }
+
     fn on_message(&self, subscriber: usize, id: Id) {
-        let received = &mut self.sessions.borrow_mut()[subscriber].received;
-        let later = received.range(id..(id.0 + 1, 0)).next().copied();
-        if received.insert(id) && later.is_some() {
+        let session = &mut self.sessions.borrow_mut()[subscriber];
+        let later = session.received.range(id..(id.0 + 1, 0)).next().copied();
+        let is_fault = match session.received.insert(id) {
+            // The messages of a session that was out of reach come late.
+            true => later.is_some() && !session.has_substitute,
+            false => !self.may_miss_latest_copy() && !self.world.plan.faults.crashes,
+        };
+        if is_fault {
             let detail = format!("subscriber {subscriber} gets {id:?} after {later:?}");
             self.world.report(Promise::MqttOrder, detail);
         }
     }
 
-    /// An agent that has ended may have lost what it had not sent yet.
+    /// Checks the messages that were published at a member's machine, also in earlier runs.
     fn check_delivered(&self, member: &Member) -> Result<(), Failure> {
         let published = self.published.borrow();
         for (subscriber, session) in self.sessions.borrow().iter().enumerate() {
             let is_missing = |(id, (at, is_acknowledged)): &(&Id, &(Duration, bool))| {
-                id.0 == member.number
+                self.world.member(id.0).machine == member.machine
+                    && self.has_outlasted(id.0, *at)
                     && *is_acknowledged
-                    && session.subscribed_at.is_some_and(|since| since < *at)
+                    && self.owed_since(session).is_some_and(|since| since < *at)
                     && !session.received.contains(id)
             };
             if let Some((_, (at, _))) = published.iter().find(is_missing) {
@@ -230,6 +288,7 @@ impl Workload for Mqtt {
 
     fn attach(self: Rc<Self>, member: &Rc<Member>) {
         if member.is_agent() {
+            member.spawn(Rc::clone(&self).track_saves(Rc::clone(member)));
             let publish = self.keep_publishing(Rc::clone(member));
             member.spawn(async move { _ = publish.await });
         }

@@ -141,6 +141,10 @@ impl Server {
         self.workers.get(&id).is_some_and(|it| it.is_open || !it.queue.is_empty())
     }
 
+    pub(super) fn waiting_since(&self, id: WorkerId) -> Option<Instant> {
+        Some(self.workers.get(&id)?.queue.front()?.since)
+    }
+
     /// Refuses further jobs for a worker.
     pub(super) fn close(&mut self, id: WorkerId) {
         self.workers.entry(id).and_modify(|it| it.is_open = false);

@@ -1,6 +1,7 @@
 //! The production state under seeds, with kills, restarts, partitions and wrong clocks.
 //! `SEEDS=0..10000` chooses the seeds.
 
+mod sessions;
 mod world;
 
 use std::collections::BTreeMap;
@@ -228,8 +229,8 @@ fn a_deletion_reaches_an_agent_that_was_down_for_days_and_is_then_forgotten() {
 #[test]
 fn a_gap_is_reported_with_its_size_although_the_sender_stays_quiet() {
     for (count, notices) in [(0, 0), (7, 1)] {
-        let mut world = World::new(1, 2);
-        let link = subscriber(&mut world.process(1).state, "", "$SYS/#");
+        let mut world = World::with_history(1, 2, 0);
+        let link = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
         world.machines[0].side = 1;
         (0..count).for_each(|_| world.publish(0, message("lost", "")));
         world.run(20_000);
@@ -289,8 +290,8 @@ fn a_connection_at_an_agent_with_a_wrong_clock_does_not_block_later_ones() {
 
 #[test]
 fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
-    let mut world = World::new(1, 2);
-    let link = subscriber(&mut world.process(1).state, "", "$SYS/#");
+    let mut world = World::with_history(1, 2, 0);
+    let link = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
     world.machines[0].side = 1;
     world.run(8_000);
     (0..30).for_each(|_| world.publish(0, message("large", &"x".repeat(100_000))));

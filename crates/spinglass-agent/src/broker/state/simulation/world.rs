@@ -3,19 +3,25 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use spinglass_core::Prng;
 
+use crate::broker::Limits;
+use crate::broker::calls::{Call, SessionCopy};
+use crate::broker::codec::Codec;
 use crate::broker::fuzz::AllowAll;
 use crate::broker::log::Record;
+use crate::broker::records::SessionRecord;
 use crate::broker::state::retained::HORIZON_MS;
 use crate::broker::state::tests::{EPOCH_MS, drain, subscriber};
-use crate::broker::state::{Link, State, TICK_MS};
-use crate::broker::wire::{AgentId, ClientKey, Envelope, Header, Heartbeat, Presence};
+use crate::broker::state::{Answer, Link, State, TICK_MS};
+use crate::broker::wire::{AgentId, ClientKey, Envelope, Heartbeat, Presence, Stamp};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
     Retained(Arc<str>),
     Client(ClientKey),
+    Claim(ClientKey),
 }
 
 #[derive(Clone)]
@@ -41,6 +47,9 @@ impl Process {
                 let envelope = value.map(|it| Envelope::parse(it).unwrap());
                 self.state.receive_retained(id.0, topic, envelope.as_ref());
             }
+            Key::Claim(client) => {
+                self.state.receive_claim(id.0, *client, value.map(|it| Codec::parse(it).unwrap()));
+            }
             Key::Client(client) => {
                 self.state.receive_presence(
                     id.0,
@@ -64,10 +73,11 @@ impl Process {
 pub(super) struct Machine {
     pub(super) process: Option<Process>,
     pub(super) disk: Vec<Record>,
+    pub(super) sessions: Vec<SessionRecord>,
     pub(super) side: u64,
     pub(super) skew_ms: u64,
     /// The batches from each other machine, and when they were sent.
-    inbox: BTreeMap<usize, VecDeque<(u64, Vec<u8>)>>,
+    inbox: BTreeMap<usize, VecDeque<(u64, Bytes)>>,
 }
 
 pub(super) struct World {
@@ -79,10 +89,20 @@ pub(super) struct World {
     /// The topics of the wills for native subscribers.
     pub(super) forwarded: Vec<String>,
     version: u64,
+    limits: Limits,
+}
+
+/// A value as it arrives over the network, or from the disk.
+fn transmitted<T: Codec>(value: &T) -> T {
+    T::parse(&value.to_bytes()).unwrap()
 }
 
 impl World {
     pub(super) fn new(seed: u64, count: usize) -> Self {
+        Self::with_history(seed, count, Limits::DEFAULT.history_bytes)
+    }
+
+    pub(super) fn with_history(seed: u64, count: usize, history_bytes: usize) -> Self {
         let machines = (0..count).map(|_| Machine::default()).collect();
         let mut world = Self {
             rng: Prng::new(seed),
@@ -91,6 +111,7 @@ impl World {
             machines,
             forwarded: Vec::new(),
             version: 0,
+            limits: Limits { history_bytes, ..Limits::DEFAULT },
         };
         (0..count).for_each(|at| world.start(at));
         world.run(2_000);
@@ -101,8 +122,12 @@ impl World {
     pub(super) fn start(&mut self, at: usize) {
         let machine = &mut self.machines[at];
         let (epoch_ms, disk) = (EPOCH_MS + machine.skew_ms, machine.disk.clone());
-        let mut state = State::new(at as AgentId, Box::new(AllowAll), epoch_ms + self.ms, disk);
+        let mut state =
+            State::new(at as AgentId, Box::new(AllowAll), self.limits, epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
+        state.owed_since_ms = state.clock.before(0);
+        state.restore_sessions(transmitted(&machine.sessions));
+        machine.sessions = state.take_unsaved_sessions(true);
         machine.inbox.clear();
         machine.disk = state.take_unsaved(true);
         let observer = subscriber(&mut state, "", "#");
@@ -125,8 +150,10 @@ impl World {
             for at in 0..self.machines.len() {
                 let Some(mut process) = self.machines[at].process.take() else { continue };
                 self.receive(at, &mut process);
+                while process.state.deliver_next().is_some() {}
                 process.state.is_fetching = process.state.ticks < 19;
                 process.state.tick();
+                self.make_calls(at, &mut process.state);
                 self.send(at, &mut process);
                 process.received.extend(drain(&mut process.state, &process.observer));
                 self.machines[at].process = Some(process);
@@ -142,10 +169,7 @@ impl World {
             batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
             if is_connected && self.rng.below(3) > 0 {
                 for (_, batch) in batches.drain(..) {
-                    let (header, envelopes) = Header::parse(&batch).unwrap();
-                    let envelopes: Vec<_> = envelopes.collect();
-                    process.state.receive_batch(from as AgentId, header, envelopes.len());
-                    envelopes.iter().for_each(|it| process.state.receive(it));
+                    process.state.receive_batch(from as AgentId, &batch, &|_| true);
                 }
             }
             let other = self.machines[from]
@@ -167,14 +191,49 @@ impl World {
         expired.into_iter().for_each(|(id, item)| process.store(id, item));
     }
 
+    /// The state of an agent that another one can call.
+    fn callee(&mut self, from: usize, agent: AgentId) -> Option<&mut State> {
+        let (side, machine) = (self.machines[from].side, &mut self.machines[agent as usize]);
+        machine.process.as_mut().filter(|_| machine.side == side).map(|it| &mut it.state)
+    }
+
+    pub(super) fn copy(
+        &mut self,
+        from: usize,
+        agent: AgentId,
+        (client, before): (ClientKey, Stamp),
+    ) -> Option<Answer<'static>> {
+        let copy: SessionCopy = self.callee(from, agent)?.copy_session(client, 0..before);
+        Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
+    }
+
+    fn make_calls(&mut self, at: usize, state: &mut State) {
+        for (agent, call) in state.take_catch_up_calls() {
+            match (transmitted(&call), self.callee(at, agent)) {
+                (Call::Fetch(fetch), callee) => {
+                    let page = callee.map(|it| transmitted(&it.page(fetch)));
+                    state.receive_page(agent, fetch, page, &|_| true);
+                }
+                (_, Some(callee)) => state.receive_positions(&callee.positions()),
+                (_, None) => state.on_list_failed(agent),
+            }
+        }
+        while state.deliver_next().is_some() {}
+        while let Some((client, agent, before)) = state.take_merge() {
+            let answer = self.copy(at, agent, (client, before));
+            _ = answer.map(|it| state.merge_or_take_back(client, it, false));
+        }
+    }
+
     fn send(&mut self, at: usize, process: &mut Process) {
         let (state, side) = (&mut process.state, self.machines[at].side);
         self.machines[at].disk.extend(state.take_unsaved(false));
+        self.machines[at].sessions.extend(state.take_unsaved_sessions(false));
         let forwards = std::iter::from_fn(|| state.take_forward());
         self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
         let heartbeat = state.heartbeat.take().map(|it| Heartbeat::parse(&it).unwrap());
         let batches: Vec<_> =
-            std::iter::from_fn(|| state.outbox.pop()).map(|it| (self.ms, it)).collect();
+            std::iter::from_fn(|| state.take_batch()).map(|it| (self.ms, it)).collect();
         for machine in &mut self.machines {
             let Some(other) = &mut machine.process else { continue };
             machine.inbox.entry(at).or_default().extend(batches.iter().cloned());
@@ -188,7 +247,10 @@ impl World {
         let clients = std::mem::take(&mut state.presences).into_iter();
         let clients = clients
             .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
-        for (key, value, ttl_ms) in retained.chain(clients) {
+        let claims = std::mem::take(&mut state.claim_writes).into_iter();
+        let claims =
+            claims.map(|(client, it)| (Key::Claim(client), it.map(|it| it.to_bytes()), HORIZON_MS));
+        for (key, value, ttl_ms) in retained.chain(clients).chain(claims) {
             self.version += 1;
             let item = Item {
                 version: self.version,

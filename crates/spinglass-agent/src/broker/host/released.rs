@@ -1,4 +1,4 @@
-//! Decides how many batches the multicast keeps for agents that are cut off or paused.
+//! Decides how many batches the multicast keeps for released agents, which fetch no history.
 //!
 //! It keeps a number of messages, in buffers that all topics share. So that number follows the
 //! size of the batches. A change drops those kept so far, and therefore comes in large steps.
@@ -13,13 +13,13 @@ const BYTES_MAX: usize = 8 << 20;
 const OVERHEAD_BYTES: usize = 160;
 
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(super) struct KeptBatches {
     count: usize,
     sizes: VecDeque<usize>,
     bytes: usize,
 }
 
-impl History {
+impl KeptBatches {
     /// Notes the next batch. Returns the number to keep, if it changes.
     pub(super) fn add(&mut self, bytes: usize, agents: usize) -> Option<usize> {
         self.sizes.push_back(bytes + OVERHEAD_BYTES);
@@ -47,11 +47,11 @@ mod tests {
 
     #[test]
     fn the_number_follows_the_size_and_then_stays() {
-        let mut history = History::default();
+        let mut kept = KeptBatches::default();
         for (bytes, expected) in
             [(50, &[4096][..]), (16_000, &[1024, 256, 64]), (50, &[256, 1024, 4096])]
         {
-            assert!((0..20_000).filter_map(|_| history.add(bytes, 3)).eq(expected.iter().copied()));
+            assert!((0..20_000).filter_map(|_| kept.add(bytes, 3)).eq(expected.iter().copied()));
         }
     }
 }

@@ -1,0 +1,76 @@
+//! Makes calls to other brokers, and answers theirs.
+
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use spinglass::MemberId;
+use spinglass::gateway::IncomingCall;
+
+use super::{Host, MESSAGES};
+use crate::broker::calls::Call;
+use crate::broker::codec::Codec;
+use crate::broker::native::agent_id;
+use crate::broker::state::State;
+use crate::broker::wire::AgentId;
+
+/// The time for which a call may make no progress, beside a few timeouts of its path.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The same for a call whose answer waits for a transfer, or shares its path with topics.
+const LONG_PATIENCE: Duration = Duration::from_secs(5);
+/// Handovers that this agent takes at a time. Further ones are refused.
+const HANDOVERS_MAX: usize = 16;
+
+/// An answer, and the certified name of its agent, if the fleet has rules.
+pub(super) type Signed<T> = (T, Option<String>);
+
+impl Host {
+    pub(super) fn remember_member(&self, member: MemberId) {
+        let mut members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        if !members.contains_key(&agent_id(member)) {
+            let callable = self.lock().callable_agents();
+            members.retain(|agent, _| callable.contains(agent));
+            members.insert(agent_id(member), member);
+        }
+    }
+
+    /// `None` if there is no valid answer.
+    pub(super) async fn call<T: Codec>(&self, agent: AgentId, call: &Call) -> Option<Signed<T>> {
+        let member = *self.members.lock().unwrap_or_else(PoisonError::into_inner).get(&agent)?;
+        let is_urgent = matches!(call, Call::Copy(..));
+        let patience = if is_urgent { PATIENCE } else { LONG_PATIENCE };
+        let answer = self.gateway.call(member, MESSAGES, call.to_bytes(), is_urgent, patience);
+        let answer = T::parse(&answer.await?).ok()?;
+        Some((answer, self.gateway.certified_name(member).await))
+    }
+
+    pub(super) async fn answer_calls(self: Arc<Self>) {
+        let (mut calls, mut handovers) = (self.gateway.listen(MESSAGES), FuturesUnordered::new());
+        loop {
+            let call: IncomingCall = tokio::select! {
+                biased;
+                Some(()) = handovers.next() => continue,
+                Some(call) = calls.next() => call,
+                else => return,
+            };
+            // Answers have the messages that only subscribers of the brokers' topic may read.
+            if !self.gateway.may_member_subscribe(call.caller(), MESSAGES).await {
+                continue;
+            }
+            match Call::parse(call.request()) {
+                Ok(Call::List) => call.respond(self.with(State::positions).to_bytes(), false),
+                Ok(Call::Fetch(fetch)) => {
+                    call.respond(self.with(|state| state.page(fetch)).to_bytes(), false);
+                }
+                Ok(Call::Copy(client, wanted)) => {
+                    call.respond(self.with(|it| it.copy_session(client, wanted)).to_bytes(), true);
+                }
+                Ok(Call::HandOver(sessions)) if handovers.len() < HANDOVERS_MAX => {
+                    handovers.push(Arc::clone(&self).take_over(call, sessions));
+                }
+                Ok(Call::HandOver(_)) | Err(_) => (),
+            }
+        }
+    }
+}

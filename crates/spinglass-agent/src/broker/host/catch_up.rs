@@ -1,0 +1,60 @@
+//! Makes the calls for missed messages.
+
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use spinglass::env::sleep;
+
+use super::receive::Turn;
+use super::{Host, TICK};
+use crate::broker::calls::Call;
+use crate::broker::state::State;
+use crate::broker::wire::AgentId;
+
+/// The ticks for which one page waits for subscribers.
+const DRAIN_TICKS_MAX: usize = 50;
+
+impl Host {
+    pub(super) async fn catch_up(self: Arc<Self>) {
+        let (mut running, mut turn) = (FuturesUnordered::new(), Turn::default());
+        loop {
+            self.deliver(&mut turn).await;
+            for (agent, call) in self.with(State::take_catch_up_calls) {
+                running.push(self.fetch(agent, call));
+            }
+            tokio::select! {
+                biased;
+                Some(()) = running.next() => (),
+                () = sleep(TICK) => (),
+            }
+        }
+    }
+
+    async fn fetch(&self, agent: AgentId, call: Call) {
+        let Call::Fetch(fetch) = call else {
+            return match self.call::<Vec<_>>(agent, &call).await {
+                Some((positions, _)) => self.with(|state| state.receive_positions(&positions)),
+                None => self.lock().on_list_failed(agent),
+            };
+        };
+        let (page, name) = self.call(agent, &call).await.unzip();
+        self.let_subscribers_drain().await;
+        let name = name.flatten();
+        let may_publish = self.gateway.publish_check(name.as_deref());
+        self.with(|state| state.receive_page(agent, fetch, page, &may_publish));
+    }
+
+    /// The history arrives faster than it was published, and would overflow the queue of a client
+    /// that normally keeps up. So a page waits while long queues shrink.
+    async fn let_subscribers_drain(&self) {
+        let mut before = usize::MAX;
+        for _ in 0..DRAIN_TICKS_MAX {
+            let backlog = self.lock().backlog_bytes();
+            if backlog == 0 || backlog >= std::mem::replace(&mut before, backlog) {
+                return;
+            }
+            sleep(TICK).await;
+        }
+    }
+}

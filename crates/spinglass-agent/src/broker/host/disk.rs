@@ -1,0 +1,126 @@
+//! Saves the broker's two files. Each has a task of its own, so that a retained message's
+//! acknowledgement does not wait for a large write of sessions.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass::Alarm;
+use spinglass::env::{self, Disk, Instant, timeout, timeout_at};
+use spinglass::gateway::Gateway;
+use tokio::sync::watch;
+
+use super::Host;
+use crate::broker::alarms::Problem;
+use crate::broker::log::{Format, Log};
+use crate::broker::state::State;
+use crate::{Error, Result};
+
+/// The pause after a failed write.
+const SAVE_BACKOFF: Duration = Duration::from_secs(2);
+const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum File {
+    Retained,
+    Sessions,
+}
+
+impl File {
+    /// The time between two saves that nobody waits for.
+    const fn interval(self) -> Duration {
+        match self {
+            Self::Retained => Duration::from_millis(200),
+            Self::Sessions => Duration::from_millis(400),
+        }
+    }
+}
+
+/// The numbers of a file's last requested save, and of its last finished one.
+#[derive(Default)]
+pub(super) struct Saves {
+    requested: watch::Sender<u64>,
+    finished: watch::Sender<u64>,
+}
+
+impl Host {
+    /// Saves the changes so far. The result waits for that, or for the alarm about its failure.
+    pub(crate) fn save(self: &Arc<Self>, file: File) -> impl Future<Output = ()> + use<> {
+        let Saves { requested, finished } = &self.saves[file as usize];
+        requested.send_modify(|number| *number += 1);
+        let (host, number, mut finished) =
+            (Arc::clone(self), *requested.borrow(), finished.subscribe());
+        async move {
+            if timeout(SAVE_TIMEOUT, finished.wait_for(|it| *it >= number)).await.is_none() {
+                host.report(Problem::Disk, "a write takes more than 5 s");
+            }
+        }
+    }
+
+    pub(super) async fn save_retained(self: Arc<Self>, log: Option<Log>, disk: Disk) {
+        self.keep_saving(File::Retained, log, disk, State::take_unsaved).await;
+    }
+
+    pub(super) async fn save_sessions(self: Arc<Self>, log: Option<Log>, disk: Disk) {
+        if log.is_some() {
+            self.keep_saving(File::Sessions, log, disk, State::take_unsaved_sessions).await;
+        }
+        self.saves[File::Sessions as usize].finished.send_replace(u64::MAX);
+    }
+
+    /// All changes that arrive during one write share the next one.
+    async fn keep_saving<R: Format>(
+        &self,
+        file: File,
+        mut log: Option<Log>,
+        disk: Disk,
+        take_unsaved: fn(&mut State, bool) -> Vec<R>,
+    ) {
+        let Saves { requested, finished } = &self.saves[file as usize];
+        let (mut requests, mut retry_at) = (requested.subscribe(), Instant::now());
+        loop {
+            let (number, started) = (*requests.borrow_and_update(), Instant::now());
+            let may_write = retry_at <= started || self.lock().is_stopping;
+            let is_snapshot = may_write && log.as_ref().is_some_and(Log::needs_snapshot);
+            let records = self.with(|state| take_unsaved(state, is_snapshot));
+            if let Some(mut open) =
+                log.take_if(|_| may_write && (is_snapshot || !records.is_empty()))
+            {
+                let write = disk.run(move || (open.write(&records), open));
+                let Ok((written, open)) = write.await else { return };
+                log = Some(open);
+                if matches!(file, File::Sessions) {
+                    self.lock().set_durable(written.is_ok());
+                }
+                if let Err(error) = written {
+                    if self.lock().is_stopping {
+                        tracing::warn!(%error, "the agent stops without saving its MQTT state");
+                    }
+                    self.report(Problem::Disk, error);
+                    retry_at = Instant::now() + SAVE_BACKOFF;
+                }
+            }
+            finished.send_replace(number);
+            let _ = timeout_at(started + file.interval(), requests.changed()).await;
+        }
+    }
+}
+
+pub(super) async fn open_log<R: Format>(
+    file: Option<PathBuf>,
+    gateway: &Gateway,
+) -> Result<(Option<Log>, Vec<R>)> {
+    let Some(file) = file else { return Ok((None, Vec::new())) };
+    let name = file.display().to_string();
+    let opened = env::blocking(move || Log::open(&file)).await;
+    let (log, records) = opened
+        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
+        .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
+    if let Some(copy) = &log.damaged {
+        let says = format!("{name} was damaged, so messages may be missing or out of date.");
+        let advice =
+            format!("Check the disk, and restart the agent. {} is a copy.", copy.display());
+        gateway.raise_alarm(Alarm::new("mqtt_file_damaged", says, advice));
+    }
+    Ok((Some(log), records))
+}

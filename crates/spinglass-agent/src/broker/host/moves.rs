@@ -1,0 +1,194 @@
+//! Fetches sessions for clients that connect, and hands them over when the agent stops.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{StreamExt as _, stream};
+use spinglass::env::{self, Instant, sleep, timeout};
+use spinglass::gateway::IncomingCall;
+use tokio::sync::Mutex as AsyncMutex;
+
+use super::{File, Host, TICK};
+use crate::broker::Refusal;
+use crate::broker::calls::{Call, SessionCopy};
+use crate::broker::codec::Codec as _;
+use crate::broker::native::agent_id;
+use crate::broker::state::{Answer, State};
+use crate::broker::wire::{AgentId, ClientKey, Stamp};
+
+/// How long one connection waits for its session. The front end allows a handshake 10 s.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+/// After attempts for so long, a client gets the best copy that is available, or a new session.
+const SEARCH_TIME_MAX: Duration = Duration::from_secs(40);
+/// An unfinished search is remembered for the next attempt of a client that backs off.
+const SEARCH_MEMORY: Duration = Duration::from_secs(600);
+const PAUSE_MIN: Duration = Duration::from_millis(5);
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The sessions of one handover call, which share a write to the disk.
+const HANDOVER_SESSIONS: usize = 1024;
+/// Sessions that are copied from one agent at a time.
+const COPIES_MAX: usize = 64;
+
+/// When a search began, and a lock that its attempts take in turn.
+type Search = (Instant, Arc<AsyncMutex<()>>);
+
+/// The unfinished searches.
+#[derive(Default)]
+pub(super) struct Searches(Mutex<BTreeMap<ClientKey, Search>>);
+
+impl Searches {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<ClientKey, Search>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether the search has taken too long, and its lock.
+    fn enter(&self, client: ClientKey) -> (bool, Arc<AsyncMutex<()>>) {
+        let mut all = self.lock();
+        let (since, turn) = all.entry(client).or_insert_with(|| (Instant::now(), Arc::default()));
+        (since.elapsed() >= SEARCH_TIME_MAX, Arc::clone(turn))
+    }
+}
+
+impl Host {
+    /// Returns once this agent has the latest copy of a client's session that it can reach.
+    pub(crate) async fn fetch_session(self: &Arc<Self>, client: ClientKey) -> Result<(), Refusal> {
+        let attempts = async {
+            let mut pause = PAUSE_MIN;
+            loop {
+                let (is_last_attempt, turn) = self.searches.enter(client);
+                let turn = turn.lock_owned().await;
+                let Some((agents, stamp)) = self.with(|it| it.begin_search(client)) else { break };
+                // A task of its own, so that a long transfer outlasts this connection.
+                let host = Arc::clone(self);
+                let attempt = env::spawn_with_result(async move {
+                    let _turn = turn;
+                    host.search((client, stamp), agents, is_last_attempt).await
+                });
+                if attempt.await.unwrap_or(true) {
+                    break;
+                }
+                sleep(pause).await;
+                pause = PAUSE_MAX.min(pause * 2);
+            }
+            self.searches.lock().remove(&client);
+            self.update_patterns();
+        };
+        timeout(CONNECT_TIMEOUT, attempts).await.ok_or(Refusal::SessionUnavailable)
+    }
+
+    /// Asks all agents, since a client can move faster than claims spread.
+    async fn search(
+        &self,
+        (client, stamp): (ClientKey, Stamp),
+        agents: Vec<AgentId>,
+        is_last_attempt: bool,
+    ) -> bool {
+        let call = self.lock().copy_call(client, stamp);
+        let mut calls: FuturesUnordered<_> =
+            agents.into_iter().map(|agent| self.call::<SessionCopy>(agent, &call)).collect();
+        let (mut copies, mut names) = (Vec::<SessionCopy>::new(), Vec::new());
+        while !copies.last().is_some_and(|it| it.is_current)
+            && let Some(answer) = calls.next().await
+        {
+            let Some((copy, name)) = answer else { continue };
+            copies.push(copy);
+            names.push(name);
+        }
+        let checks: Vec<_> =
+            names.iter().map(|name| self.gateway.publish_check(name.as_deref())).collect();
+        let answers = copies.into_iter().zip(&checks);
+        let answers = answers.map(|(copy, may_publish)| Answer { copy, may_publish }).collect();
+        self.with(|state| state.finish_search((client, stamp), answers, is_last_attempt))
+    }
+
+    /// Fetches one agent's copy of a session, and passes it to the state.
+    async fn with_copy<T>(
+        &self,
+        agent: AgentId,
+        (client, before): (ClientKey, Stamp),
+        take: impl FnOnce(&mut State, Answer<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let (copy, name) = self.call(agent, &Call::Copy(client, 0..before)).await?;
+        let may_publish = &self.gateway.publish_check(name.as_deref());
+        self.with(|state| take(state, Answer { copy, may_publish }))
+    }
+
+    /// Merges the sessions that were out of reach when their clients came here, and takes back
+    /// those that the last run has handed over.
+    pub(super) async fn merge_sessions(self: Arc<Self>) {
+        let host = &*self;
+        loop {
+            sleep(5 * TICK).await;
+            self.searches.lock().retain(|_, (since, _)| since.elapsed() < SEARCH_MEMORY);
+            let merges: Vec<_> = std::iter::from_fn(|| self.lock().take_merge()).collect();
+            let merge = |(client, agent, before)| async move {
+                let (accepts_gaps, _) = host.searches.enter(client);
+                let merged = host.with_copy(agent, (client, before), |state, answer| {
+                    state.merge_or_take_back(client, answer, accepts_gaps)
+                });
+                if merged.await.is_some() {
+                    host.searches.lock().remove(&client);
+                }
+            };
+            stream::iter(merges).for_each_concurrent(COPIES_MAX, merge).await;
+        }
+    }
+
+    /// Spreads the persistent sessions over the other agents, where their clients can reach them
+    /// while this one is down. They also stay on this agent's disk.
+    pub(super) async fn hand_over(&self) {
+        let mut left = self.lock().sessions_to_hand_over();
+        let attempts = async {
+            for attempt in 0_usize.. {
+                let agents = self.lock().successors();
+                if left.is_empty() {
+                    return;
+                } else if agents.is_empty() {
+                    return self.absorb_shared_messages(Duration::ZERO).await;
+                }
+                let parts = left.chunks(left.len().div_ceil(agents.len()).min(HANDOVER_SESSIONS));
+                let turns = agents.iter().cycle().skip(attempt % agents.len()).take(agents.len());
+                let calls: Vec<_> =
+                    turns.zip(parts).map(|(it, part)| (*it, Call::HandOver(part.into()))).collect();
+                let calls = calls.iter().map(|(agent, call)| self.call::<Vec<_>>(*agent, call));
+                let taken: BTreeSet<ClientKey> =
+                    join_all(calls).await.into_iter().flatten().flat_map(|it| it.0).collect();
+                let remaining = BTreeSet::from_iter(self.lock().sessions_to_hand_over());
+                left.retain(|session| !taken.contains(&session.0) && remaining.contains(session));
+                if taken.is_empty() {
+                    sleep(TICK).await;
+                }
+            }
+        };
+        if timeout(HANDOVER_TIMEOUT, attempts).await.is_none() {
+            tracing::warn!(sessions = left.len(), "not all MQTT sessions were handed over");
+        }
+    }
+
+    /// Copies the sessions of a stopping agent.
+    pub(super) async fn take_over(
+        self: Arc<Self>,
+        call: IncomingCall,
+        mut sessions: Vec<(ClientKey, Stamp)>,
+    ) {
+        sessions.truncate(if self.lock().is_stopping { 0 } else { HANDOVER_SESSIONS });
+        self.remember_member(call.caller());
+        let (host, agent) = (&*self, agent_id(call.caller()));
+        let copy = |(client, connection): (ClientKey, Stamp)| {
+            // The smallest step, so that a connection of the client anywhere is later.
+            let session = (client, connection.saturating_add(1));
+            host.with_copy(agent, session, move |state, answer| {
+                state.import(session, answer, false).then_some(client)
+            })
+        };
+        let taken: Vec<_> = stream::iter(sessions).map(copy).buffered(COPIES_MAX).collect().await;
+        let taken: Vec<_> = taken.into_iter().flatten().collect();
+        self.start_shares(taken.iter().copied()).await;
+        self.save(File::Sessions).await;
+        call.respond(taken.to_bytes(), true);
+    }
+}

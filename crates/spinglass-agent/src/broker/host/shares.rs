@@ -1,0 +1,71 @@
+//! Starts the workers of shared subscriptions, and saves their backlogs when an agent stops.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use spinglass::env::{Instant, sleep, timeout};
+use spinglass::rpc::{RpcError, Worker};
+
+use super::{Host, TICK};
+use crate::broker::alarms::Problem;
+use crate::broker::state::pattern_for;
+use crate::broker::wire::ClientKey;
+use crate::broker::{Refusal, topic};
+
+/// Unfinished messages that one member of a shared subscription holds.
+const CAPACITY: usize = 128;
+/// An idle member would have taken a job in this time.
+const UNWANTED_AFTER: Duration = Duration::from_millis(300);
+const ABSORB_TIMEOUT: Duration = Duration::from_secs(3);
+
+impl Host {
+    pub(crate) async fn start_worker(&self, filter: &str) -> Result<Worker, Refusal> {
+        let pattern = pattern_for(topic::split_share(filter).1).ok_or(Refusal::TopicFilter)?;
+        let worker = self.gateway.subscribe_queue(pattern.as_str(), filter);
+        worker.capacity(CAPACITY).await.map_err(|error| match error {
+            RpcError::Denied(_) => Refusal::NotAuthorized,
+            RpcError::Closed => Refusal::ShuttingDown,
+            _ => Refusal::Quota("the queue groups that fit into an agent's row"),
+        })
+    }
+
+    /// Starts the missing workers of sessions that come from the disk or from another agent.
+    pub(super) async fn start_shares(&self, clients: impl Iterator<Item = ClientKey>) {
+        let mut starts = Vec::new();
+        for client in clients {
+            let state = self.lock();
+            let filters = state.unstarted_shares(client).into_iter().filter(|_| !state.is_stopping);
+            starts.extend(filters.map(|filter| async move {
+                match self.start_worker(&filter).await {
+                    Ok(worker) => self.lock().start_share(client, &filter, worker),
+                    Err(refusal) => self.report(Problem::Limit, format!("{filter:?}: {refusal}")),
+                }
+            }));
+        }
+        join_all(starts).await;
+    }
+
+    /// Messages for absent members wait in the memory of their publishers' agents. When one of
+    /// those stops, they move into the members' sessions.
+    pub(super) async fn save_shared_backlogs(self: Arc<Self>) {
+        loop {
+            sleep(2 * TICK).await;
+            if self.lock().reaches_stopping_agent() {
+                timeout(ABSORB_TIMEOUT, self.absorb_shared_messages(UNWANTED_AFTER)).await;
+            }
+        }
+    }
+
+    pub(super) async fn absorb_shared_messages(&self, wait_min: Duration) {
+        let (members, mut last_arrival) = (self.lock().absent_members(wait_min), Instant::now());
+        while !members.is_empty() && last_arrival.elapsed() < UNWANTED_AFTER {
+            for client in &members {
+                if self.with(|state| state.absorb_shared_messages(*client)) {
+                    last_arrival = Instant::now();
+                }
+            }
+            sleep(TICK / 20).await;
+        }
+    }
+}

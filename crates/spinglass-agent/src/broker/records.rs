@@ -1,0 +1,253 @@
+//! The records in which sessions are saved, and in which they move to another agent.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass::gateway::{Malformed, Put as _, Reader};
+
+use super::calls::Position;
+use super::codec::{Codec, codec};
+use super::log::Format;
+use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Stamp};
+use super::{RetainHandling, Rights, SubscribeOptions, UserLimits};
+
+const MERGED_MAX: usize = 8;
+/// The largest subscription identifier that a packet can have.
+const IDENTIFIER_MAX: u32 = (1 << 28) - 1;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum SessionRecord {
+    Head(Box<Head>),
+    /// A message, and the number by which later entries of queues refer to it.
+    Message(u64, Option<MessageId>, Envelope),
+    Queue(Box<QueueChange>),
+    Ended(ClientKey),
+    /// A batch of an agent's history, and the wall clock's time of its publication.
+    Batch(AgentId, u64, Bytes),
+    /// Ends a write. Queues and positions only fit together, so records without it are ignored.
+    Commit(Commit),
+}
+
+impl Format for SessionRecord {
+    const MAGIC: &[u8] = b"spinglass mqtt sessions 1\n";
+    /// The history passes through the file, and each snapshot writes it again.
+    const SLACK_BYTES: usize = 32 << 20;
+}
+
+impl Codec for SessionRecord {
+    fn encode(&self, out: &mut Vec<u8>) {
+        match self {
+            Self::Head(head) => head.encode_as(1, out),
+            Self::Message(number, id, envelope) => {
+                (*number, *id).encode_as(2, out);
+                envelope.encode(out);
+            }
+            Self::Queue(change) => change.encode_as(3, out),
+            Self::Ended(client) => client.encode_as(4, out),
+            Self::Batch(agent, wall_ms, bytes) => {
+                (*agent, *wall_ms).encode_as(5, out);
+                bytes.encode(out);
+            }
+            Self::Commit(commit) => commit.encode_as(6, out),
+        }
+    }
+
+    fn read(it: &mut Reader<'_>) -> Result<Self, Malformed> {
+        Ok(match it.u8()? {
+            1 => Self::Head(Box::new(Codec::read(it)?)),
+            2 => Self::Message(Codec::read(it)?, Codec::read(it)?, Envelope::read_any(it)?),
+            3 => Self::Queue(Box::new(Codec::read(it)?)),
+            4 => Self::Ended(Codec::read(it)?),
+            5 => Self::Batch(Codec::read(it)?, Codec::read(it)?, Codec::read(it)?),
+            6 => Self::Commit(Codec::read(it)?),
+            _ => return Err(Malformed),
+        })
+    }
+}
+
+/// Identifies the copies of one session among the sessions that a client id has had.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Lineage {
+    /// The connection that created the session.
+    pub(super) created: Stamp,
+    /// Sessions created up to this stamp have been discarded.
+    pub(super) replaces: Stamp,
+    /// The creation of each session that was merged into this one, or 0.
+    merged: [Stamp; MERGED_MAX],
+}
+codec!(Lineage { created, replaces, merged });
+
+impl Lineage {
+    pub(super) const fn new(created: Stamp, replaces: Stamp) -> Self {
+        Self { created, replaces, merged: [0; MERGED_MAX] }
+    }
+
+    /// The creations of the sessions whose messages it has.
+    pub(super) fn parts(self) -> impl Iterator<Item = Stamp> {
+        self.merged.into_iter().filter(|it| *it > 0).chain([self.created])
+    }
+
+    fn has(self, part: Stamp) -> bool {
+        part <= self.replaces || self.parts().any(|it| it == part)
+    }
+
+    /// Whether an earlier copy of the other lineage has nothing that this session needs.
+    pub(super) fn covers(self, other: Self) -> bool {
+        other.parts().all(|part| self.has(part))
+    }
+
+    /// Records a merge. In a full list, the oldest part and all before it count as discarded.
+    pub(super) fn absorb(&mut self, other: Self) {
+        self.replaces = self.replaces.max(other.replaces);
+        for part in other.parts() {
+            if !self.has(part) {
+                self.merged.sort_unstable();
+                self.replaces = self.replaces.max(std::mem::replace(&mut self.merged[0], part));
+            }
+        }
+    }
+}
+
+/// The item by which an agent announces its copy of a persistent session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Claim {
+    pub(super) run: Stamp,
+    pub(super) connection: Stamp,
+    /// `None` says that the session has ended, and with it all earlier copies.
+    pub(super) lineage: Option<Lineage>,
+}
+codec!(Claim { run, connection, lineage });
+
+/// The part of a session that seldom changes. The fields are those of `Session`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Head {
+    pub(super) id: String,
+    pub(super) user: Option<String>,
+    pub(super) rights: Rights,
+    pub(super) connection: Stamp,
+    pub(super) lineage: Lineage,
+    pub(super) expiry: u32,
+    /// The wall clock's time from which the expiry counts, if the client is disconnected.
+    pub(super) closed_ms: Option<u64>,
+    pub(super) filters: BTreeMap<Arc<str>, SubscribeOptions>,
+    pub(super) ahead: Positions,
+    pub(super) subscribed_at: Option<Positions>,
+    pub(super) was_restored: bool,
+}
+codec!(Head {
+    id,
+    user,
+    rights,
+    connection,
+    lineage,
+    expiry,
+    closed_ms,
+    filters,
+    ahead,
+    subscribed_at,
+    was_restored
+});
+
+/// A queue, relative to its last record. Lists of [`Entry`] stay encoded, since they can be long.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct QueueChange {
+    pub(super) client: ClientKey,
+    /// The waiting entries are `front`, the last `kept` ones of the earlier record, and `back`.
+    pub(super) front: Bytes,
+    pub(super) kept: usize,
+    pub(super) back: Bytes,
+    pub(super) unacked: Vec<(u16, Entry)>,
+    pub(super) last_id: u16,
+    pub(super) unreleased: BTreeMap<u16, u64>,
+}
+codec!(QueueChange { client, front, kept, back, unacked, last_id, unreleased });
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Entry {
+    Message {
+        number: u64,
+        qos: u8,
+        retain: bool,
+        is_received: bool,
+        identifiers: Vec<u32>,
+    },
+    /// The retained messages of a new subscription, after the topic `last`.
+    Replay {
+        filter: Arc<str>,
+        options: SubscribeOptions,
+        last: Option<Arc<str>>,
+    },
+}
+
+impl Codec for Entry {
+    fn encode(&self, out: &mut Vec<u8>) {
+        match self {
+            Self::Message { number, qos, retain, is_received, identifiers } => {
+                number.encode_as(qos | u8::from(*retain) << 2 | u8::from(*is_received) << 3, out);
+                identifiers.encode(out);
+            }
+            Self::Replay { filter, options, last } => {
+                filter.encode_as(3, out);
+                options.encode(out);
+                last.encode(out);
+            }
+        }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let flags = reader.u8()?;
+        if flags & 3 == 3 {
+            let (filter, options) = Codec::read(reader)?;
+            return Ok(Self::Replay { filter, options, last: Codec::read(reader)? });
+        }
+        let (number, identifiers): (_, Vec<_>) = Codec::read(reader)?;
+        check_identifiers(&identifiers)?;
+        let (qos, retain, is_received) = (flags & 3, flags & 4 > 0, flags & 8 > 0);
+        Ok(Self::Message { number, qos, retain, is_received, identifiers })
+    }
+}
+
+/// The messages that the sessions before it have been offered.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Commit {
+    pub(super) wall_ms: u64,
+    /// Of a stream without a position, the sessions are owed the messages up to this age.
+    pub(super) owed_age_ms: u64,
+    pub(super) positions: Vec<Position>,
+}
+codec!(Commit { wall_ms, owed_age_ms, positions });
+
+codec!(UserLimits {
+    connections,
+    sessions,
+    subscriptions,
+    shared_subscriptions,
+    queued_bytes,
+    retained_bytes
+});
+
+/// The retain handling only matters at the time of subscribing, and is left out.
+impl Codec for SubscribeOptions {
+    fn encode(&self, out: &mut Vec<u8>) {
+        let flags = u8::from(self.no_local) << 2 | u8::from(self.retain_as_published) << 3;
+        out.put_u8(self.qos | flags);
+        self.identifier.encode(out);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (flags, identifier) = (reader.u8()?, Option::read(reader)?);
+        check_identifiers(identifier.as_slice())?;
+        Ok(Self {
+            qos: (flags & 3).min(2),
+            no_local: flags & 4 > 0,
+            retain_as_published: flags & 8 > 0,
+            retain_handling: RetainHandling::default(),
+            identifier,
+        })
+    }
+}
+
+fn check_identifiers(identifiers: &[u32]) -> Result<(), Malformed> {
+    identifiers.iter().all(|it| (1..=IDENTIFIER_MAX).contains(it)).then_some(()).ok_or(Malformed)
+}

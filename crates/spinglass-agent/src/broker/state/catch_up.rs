@@ -1,0 +1,266 @@
+//! Fetches the messages that the multicast has not brought from the history of another agent.
+//!
+//! A stream's own agent is asked first, and then a few others. A heartbeat shows how long its own
+//! stream is. For the streams of unreachable runs it has a digest, and if that differs from this
+//! agent's, their positions are listed.
+
+use super::State;
+use crate::broker::calls::{Call, Fetch, Page, Position};
+use crate::broker::wire::{AgentId, RunId};
+
+/// A heartbeat overtakes batches, so these get some ticks to arrive before they are fetched.
+const MULTICAST_TICKS: u64 = 20;
+/// The pause after a failed fetch doubles up to this many ticks.
+const BACKOFF_TICKS_MAX: u64 = 50;
+/// Agents that are asked in turn for one stream.
+const HOLDERS_MAX: usize = 4;
+const FETCHES_MAX: usize = 4;
+const PAGE_BYTES: usize = 256 << 10;
+/// Messages are given up after so many ticks without progress, if their agent is reachable.
+/// That outlasts the longest backoff of a connection.
+const PATIENCE_TICKS: u64 = 450;
+/// Messages that only an unreachable agent has are reported after so many, and are still awaited.
+const NOTICE_TICKS: u64 = 3_000;
+/// After an hour they are given up, if another agent has later ones that wait for them.
+const ORPHANED_TICKS_MAX: u64 = 36_000;
+/// An age is stale by the time that its request arrives, so it is rounded up by this much.
+const AGE_MARGIN_MS: u64 = 1_000;
+
+/// The fetches of one stream since its last progress.
+#[derive(Debug, Default)]
+pub(super) struct Attempts {
+    is_running: bool,
+    multicast_until_tick: u64,
+    retry_tick: u64,
+    failures: usize,
+    failing_ticks: u64,
+    orphaned_ticks: u64,
+    /// Whether the stream's agent has answered, and has lost the messages in a restart.
+    is_lost_at_origin: bool,
+    is_evicted_elsewhere: bool,
+}
+
+impl Attempts {
+    pub(super) fn await_multicast(&mut self, ticks: u64) {
+        let (is_running, multicast_until_tick) = (self.is_running, ticks + MULTICAST_TICKS);
+        *self = Self { is_running, multicast_until_tick, ..Self::default() };
+    }
+}
+
+impl State {
+    /// Whether messages that a reachable agent has are still to come.
+    pub(crate) fn is_catching_up(&self) -> bool {
+        self.streams.values().any(|it| {
+            it.is_behind()
+                && it.attempts.failures == 0
+                && (it.attempts.is_running || it.attempts.multicast_until_tick <= self.ticks)
+        })
+    }
+
+    pub(super) fn watch_streams(&mut self) {
+        let behind = self.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
+        for run in behind.map(|(run, _)| *run).collect::<Vec<_>>() {
+            let is_reachable = self.reachable().any(|(_, agent)| *agent == run.0);
+            self.deliverable.insert(run);
+            let Some(it) = self.streams.get_mut(&run).map(|it| &mut it.attempts) else { continue };
+            let is_abandoned = it.is_evicted_elsewhere && it.orphaned_ticks >= ORPHANED_TICKS_MAX;
+            let is_failing = it.failures > 0 && (is_reachable || is_abandoned);
+            it.failing_ticks = if is_failing { it.failing_ticks + 1 } else { 0 };
+            it.orphaned_ticks += u64::from(it.failures > 0 && !is_failing);
+            if it.orphaned_ticks == NOTICE_TICKS && !is_failing {
+                self.report_gap(run.0, None);
+            }
+        }
+    }
+
+    /// The agents to ask for a stream, in order.
+    fn holders(&self, run: RunId) -> Vec<AgentId> {
+        let mut agents = self.callable_agents();
+        agents.sort_by_key(|it| (*it != run.0, it.wrapping_mul(self.agent | 1)));
+        agents.truncate(HOLDERS_MAX);
+        agents
+    }
+
+    /// The calls to make now. The host reports the result of each.
+    pub(crate) fn take_catch_up_calls(&mut self) -> Vec<(AgentId, Call)> {
+        let lists = std::mem::take(&mut self.wanted_lists).into_iter();
+        let mut calls: Vec<_> = lists.map(|agent| (agent, Call::List)).collect();
+        let running = self.streams.values().filter(|it| it.attempts.is_running).count();
+        let due = self.streams.keys().filter_map(|run| self.due_fetch(*run));
+        for fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
+            let holders = self.holders(fetch.run);
+            let Some(stream) = self.streams.get_mut(&fetch.run) else { continue };
+            match stream.attempts.failures.checked_rem(holders.len()) {
+                Some(turn) => {
+                    stream.attempts.is_running = true;
+                    calls.push((holders[turn], Call::Fetch(fetch)));
+                }
+                None => self.on_fetch_failed(fetch.run),
+            }
+        }
+        calls
+    }
+
+    fn due_fetch(&self, run: RunId) -> Option<Fetch> {
+        let stream = self.streams.get(&run).filter(|it| it.is_behind())?;
+        let Attempts { is_running, multicast_until_tick, retry_tick, .. } = stream.attempts;
+        let is_missing = match stream.first_pending() {
+            Some(first) => stream.next < Some(first),
+            None => multicast_until_tick <= self.ticks,
+        };
+        let is_due = is_missing && !is_running && retry_tick <= self.ticks;
+        (is_due && !self.is_blocked(run)).then(|| Fetch {
+            run,
+            from: stream.next.or(stream.owed_from).unwrap_or(u64::MAX),
+            until: stream.first_pending().unwrap_or(stream.end),
+            age_ms: stream.next.is_none().then(|| self.owed_age_ms() + AGE_MARGIN_MS),
+        })
+    }
+
+    /// Of a stream that is new to this agent, its sessions are owed the messages up to this age.
+    pub(super) fn owed_age_ms(&self) -> u64 {
+        self.clock.age(self.owed_since_ms)
+    }
+
+    /// Answers a fetch.
+    pub(crate) fn page(&mut self, fetch: Fetch) -> Page {
+        let Fetch { run, from, until, age_ms } = fetch;
+        let mut page = Page { start: from, positions: self.positions(), ..Page::default() };
+        page.positions.retain(|it| ((run.0, 0)..=run).contains(&it.run));
+        if let Some(age_ms) = age_ms {
+            let (start, previous_ms) =
+                self.history.start_since(run, self.clock.before(age_ms), self.position(run));
+            page.start = start.min(from);
+            page.previous_age_ms = previous_ms.map(|it| self.clock.age(it));
+        }
+        let (mut bytes, mut end) = (0, None);
+        for (_, batch) in self.history.range(run, page.start) {
+            if batch.first >= until || bytes >= PAGE_BYTES || end.is_some_and(|it| it < batch.first)
+            {
+                break;
+            }
+            (bytes, end) = (bytes + batch.bytes.len(), Some(batch.end));
+            page.batches.push((self.clock.age(batch.published_ms), batch.bytes.clone()));
+        }
+        page
+    }
+
+    /// Learns of the messages that another agent has delivered.
+    pub(crate) fn receive_positions(&mut self, positions: &[Position]) {
+        for &Position { run, next, age_ms } in positions {
+            let (published_ms, is_owed) = (self.clock.before(age_ms), age_ms < self.owed_age_ms());
+            let is_orphaned = self.is_orphaned(run);
+            let Some(stream) = self.extend_stream(run, next) else { continue };
+            if is_orphaned {
+                stream.attempts.multicast_until_tick = 0;
+            }
+            if stream.next.is_none() && !is_owed {
+                let first = stream.owed_from.unwrap_or(next).min(next);
+                self.begin_stream(run, first, published_ms);
+            }
+        }
+    }
+
+    /// Sets the first position in a stream. The message before it was published at this time.
+    fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
+        self.streams.entry(run).or_default().advance(first, published_ms);
+        self.history.missing_ms.insert(run, published_ms);
+        let sessions = self.sessions.values_mut().filter(|it| !it.ahead.contains_key(&run));
+        sessions.for_each(|session| session.on_stream_begun(run, first));
+    }
+
+    /// Handles the result of a fetch. `may_publish` has the rights of the answering agent.
+    pub(crate) fn receive_page(
+        &mut self,
+        holder: AgentId,
+        fetch: Fetch,
+        page: Option<Page>,
+        may_publish: &dyn Fn(&str) -> bool,
+    ) {
+        match page.and_then(|page| self.apply_page(holder, fetch, page, may_publish)) {
+            Some(()) => {
+                self.streams.entry(fetch.run).and_modify(|it| it.attempts = Attempts::default());
+                self.deliverable.insert(fetch.run);
+            }
+            None => self.on_fetch_failed(fetch.run),
+        }
+    }
+
+    /// `None` if the page brings no progress.
+    fn apply_page(
+        &mut self,
+        holder: AgentId,
+        Fetch { run, until, age_ms, .. }: Fetch,
+        mut page: Page,
+        may_publish: &dyn Fn(&str) -> bool,
+    ) -> Option<()> {
+        // Messages beyond the requested range may be on their way by multicast.
+        let held = page.positions.pop_if(|it| it.run == run).map_or(0, |it| it.next);
+        self.receive_positions(&page.positions);
+        let parse = |(age_ms, bytes)| self.parse_batch(run.0, bytes, age_ms, may_publish);
+        let mut batches: Vec<_> = page.batches.into_iter().map_while(parse).collect();
+        let (is_origin, is_running) = (holder == run.0, !self.is_orphaned(run));
+        // Another agent may have fewer rights than the one that published a message.
+        batches.retain(|it| {
+            it.batch.run == run && (is_origin || it.messages.iter().all(Option::is_some))
+        });
+        let available = batches.first().map_or_else(|| held.min(until), |it| it.batch.first);
+        let stream = self.streams.get_mut(&run)?;
+        let next =
+            stream.next.unwrap_or_else(|| page.start.min(stream.owed_from.unwrap_or(u64::MAX)));
+        let is_truncated = stream.next.is_none()
+            && page
+                .previous_age_ms
+                .is_some_and(|it| Some(it.saturating_add(AGE_MARGIN_MS)) < age_ms);
+        if held <= stream.next.unwrap_or(0) && until > next {
+            stream.attempts.is_lost_at_origin |= is_origin && !is_running;
+            if is_origin && is_running && stream.pending.is_empty() {
+                // Another agent has overstated the stream. Skipping ahead would silence it.
+                stream.end = next;
+            }
+            return None;
+        } else if (is_truncated || available > next)
+            && !(is_origin || stream.attempts.failing_ticks >= PATIENCE_TICKS / 2)
+        {
+            // If it has no later message either, nothing is gained by giving these up.
+            stream.attempts.is_evicted_elsewhere |= !batches.is_empty();
+            return None;
+        }
+        if stream.next.is_none() {
+            self.begin_stream(run, next, self.clock.before(page.previous_age_ms.unwrap_or(0)));
+        }
+        if is_truncated {
+            self.report_gap(run.0, None);
+        }
+        if next >= page.start {
+            self.skip_to(run, available);
+        }
+        batches.into_iter().for_each(|pending| self.add_pending(pending));
+        Some(())
+    }
+
+    fn on_fetch_failed(&mut self, run: RunId) {
+        let holders = self.holders(run).len();
+        let Some(stream) = self.streams.get_mut(&run) else { return };
+        let it = &mut stream.attempts;
+        (it.is_running, it.failures) = (false, it.failures + 1);
+        it.retry_tick = self.ticks + BACKOFF_TICKS_MAX.min(1 << (it.failures - 1).min(16));
+        let is_lost = it.is_lost_at_origin && !it.is_evicted_elsewhere && it.failures >= holders;
+        if is_lost || it.failing_ticks >= PATIENCE_TICKS {
+            stream.attempts = Attempts::default();
+            let next = stream.first_pending().unwrap_or(stream.end);
+            if stream.next.or(stream.owed_from).is_none() && next > 0 {
+                self.report_gap(run.0, None);
+            }
+            self.skip_to(run, next);
+        }
+    }
+
+    /// Fetches an agent's missing messages at once, since it is reachable again.
+    pub(super) fn hasten_fetches(&mut self, agent: AgentId) {
+        for (_, stream) in self.streams.range_mut((agent, 0)..=(agent, u64::MAX)) {
+            stream.attempts =
+                Attempts { is_running: stream.attempts.is_running, ..Attempts::default() };
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! Ends sessions at the broker's limits. Those of the user that takes most go first.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::State;
+use super::sessions::Session;
+use crate::broker::Refusal;
+use crate::broker::alarms::Problem;
+use crate::broker::wire::ClientKey;
+
+/// Sessions without a connection. Beyond that, a hundredth of them is ended.
+const OFFLINE_MAX: usize = 50_000;
+/// The memory of all queues. Beyond that, sessions are ended until an eighth is free.
+const QUEUED_BYTES_MAX: usize = 256 << 20;
+
+impl State {
+    pub(super) fn bound_sessions(&mut self) {
+        let offline = self.sessions.len() - self.stats.clients as usize;
+        if offline > OFFLINE_MAX {
+            // Those that lose least go first, and of these the oldest.
+            let victims = self.victims(|it| {
+                let rank = (it.queue.len() > 0, it.subscriptions() > 0, it.closed_ms);
+                it.link.is_none().then_some((rank, 1))
+            });
+            for client in victims.into_iter().take(offline - OFFLINE_MAX / 100 * 99) {
+                self.evict(client, "sessions without a connection (50,000)");
+            }
+        }
+    }
+
+    /// A queue is ranked by the memory of its messages in all queues. So the many short queues of a
+    /// broadcast go before a longer one that has no part in it.
+    pub(super) fn bound_queues(&mut self) {
+        if self.account.total() <= QUEUED_BYTES_MAX {
+            return;
+        }
+        let victims = self.victims(|session| {
+            let (whole, part) = session.queue.footprint();
+            (whole > 0).then_some((Reverse(whole), part))
+        });
+        for client in victims {
+            if self.account.total() <= QUEUED_BYTES_MAX / 8 * 7 {
+                break;
+            }
+            self.evict(client, "all queued messages (256 MiB)");
+        }
+    }
+
+    /// Orders sessions for max-min fairness among users. `judge` gives a session's rank among those
+    /// of its user, lowest first, and the amount that it takes.
+    fn victims<R: Ord>(
+        &mut self,
+        judge: impl Fn(&mut Session) -> Option<(R, usize)>,
+    ) -> Vec<ClientKey> {
+        let judged = self.sessions.iter_mut();
+        let mut judged: Vec<_> =
+            judged.filter_map(|(client, it)| Some((judge(it)?, *client, &it.info.user))).collect();
+        judged.sort_unstable();
+        let (mut totals, mut victims) = (BTreeMap::<_, usize>::new(), Vec::new());
+        for ((_, amount), client, user) in judged.into_iter().rev() {
+            let total = totals.entry(user).or_default();
+            *total += amount;
+            victims.push((Reverse(*total), client));
+        }
+        victims.sort_unstable();
+        victims.into_iter().map(|(_, client)| client).collect()
+    }
+
+    fn evict(&mut self, client: ClientKey, limit: &'static str) {
+        self.stats.dropped += self.sessions.get(&client).map_or(0, |it| it.queue.len() as u64);
+        self.problems.insert(Problem::Evicted, limit.into());
+        self.end_session(client, Refusal::Quota(limit));
+    }
+}

@@ -1,0 +1,126 @@
+//! The latest batches of all streams, for agents that have missed them and for arriving sessions.
+//!
+//! This agent's own batches have a budget of their own, so other agents' traffic cannot evict them.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+
+use crate::broker::wire::{AgentId, Envelope, Header, MessageId, RunId};
+
+/// The memory of a batch beside its bytes.
+const OVERHEAD_BYTES: usize = 256;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Batch {
+    pub(super) run: RunId,
+    /// The sequence numbers of its first message, and of the one after its last.
+    pub(super) first: u64,
+    pub(super) end: u64,
+    pub(super) bytes: Bytes,
+    /// On this agent's monotonic clock, and so negative if it precedes the start.
+    pub(super) published_ms: i64,
+    /// Whether it has a message with a quality of service above 0.
+    pub(super) is_acknowledged: bool,
+}
+
+impl Batch {
+    pub(super) fn parse(
+        agent: AgentId,
+        bytes: Bytes,
+        published_ms: i64,
+    ) -> Option<(Self, Vec<Envelope>)> {
+        let (header, envelopes) = Header::parse(&bytes).ok()?;
+        let envelopes: Vec<_> = envelopes.collect();
+        let batch = Self {
+            run: (agent, header.run),
+            first: header.sequence,
+            end: header.sequence.checked_add(envelopes.len() as u64)?,
+            bytes,
+            published_ms,
+            is_acknowledged: envelopes.iter().any(|it| it.message.qos > 0),
+        };
+        Some((batch, envelopes))
+    }
+
+    /// Its messages with their sequence numbers.
+    pub(super) fn messages(&self) -> impl Iterator<Item = (u64, Envelope)> {
+        (self.first..self.end).zip(Header::parse(&self.bytes).into_iter().flat_map(|it| it.1))
+    }
+}
+
+#[derive(Debug, Default)]
+struct Budget {
+    /// In the order of their arrival.
+    keys: VecDeque<MessageId>,
+    bytes: usize,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct History {
+    agent: AgentId,
+    bytes_max: usize,
+    /// By the id of each batch's last message, with its number in the order of arrival.
+    batches: BTreeMap<MessageId, (u64, Batch)>,
+    arrivals: u64,
+    own: Budget,
+    others: Budget,
+    /// The own batches that were added since the last save.
+    unsaved: usize,
+    /// For each stream, when the message before its oldest batch here was published.
+    pub(super) missing_ms: BTreeMap<RunId, i64>,
+}
+
+impl History {
+    pub(super) fn new(agent: AgentId, bytes_max: usize) -> Self {
+        Self { agent, bytes_max, ..Self::default() }
+    }
+
+    pub(super) fn add(&mut self, batch: Batch) {
+        let (key, is_own) = ((batch.run, batch.end.wrapping_sub(1)), batch.run.0 == self.agent);
+        if batch.first == batch.end || self.batches.contains_key(&key) {
+            return;
+        }
+        let budget = if is_own { &mut self.own } else { &mut self.others };
+        budget.keys.push_back(key);
+        budget.bytes += batch.bytes.len() + OVERHEAD_BYTES;
+        self.unsaved += usize::from(is_own);
+        self.arrivals += 1;
+        self.batches.insert(key, (self.arrivals, batch));
+        while budget.bytes > self.bytes_max
+            && let Some((_, old)) = budget.keys.pop_front().and_then(|it| self.batches.remove(&it))
+        {
+            budget.bytes -= old.bytes.len() + OVERHEAD_BYTES;
+            self.missing_ms.insert(old.run, old.published_ms);
+        }
+    }
+
+    /// The batches of a stream that reach `from` or begin later, with their numbers of arrival.
+    pub(super) fn range(
+        &self,
+        run: RunId,
+        from: u64,
+    ) -> impl DoubleEndedIterator<Item = &(u64, Batch)> {
+        self.batches.range((run, from)..=(run, u64::MAX)).map(|(_, batch)| batch)
+    }
+
+    /// The first message here that was published since this time, and the time of the one before.
+    /// If that one is recent too, the history does not reach back far enough.
+    pub(super) fn start_since(&self, run: RunId, since_ms: i64, next: u64) -> (u64, Option<i64>) {
+        let mut start = next;
+        for (_, batch) in self.range(run, 0).rev() {
+            if batch.published_ms < since_ms {
+                return (start.min(batch.end), Some(batch.published_ms));
+            }
+            start = batch.first;
+        }
+        (start, self.missing_ms.get(&run).copied().filter(|_| start > 0))
+    }
+
+    /// The own batches to save: the new ones, or all.
+    pub(super) fn take_unsaved(&mut self, all: bool) -> impl Iterator<Item = &Batch> {
+        let saved = self.own.keys.len().saturating_sub(std::mem::take(&mut self.unsaved));
+        let keys = self.own.keys.range(if all { 0 } else { saved }..);
+        keys.filter_map(|key| Some(&self.batches.get(key)?.1)).filter(|it| it.is_acknowledged)
+    }
+}

@@ -1,0 +1,328 @@
+//! Copies a persistent session from one agent to another.
+//!
+//! The two agents are at different positions in each stream. The new one gives the session the
+//! messages in between from its history, or skips them for it, so each is queued exactly once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use super::State;
+use super::index::Index;
+use super::queue::{Held, Queued};
+use super::sessions::Session;
+use super::snapshot::pop_commit;
+use crate::broker::calls::{Call, SessionCopy};
+use crate::broker::records::Commit;
+use crate::broker::wire::{AgentId, ClientKey, MessageId, Positions, RunId, Stamp};
+use crate::broker::{Refusal, topic};
+
+/// The will of a connection that is closed for a move waits this many seconds for the new one.
+const WILL_DELAY: u32 = 15;
+
+/// Another agent's answer, and the topics that the fleet's rules let that agent publish on.
+pub(crate) struct Answer<'a> {
+    pub(crate) copy: SessionCopy,
+    pub(crate) may_publish: &'a dyn Fn(&str) -> bool,
+}
+
+impl Session {
+    /// Positions from which on it has been offered all messages, or will be.
+    fn start_positions(&self) -> Positions {
+        self.subscribed_at.as_ref().unwrap_or(&self.ahead).clone()
+    }
+
+    /// Notes the first message that it is offered of a stream which was new to its agent.
+    pub(super) fn on_stream_begun(&mut self, run: RunId, first: u64) {
+        if let Some(positions) = self.subscribed_at.as_mut().filter(|_| first > 0) {
+            positions.entry(run).or_insert(first);
+            self.is_changed = true;
+        }
+    }
+}
+
+impl State {
+    /// The agents to ask before a client resumes its session, and the stamp for its new copy.
+    /// `None` if no other agent can have a later copy.
+    pub(crate) fn begin_search(&mut self, client: ClientKey) -> Option<(Vec<AgentId>, Stamp)> {
+        let agents = self.callable_agents();
+        let is_here = self.sessions.get(&client).is_some_and(|it| it.is_current);
+        let is_alone = agents.is_empty() && self.other_copies(client).next().is_none();
+        (!is_here && !is_alone && !self.is_stopping).then(|| (agents, self.next_connection(client)))
+    }
+
+    /// The call of a search. It asks for no copy that is older than this agent's own.
+    pub(crate) fn copy_call(&self, client: ClientKey, before: Stamp) -> Call {
+        let own = self.sessions.get(&client).map_or(0, |it| it.connection.saturating_add(1));
+        Call::Copy(client, own..before)
+    }
+
+    /// The last connection of a copy that is worth waiting for.
+    fn latest_copy(&self, client: ClientKey) -> Stamp {
+        let others =
+            self.other_copies(client).filter(|(agent, it)| self.is_expected(it.run, *agent));
+        let own = self.sessions.get(&client).filter(|it| it.expiry > 0).map(|it| it.connection);
+        others.map(|(_, it)| it.connection).chain(own).max().unwrap_or(0)
+    }
+
+    /// Answers a request for a copy. Its connection ends, so the client cannot change it further.
+    pub(crate) fn copy_session(&mut self, client: ClientKey, wanted: Range<Stamp>) -> SessionCopy {
+        let (latest, ended) = (self.latest_copy(client), self.ended_before(client));
+        let mut copy = SessionCopy { latest, ended, ..SessionCopy::default() };
+        self.clock.observe(wanted.end);
+        let session = self.sessions.get(&client);
+        if let Some(session) = session.filter(|it| it.expiry > 0 && wanted.contains(&it.connection))
+        {
+            copy.is_current = session.is_current;
+            self.absorb_shared_messages(client);
+            self.yield_session(client);
+            copy.records = self.export(client);
+        }
+        copy
+    }
+
+    /// Ends the connection of a session that another agent may continue.
+    pub(super) fn yield_session(&mut self, client: ClientKey) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        (session.is_current, session.is_copied) = (false, true);
+        if session.expiry == 0 {
+            self.drop_copy(client);
+        } else if session.link.is_some() {
+            session.will_delay = session.will_delay.max(WILL_DELAY);
+            self.close(client, Refusal::TakenOver, 0);
+        }
+    }
+
+    /// Takes the latest copy among the answers and this agent's own, under this stamp. Returns
+    /// `false` if the search has to be repeated, which the last attempt never does.
+    pub(crate) fn finish_search(
+        &mut self,
+        (client, stamp): (ClientKey, Stamp),
+        answers: Vec<Answer<'_>>,
+        is_last_attempt: bool,
+    ) -> bool {
+        let ended =
+            answers.iter().fold(self.ended_before(client), |max, it| max.max(it.copy.ended));
+        let latest =
+            answers.iter().fold(self.latest_copy(client), |max, it| max.max(it.copy.latest));
+        self.stamp_floors.insert(client, latest.max(ended));
+        if self.sessions.get(&client).is_some_and(|it| it.connection < ended) {
+            self.drop_copy(client);
+        }
+        let own = self.sessions.get(&client).map(|it| it.connection);
+        let best = answers.into_iter().max_by_key(|it| it.copy.connection());
+        let best =
+            best.filter(|it| it.copy.connection() > own && it.copy.connection() >= Some(ended));
+        let found = best.as_ref().and_then(|it| it.copy.connection()).or(own);
+        if found.unwrap_or(0) < latest && latest >= ended && !is_last_attempt {
+            return false;
+        }
+        if let Some(best) = best {
+            return self.import((client, stamp), best, is_last_attempt) || is_last_attempt;
+        } else if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.link.is_none())
+        {
+            session.connection = session.connection.max(stamp);
+        }
+        true
+    }
+
+    /// Replaces this agent's copy, unless that is later. Returns whether it has one now.
+    pub(crate) fn import(
+        &mut self,
+        (client, stamp): (ClientKey, Stamp),
+        answer: Answer<'_>,
+        accepts_gaps: bool,
+    ) -> bool {
+        if self.sessions.get(&client).map(|it| it.connection) >= answer.copy.connection() {
+            return self.sessions.contains_key(&client);
+        }
+        let Some((mut session, gaps)) = self.load_copy(client, answer) else { return false };
+        let has_other =
+            self.sessions.get(&client).is_some_and(|it| !session.lineage.covers(it.lineage));
+        let is_early = has_other && !self.lags_behind(session.start_positions()).is_empty();
+        if (is_early || !gaps.is_empty()) && !accepts_gaps {
+            return false;
+        }
+        let other = has_other.then(|| self.copy_session(client, 0..Stamp::MAX));
+        self.drop_copy(client);
+        session.connection = stamp;
+        self.install(client, session);
+        if let Some(copy) = other {
+            self.merge_session(client, Answer { copy, may_publish: &|_| true }, true);
+        }
+        gaps.into_iter().for_each(|agent| self.report_gap(agent, None));
+        self.bound_queues();
+        true
+    }
+
+    /// Builds a session at this agent's positions. Also returns the agents whose messages it lacks.
+    fn load_copy(
+        &mut self,
+        client: ClientKey,
+        Answer { mut copy, may_publish }: Answer<'_>,
+    ) -> Option<(Box<Session>, BTreeSet<AgentId>)> {
+        let Commit { wall_ms, owed_age_ms, positions } = pop_commit(&mut copy.records)?;
+        let mut session = self.load(copy.records, wall_ms).remove(&client)?;
+        for position in &positions {
+            let next = session.ahead.entry(position.run).or_default();
+            *next = position.next.max(*next);
+        }
+        self.seal_batch();
+        let mut gaps = self.verify_queue(&mut session, may_publish);
+        let since_ms = self.clock.before(owed_age_ms);
+        self.owed_since_ms = self.owed_since_ms.min(since_ms);
+        self.replay_history(&mut session, since_ms, &mut gaps);
+        Some((session, gaps))
+    }
+
+    /// An agent must not publish through a queue what the fleet's rules deny it. So such a message
+    /// stays only if this agent has it too.
+    fn verify_queue(
+        &self,
+        session: &mut Session,
+        may_publish: &dyn Fn(&str) -> bool,
+    ) -> BTreeSet<AgentId> {
+        let (mut gaps, mut batch) = (BTreeSet::new(), BTreeMap::new());
+        let mut find = |id: MessageId| {
+            if !batch.contains_key(&id) {
+                let messages = self.history.range(id.0, id.1).next()?.1.messages();
+                batch = messages.map(|(sequence, it)| ((id.0, sequence), it.message)).collect();
+            }
+            batch.get(&id).cloned()
+        };
+        session.queue.retain(|Held { message, id, .. }| {
+            let is_genuine = may_publish(&message.topic)
+                || topic::is_reserved(&message.topic)
+                || self.retained.get(&message.topic).is_some_and(|it| it.message == *message)
+                || id.and_then(&mut find).as_ref() == Some(message);
+            gaps.extend((!is_genuine).then(|| id.map_or(self.agent, |(run, _)| run.0)));
+            is_genuine && self.rules.may_subscribe(&message.topic)
+        });
+        gaps
+    }
+
+    /// Queues the messages that this agent has delivered, and the session's last agent had not.
+    fn replay_history(
+        &mut self,
+        session: &mut Session,
+        since_ms: i64,
+        gaps: &mut BTreeSet<AgentId>,
+    ) {
+        let mut batches = BTreeMap::new();
+        let is_subscribed = !session.filters.is_empty();
+        for &run in self.streams.keys().filter(|_| is_subscribed) {
+            let until = self.position(run);
+            let (start, previous_ms) = match session.ahead.get(&run) {
+                Some(next) => (*next, None),
+                None => self.history.start_since(run, since_ms, until),
+            };
+            if !session.ahead.contains_key(&run) {
+                session.on_stream_begun(run, start);
+            }
+            let (mut next, mut has_gap) = (start, previous_ms >= Some(since_ms));
+            for (arrival, batch) in self.history.range(run, start).take_while(|_| start < until) {
+                has_gap |= batch.first > std::mem::replace(&mut next, batch.end);
+                batches.insert(*arrival, (batch.clone(), start..until));
+            }
+            gaps.extend((has_gap || next < until).then_some(run.0));
+        }
+        if batches.is_empty() {
+            return;
+        }
+        let (index, mut matches) = (index_of(session), Vec::new());
+        for (batch, range) in batches.into_values() {
+            for (sequence, envelope) in batch.messages().filter(|it| range.contains(&it.0)) {
+                let topic = &envelope.message.topic;
+                index.find(topic, &mut matches);
+                if matches.is_empty() || !self.rules.may_subscribe(topic) || self.is_void(&envelope)
+                {
+                    continue;
+                }
+                let held = self.hold_once(&envelope, Some((batch.run, sequence)));
+                let queued = Queued::new(held, matches.iter().map(|it| it.1));
+                session.offer(queued, self.clock.wall_ms(), &mut self.stats, &mut self.problems);
+            }
+        }
+    }
+
+    /// The agents in whose streams this one has not reached these positions. A merge waits for
+    /// them: the earlier session lacks the messages up to there, and the later one skips them.
+    fn lags_behind(&mut self, positions: Positions) -> BTreeSet<AgentId> {
+        self.seal_batch();
+        let is_behind = |(run, next): &(RunId, u64)| {
+            self.extend_stream(*run, *next).is_some_and(|stream| stream.next < Some(*next))
+        };
+        positions.into_iter().filter(is_behind).map(|(run, _)| run.0).collect()
+    }
+
+    /// The next session to merge or to take back: its client and agent, and the stamp to ask with.
+    pub(crate) fn take_merge(&mut self) -> Option<(ClientKey, AgentId, Stamp)> {
+        let (client, (agent, connection)) = self.merges.pop_first()?;
+        Some((client, agent, connection.saturating_add(1)))
+    }
+
+    pub(crate) fn merge_or_take_back(
+        &mut self,
+        client: ClientKey,
+        answer: Answer<'_>,
+        accepts_gaps: bool,
+    ) -> Option<()> {
+        let connection = answer.copy.connection()?;
+        let own = self.sessions.get_mut(&client)?;
+        if !own.is_from_disk || connection < own.connection {
+            return self.merge_session(client, answer, accepts_gaps);
+        }
+        // Of two copies with one stamp, the other one is taken.
+        own.connection = own.connection.min(connection.saturating_sub(1));
+        self.import((client, connection.saturating_add(1)), answer, accepts_gaps).then_some(())
+    }
+
+    /// Adds a session that was out of reach to the one that its client has got in its place.
+    pub(crate) fn merge_session(
+        &mut self,
+        client: ClientKey,
+        answer: Answer<'_>,
+        accepts_gaps: bool,
+    ) -> Option<()> {
+        let (other, mut gaps) = self.load_copy(client, answer)?;
+        gaps.extend(self.lags_behind(self.sessions.get(&client)?.start_positions()));
+        (gaps.is_empty() || accepts_gaps).then_some(())?;
+        let Session { queue, filters, lineage, .. } = *other;
+        let session = self.sessions.get_mut(&client).filter(|it| !it.lineage.covers(lineage))?;
+        let (index, mut matches) = (index_of(session), Vec::new());
+        let subscribed_at = |run: RunId| match &session.subscribed_at {
+            Some(positions) => positions.get(&run).copied().unwrap_or(0),
+            None if lineage.parts().all(|it| session.lineage.created <= it) => 0,
+            None => u64::MAX,
+        };
+        session.queue.prepend(queue, |held| {
+            index.find(&held.message.topic, &mut matches);
+            let is_offered = held.id.is_some_and(|(run, sequence)| {
+                self.streams.get(&run).and_then(|it| it.next) <= Some(sequence)
+                    || !matches.is_empty() && sequence >= subscribed_at(run)
+            });
+            !is_offered && session.rights.may_receive(&held.message.topic)
+        });
+        session.lineage.absorb(lineage);
+        session.wake();
+        self.restore_subscriptions(client, filters);
+        self.review(client);
+        gaps.into_iter().for_each(|agent| self.report_gap(agent, None));
+        self.bound_queues();
+        Some(())
+    }
+
+    /// The persistent sessions that no other agent continues yet, the latest connection first.
+    pub(crate) fn sessions_to_hand_over(&self) -> Vec<(ClientKey, Stamp)> {
+        let mut sessions: Vec<_> = self.sessions.iter().collect();
+        sessions
+            .retain(|(client, it)| it.expiry > 0 && self.latest_copy(**client) == it.connection);
+        sessions.sort_by_key(|(_, it)| std::cmp::Reverse(it.closed_ms));
+        sessions.into_iter().map(|(client, it)| (*client, it.connection)).collect()
+    }
+}
+
+fn index_of(session: &Session) -> Index {
+    let mut index = Index::new();
+    session.filters.iter().for_each(|(filter, options)| index.insert(filter, 0, *options));
+    index
+}

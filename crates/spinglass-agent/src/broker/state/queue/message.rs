@@ -1,0 +1,122 @@
+//! A message that queues share, and its place in one of them.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use spinglass::rpc::Job;
+
+use crate::broker::state::account::{Account, Charge};
+use crate::broker::wire::{Envelope, MessageId};
+use crate::broker::{Delivery, Message, SubscribeOptions};
+
+/// Counts once in the broker's memory, however many queues have it.
+#[derive(Debug)]
+pub(crate) struct Held {
+    pub(crate) message: Arc<Message>,
+    /// `None` for a message that is in no stream, such as a retained one.
+    pub(crate) id: Option<MessageId>,
+    pub(crate) bytes: usize,
+    pub(super) wall_ms: u64,
+    /// Its number in the file of sessions; 0 until it is saved.
+    pub(super) saved_as: AtomicU64,
+    _charge: Charge,
+}
+
+impl Held {
+    pub(crate) fn new(envelope: &Envelope, id: Option<MessageId>, memory: &Account) -> Arc<Self> {
+        let (message, bytes) = (Arc::clone(&envelope.message), envelope.message.bytes());
+        Arc::new(Self {
+            message,
+            id,
+            bytes,
+            wall_ms: envelope.wall_ms,
+            saved_as: AtomicU64::new(0),
+            _charge: memory.charge(bytes + size_of::<Self>()),
+        })
+    }
+
+    fn expires_ms(&self) -> Option<u64> {
+        self.message.expires_ms(self.wall_ms)
+    }
+}
+
+/// The fields that most places lack. A broadcast to sleeping clients has millions of places.
+#[derive(Debug, Default)]
+struct Extra {
+    identifiers: Box<[u32]>,
+    /// The job of a shared subscription, which ends with the acknowledgement.
+    job: Option<Box<Job>>,
+}
+
+/// A message for one session.
+#[derive(Debug)]
+pub(crate) struct Queued {
+    pub(crate) held: Arc<Held>,
+    pub(crate) qos: u8,
+    pub(crate) retain: bool,
+    /// Whether the client has sent PUBREC, so that only the release may be repeated.
+    pub(super) is_received: bool,
+    extra: Option<Box<Extra>>,
+}
+
+impl Queued {
+    /// One copy for all matching subscriptions.
+    pub(crate) fn new(
+        held: Arc<Held>,
+        options: impl Iterator<Item = SubscribeOptions> + Clone,
+    ) -> Self {
+        let qos = options.clone().map(|it| it.qos).max().unwrap_or(0).min(held.message.qos);
+        let retain = held.message.retain && options.clone().any(|it| it.retain_as_published);
+        Self::with(held, qos, retain, options.filter_map(|it| it.identifier).collect())
+    }
+
+    pub(super) fn with(held: Arc<Held>, qos: u8, retain: bool, identifiers: Box<[u32]>) -> Self {
+        let extra = (!identifiers.is_empty()).then(|| Box::new(Extra { identifiers, job: None }));
+        Self { held, qos, retain, is_received: false, extra }
+    }
+
+    pub(crate) fn with_job(mut self, job: Job) -> Self {
+        self.extra.get_or_insert_default().job = Some(Box::new(job));
+        self
+    }
+
+    pub(crate) fn take_job(&mut self) -> Option<Box<Job>> {
+        self.extra.as_mut()?.job.take()
+    }
+
+    pub(super) fn identifiers(&self) -> Vec<u32> {
+        self.extra.as_ref().map(|it| it.identifiers.to_vec()).unwrap_or_default()
+    }
+
+    /// The memory of this place beyond its queue's buffer.
+    pub(super) fn extra_bytes(&self) -> usize {
+        self.extra.as_ref().map_or(0, |it| size_of::<Extra>() + size_of_val(&*it.identifiers))
+    }
+
+    pub(super) fn has_expired(&self, wall_ms: u64) -> bool {
+        self.held.expires_ms().is_some_and(|it| it < wall_ms)
+    }
+
+    pub(super) fn delivery(
+        &self,
+        packet_id: Option<u16>,
+        is_duplicate: bool,
+        wall_ms: u64,
+    ) -> Delivery {
+        let message = Arc::clone(&self.held.message);
+        let expiry =
+            self.held.expires_ms().zip(message.expiry).map(|(at, most)| {
+                at.saturating_sub(wall_ms).div_ceil(1000).min(most.into()) as u32
+            });
+        Delivery {
+            message,
+            packet_id,
+            qos: self.qos,
+            is_release: self.is_received,
+            is_duplicate,
+            retain: self.retain,
+            expiry,
+            identifiers: self.identifiers(),
+        }
+    }
+}

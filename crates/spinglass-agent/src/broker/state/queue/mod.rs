@@ -1,0 +1,402 @@
+//! A session's messages, until they are sent and acknowledged.
+
+mod message;
+mod saving;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use spinglass::rpc::Job;
+
+pub(super) use self::message::{Held, Queued};
+pub(super) use self::saving::Numbering;
+use super::account::{Account, Charge};
+use super::retained::Retained;
+use crate::broker::{Delivery, SubscribeOptions, topic};
+
+/// Bytes of one session's messages. An empty queue takes any message.
+pub(super) const QUEUE_BYTES_MAX: usize = 16 << 20;
+/// Unacknowledged messages and their bytes. A client may ask for fewer.
+const WINDOW_MAX: u16 = 1024;
+const WINDOW_BYTES_MAX: usize = 1 << 20;
+/// Open deliveries of QoS 2 for a client that states no limit. One of 3.1.1 cannot, and a mosquitto
+/// bridge acknowledges and drops all messages while it has 20.
+const UNSTATED_QOS_2_MAX: usize = 16;
+/// The work of one poll, in bytes. A message that is skipped counts as `STEP_BYTES`.
+const POLL_BYTES_MAX: usize = 128 << 10;
+const STEP_BYTES: usize = 32;
+/// The memory of a pending replay.
+const REPLAY_BYTES: usize = 128;
+/// A larger buffer shrinks when three quarters of it are unused.
+const IDLE_CAPACITY_MAX: usize = 32;
+
+/// The retained messages of a new subscription. They are read as the client takes them.
+#[derive(Debug)]
+struct Replay {
+    filter: Arc<str>,
+    options: SubscribeOptions,
+    /// Later changes follow as live messages.
+    revision: u64,
+    last: Option<Arc<str>>,
+}
+
+#[derive(Debug)]
+enum Waiting {
+    Message(Queued),
+    Replay(Box<Replay>),
+}
+
+impl Waiting {
+    /// Its size within the queue's limit, and its own memory beyond the queue's buffer.
+    fn sizes(&self) -> (usize, usize) {
+        match self {
+            Self::Message(queued) => (queued.held.bytes, queued.extra_bytes()),
+            Self::Replay(it) => (REPLAY_BYTES + it.filter.len(), REPLAY_BYTES + it.filter.len()),
+        }
+    }
+}
+
+/// The state that a queue reads when it is polled.
+pub(super) struct Source<'a> {
+    pub(super) retained: &'a Retained,
+    pub(super) may_receive: &'a dyn Fn(&str) -> bool,
+    pub(super) wall_ms: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Queue {
+    waiting: VecDeque<Waiting>,
+    waiting_bytes: usize,
+    extra_bytes: usize,
+    /// In the order of their packet ids. The first `sent` have left on this connection.
+    unacked: VecDeque<(u16, Queued)>,
+    unacked_bytes: usize,
+    /// The message that filled the last poll. A stalled connection keeps it in memory.
+    pub(super) writing: Option<Arc<Held>>,
+    sent: usize,
+    window: usize,
+    /// The unacknowledged messages of QoS 2, and their limit.
+    open_qos_2: usize,
+    qos_2_max: usize,
+    last_id: u16,
+    /// A sparse bitmap of the client's own packet ids that wait for their release.
+    unreleased: BTreeMap<u16, u64>,
+    /// The entries of `waiting` that the file has: `saved` ones behind the first `unsaved_front`.
+    unsaved_front: usize,
+    saved: usize,
+    pub(super) is_changed: bool,
+    memory: Charge,
+    pub(super) user_bytes: Charge,
+}
+
+impl Queue {
+    pub(super) fn new(memory: &Account, user_bytes: &Account) -> Self {
+        Self {
+            waiting: VecDeque::new(),
+            waiting_bytes: 0,
+            extra_bytes: 0,
+            unacked: VecDeque::new(),
+            unacked_bytes: 0,
+            writing: None,
+            sent: 0,
+            window: 0,
+            open_qos_2: 0,
+            qos_2_max: 0,
+            last_id: 0,
+            unreleased: BTreeMap::new(),
+            unsaved_front: 0,
+            saved: 0,
+            is_changed: true,
+            memory: memory.charge(0),
+            user_bytes: user_bytes.charge(0),
+        }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.waiting.len() + self.unacked.len()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.waiting_bytes + self.unacked_bytes + self.writing.as_ref().map_or(0, |it| it.bytes)
+    }
+
+    /// The memory of this queue's messages with their places in all queues, and this queue's equal
+    /// part of that memory.
+    pub(super) fn footprint(&mut self) -> (usize, usize) {
+        let sizes = |held: &Arc<Held>| {
+            let whole = held.bytes + size_of::<Waiting>() * Arc::strong_count(held);
+            (whole, whole / Arc::strong_count(held))
+        };
+        let (own, writing) = (self.extra_bytes, self.writing.as_ref().map(sizes));
+        let all = self.messages().map(|it| sizes(&it.held)).chain(writing);
+        all.fold((own, own), |sum, it| (sum.0.saturating_add(it.0), sum.1 + it.1))
+    }
+
+    fn messages(&mut self) -> impl Iterator<Item = &mut Queued> {
+        let waiting = self.waiting.iter_mut().filter_map(|it| match it {
+            Waiting::Message(queued) => Some(queued),
+            Waiting::Replay(_) => None,
+        });
+        self.unacked.iter_mut().map(|it| &mut it.1).chain(waiting)
+    }
+
+    /// Updates the charges after a change. The small buffers of an empty queue do not count.
+    fn settle(&mut self) {
+        let buffers = trim(&mut self.waiting) + trim(&mut self.unacked);
+        self.memory.set(if self.len() == 0 { 0 } else { buffers + self.extra_bytes });
+        self.user_bytes.set(self.waiting_bytes + self.unacked_bytes);
+    }
+
+    fn count(&mut self, entry: &Waiting) {
+        let (bytes, extra) = entry.sizes();
+        self.waiting_bytes += bytes;
+        self.extra_bytes += extra;
+        self.is_changed = true;
+    }
+
+    fn push_back(&mut self, entry: Waiting) {
+        self.count(&entry);
+        self.waiting.push_back(entry);
+    }
+
+    fn push_front(&mut self, entry: Waiting) {
+        self.count(&entry);
+        self.unsaved_front += 1;
+        self.waiting.push_front(entry);
+    }
+
+    fn pop_front(&mut self) -> Option<Waiting> {
+        let entry = self.waiting.pop_front()?;
+        let (bytes, extra) = entry.sizes();
+        self.waiting_bytes -= bytes;
+        self.extra_bytes -= extra;
+        self.is_changed = true;
+        match self.unsaved_front {
+            0 => self.saved = self.saved.saturating_sub(1),
+            _ => self.unsaved_front -= 1,
+        }
+        Some(entry)
+    }
+
+    /// Starts a connection, which gets the unacknowledged messages again.
+    pub(super) fn rewind(&mut self, window: Option<u16>) {
+        self.qos_2_max = window.map_or(UNSTATED_QOS_2_MAX, |_| usize::MAX);
+        (self.sent, self.window) = (0, window.unwrap_or(WINDOW_MAX).clamp(1, WINDOW_MAX).into());
+    }
+
+    pub(super) fn has_room(&mut self, bytes: usize, wall_ms: u64) -> bool {
+        while matches!(self.waiting.front(), Some(Waiting::Message(it)) if it.has_expired(wall_ms))
+        {
+            self.pop_front();
+            self.settle();
+        }
+        self.bytes() == 0 || self.bytes() + bytes <= QUEUE_BYTES_MAX
+    }
+
+    pub(super) fn push(&mut self, queued: Queued) {
+        self.push_back(Waiting::Message(queued));
+        self.settle();
+    }
+
+    /// Puts the chosen messages of an older queue before the waiting ones.
+    pub(super) fn prepend(&mut self, older: Self, mut is_chosen: impl FnMut(&Held) -> bool) {
+        let unacked = older.unacked.into_iter().map(|it| Waiting::Message(it.1));
+        for entry in unacked.chain(older.waiting).rev() {
+            if matches!(&entry, Waiting::Message(it) if !it.is_received && is_chosen(&it.held)) {
+                self.push_front(entry);
+            }
+        }
+        self.settle();
+    }
+
+    /// Drops the messages that are not allowed. Returns their number.
+    pub(super) fn retain(&mut self, mut is_allowed: impl FnMut(&Held) -> bool) -> usize {
+        let before = self.len();
+        let mut keeps = |queued: &mut Queued| {
+            let keeps = is_allowed(&queued.held);
+            if !keeps {
+                queued.take_job().into_iter().for_each(|job| job.abandon());
+            }
+            keeps
+        };
+        for _ in 0..self.waiting.len() {
+            let Some(mut entry) = self.pop_front() else { break };
+            if let Waiting::Message(queued) = &mut entry
+                && !keeps(queued)
+            {
+                continue;
+            }
+            self.push_back(entry);
+        }
+        let mut denied = Vec::new();
+        for (id, queued) in &mut self.unacked {
+            match (keeps(queued), queued.qos) {
+                (true, _) => (),
+                // The client may have it, and then needs a release to free the packet id.
+                (false, 2) => (queued.is_received, self.is_changed) = (true, true),
+                (false, _) => denied.push(*id),
+            }
+        }
+        denied.into_iter().for_each(|id| drop(self.acknowledge(id)));
+        self.settle();
+        before - self.len()
+    }
+
+    /// A client that resubscribes as it returns to a full queue must not be refused.
+    pub(super) fn has_room_for_replay(&self) -> bool {
+        self.bytes() < 3 * QUEUE_BYTES_MAX
+    }
+
+    pub(super) fn push_replay(
+        &mut self,
+        filter: Arc<str>,
+        options: SubscribeOptions,
+        revision: u64,
+    ) {
+        self.push_back(Waiting::Replay(Box::new(Replay { filter, options, revision, last: None })));
+        self.settle();
+    }
+
+    /// Handles PUBREC. Returns whether the packet id is in use.
+    pub(super) fn mark_received(&mut self, id: u16) -> bool {
+        self.is_changed = true;
+        let found = self.unacked.iter_mut().find(|it| it.0 == id && it.1.qos == 2);
+        found.map(|(_, queued)| queued.is_received = true).is_some()
+    }
+
+    pub(super) fn acknowledge(&mut self, id: u16) -> Option<Queued> {
+        let at = self.unacked.iter().position(|it| it.0 == id)?;
+        let (_, queued) = self.unacked.remove(at)?;
+        self.sent -= usize::from(at < self.sent);
+        self.open_qos_2 -= usize::from(queued.qos == 2);
+        self.unacked_bytes -= queued.held.bytes;
+        self.is_changed = true;
+        self.settle();
+        Some(queued)
+    }
+
+    /// Whether the client has published with this packet id, and has not released it.
+    pub(super) fn is_unreleased(&self, id: u16) -> bool {
+        self.unreleased.get(&(id / 64)).is_some_and(|bits| bits >> (id % 64) & 1 > 0)
+    }
+
+    pub(super) fn set_unreleased(&mut self, id: u16, is_unreleased: bool) {
+        let bits = self.unreleased.entry(id / 64).or_default();
+        *bits = *bits & !(1 << (id % 64)) | u64::from(is_unreleased) << (id % 64);
+        if *bits == 0 {
+            self.unreleased.remove(&(id / 64));
+        }
+        self.is_changed = true;
+    }
+
+    /// Appends what may be sent now. Returns whether it has stopped only to bound its work.
+    pub(super) fn poll(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> bool {
+        let mut work = 0;
+        while work < POLL_BYTES_MAX
+            && let Some(bytes) = self.step(source, out)
+        {
+            work += STEP_BYTES + bytes;
+        }
+        self.settle();
+        self.writing.take_if(|_| work < POLL_BYTES_MAX);
+        work >= POLL_BYTES_MAX
+    }
+
+    /// Handles the next entry, unless it has to wait. Returns the bytes to send for it.
+    fn step(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> Option<usize> {
+        if let Some((id, queued)) = self.unacked.get(self.sent) {
+            (self.sent < self.window).then_some(())?;
+            out.push(queued.delivery(Some(*id), true, source.wall_ms));
+            self.sent += 1;
+            return Some(queued.held.bytes);
+        }
+        let id = match self.waiting.front()? {
+            Waiting::Message(queued) if queued.qos > 0 => Some(self.next_id()?),
+            _ => None,
+        };
+        let mut queued = match self.pop_front()? {
+            Waiting::Message(queued) if queued.has_expired(source.wall_ms) => return Some(0),
+            Waiting::Message(queued) => queued,
+            Waiting::Replay(replay) => {
+                self.advance(replay, source);
+                return Some(0);
+            }
+        };
+        let bytes = queued.held.bytes;
+        out.push(queued.delivery(id, false, source.wall_ms));
+        if queued.qos == 2 {
+            // Once it is sent, no other member of its shared subscription may get it.
+            drop(queued.take_job());
+            self.open_qos_2 += 1;
+        }
+        if let Some(id) = id {
+            (self.last_id, self.sent) = (id, self.sent + 1);
+            self.unacked_bytes += bytes;
+            self.unacked.push_back((id, queued));
+        } else {
+            self.writing = Some(queued.held);
+        }
+        Some(bytes)
+    }
+
+    /// A free packet id, if the window has room. Ids are used in a circle, so the first one to be
+    /// met again is the oldest.
+    fn next_id(&mut self) -> Option<u16> {
+        if self.sent >= self.window
+            || self.open_qos_2 >= self.qos_2_max
+            || self.unacked_bytes >= WINDOW_BYTES_MAX
+        {
+            return None;
+        }
+        loop {
+            let id = self.last_id.wrapping_add(1).max(1);
+            if self.unacked.front().is_none_or(|oldest| oldest.0 != id) {
+                return Some(id);
+            }
+            self.unacked.rotate_left(1);
+            self.last_id = id;
+        }
+    }
+
+    /// Reads one topic of a replay, and puts its message in front of the rest.
+    fn advance(&mut self, mut replay: Box<Replay>, source: &Source<'_>) {
+        let prefix = topic::literal_prefix(&replay.filter);
+        let start = replay.last.as_deref().map_or(Bound::Included(prefix), Bound::Excluded);
+        let is_done = prefix.len() == replay.filter.len() && replay.last.is_some();
+        let next = source.retained.range(start).next();
+        let Some(entry) =
+            next.filter(|it| !is_done && it.envelope.message.topic.starts_with(prefix))
+        else {
+            return;
+        };
+        let (topic, options) = (&entry.envelope.message.topic, replay.options);
+        let is_wanted = entry.is_live()
+            && entry.revision <= replay.revision
+            && topic::covers(&replay.filter, topic)
+            && (source.may_receive)(topic);
+        replay.last = Some(Arc::clone(topic));
+        self.push_front(Waiting::Replay(replay));
+        if is_wanted {
+            let hold = || Held::new(&entry.envelope, None, self.memory.account());
+            let held = entry.held.borrow().upgrade().unwrap_or_else(hold);
+            entry.held.replace(Arc::downgrade(&held));
+            let mut queued = Queued::new(held, [options].into_iter());
+            queued.retain = true;
+            self.push_front(Waiting::Message(queued));
+        }
+    }
+
+    /// Takes the unfinished jobs of shared subscriptions. Their messages stay in the queue.
+    pub(super) fn take_jobs(&mut self) -> impl Iterator<Item = Job> {
+        self.messages().filter_map(Queued::take_job).map(|job| *job)
+    }
+}
+
+/// Shrinks a buffer that is mostly unused. Returns its memory.
+fn trim<T>(buffer: &mut VecDeque<T>) -> usize {
+    if buffer.capacity() > IDLE_CAPACITY_MAX.max(4 * buffer.len()) {
+        buffer.shrink_to(IDLE_CAPACITY_MAX.max(2 * buffer.len()));
+    }
+    buffer.capacity() * size_of::<T>()
+}

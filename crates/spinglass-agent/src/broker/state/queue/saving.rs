@@ -1,0 +1,126 @@
+//! Converts a queue to records and back.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
+use spinglass::gateway::Reader;
+
+use super::{Held, Queue, Queued, Replay, WINDOW_MAX, Waiting};
+use crate::broker::codec::Codec as _;
+use crate::broker::records::{Entry, QueueChange, SessionRecord};
+use crate::broker::wire::{ClientKey, Envelope, Version};
+
+/// Numbers the messages of a list of records.
+pub(crate) enum Numbering<'a> {
+    /// A file has each message once for all queues. These are the numbers that it has.
+    File(&'a mut Range<u64>),
+    /// The copy of a single session.
+    Copy,
+}
+
+impl Numbering<'_> {
+    /// Refers to a message, and first appends its record if that is missing.
+    fn entry(&mut self, queued: &Queued, records: &mut Vec<SessionRecord>) -> Entry {
+        let Held { message, id, wall_ms, saved_as, .. } = &*queued.held;
+        let mut number = saved_as.load(Ordering::Relaxed);
+        if !matches!(self, Self::File(saved) if saved.contains(&number)) {
+            number = records.len() as u64;
+            if let Self::File(saved) = self {
+                (number, saved.end) = (saved.end, saved.end + 1);
+                saved_as.store(number, Ordering::Relaxed);
+            }
+            let (message, wall_ms, version) = (Arc::clone(message), *wall_ms, Version::default());
+            records.push(SessionRecord::Message(
+                number,
+                *id,
+                Envelope { message, wall_ms, version },
+            ));
+        }
+        let Queued { qos, retain, is_received, .. } = *queued;
+        Entry::Message { number, qos, retain, is_received, identifiers: queued.identifiers() }
+    }
+}
+
+impl Queue {
+    /// Makes the next save write the whole queue.
+    pub(crate) const fn mark_unsaved(&mut self) {
+        (self.unsaved_front, self.saved, self.is_changed) = (0, 0, true);
+    }
+
+    /// Appends the changes since the last save for a file, or else the whole queue.
+    pub(crate) fn write(
+        &mut self,
+        client: ClientKey,
+        mut numbering: Numbering<'_>,
+        records: &mut Vec<SessionRecord>,
+    ) {
+        let (mut front, mut kept) = (0, 0);
+        if matches!(numbering, Numbering::File(_)) {
+            (front, kept) = (self.unsaved_front, self.saved);
+            (self.unsaved_front, self.saved, self.is_changed) = (0, self.waiting.len(), false);
+        }
+        let unacked = self.unacked.iter().map(|(id, it)| (*id, numbering.entry(it, records)));
+        let unacked = unacked.collect();
+        let [front, back] = [0..front, front + kept..self.waiting.len()].map(|range| {
+            let mut out = Vec::new();
+            for waiting in self.waiting.range(range) {
+                let entry = match waiting {
+                    Waiting::Message(queued) => numbering.entry(queued, records),
+                    Waiting::Replay(it) => Entry::Replay {
+                        filter: Arc::clone(&it.filter),
+                        options: it.options,
+                        last: it.last.clone(),
+                    },
+                };
+                entry.encode(&mut out);
+            }
+            Bytes::from(out)
+        });
+        let (last_id, unreleased) = (self.last_id, self.unreleased.clone());
+        let change = QueueChange { client, front, kept, back, unacked, last_id, unreleased };
+        records.push(SessionRecord::Queue(Box::new(change)));
+    }
+
+    /// Applies a record. Entries without a message, as in a damaged file, are left out.
+    pub(crate) fn apply(
+        &mut self,
+        change: QueueChange,
+        messages: &BTreeMap<u64, Arc<Held>>,
+        revision: u64,
+    ) {
+        let resolve = |entry| match entry {
+            Entry::Message { number, qos, retain, is_received, identifiers } => {
+                let held = Arc::clone(messages.get(&number)?);
+                let mut queued = Queued::with(held, qos, retain, identifiers.into());
+                queued.is_received = is_received && qos == 2;
+                Some(Waiting::Message(queued))
+            }
+            Entry::Replay { filter, options, last } => {
+                Some(Waiting::Replay(Box::new(Replay { filter, options, revision, last })))
+            }
+        };
+        let [front, back] = [change.front, change.back].map(|bytes| {
+            let mut reader = Reader::new(&bytes);
+            let entries = std::iter::from_fn(|| Entry::read(&mut reader).ok());
+            entries.filter_map(resolve).collect::<Vec<_>>()
+        });
+        while self.waiting.len() > change.kept {
+            self.pop_front();
+        }
+        front.into_iter().rev().for_each(|entry| self.push_front(entry));
+        back.into_iter().for_each(|entry| self.push_back(entry));
+        let unacked = change.unacked.into_iter().filter_map(|(id, entry)| match resolve(entry)? {
+            Waiting::Message(queued) if id > 0 && queued.qos > 0 => Some((id, queued)),
+            _ => None,
+        });
+        self.unacked = unacked.take(WINDOW_MAX.into()).collect();
+        self.open_qos_2 = self.unacked.iter().filter(|it| it.1.qos == 2).count();
+        self.unacked_bytes = self.unacked.iter().map(|it| it.1.held.bytes).sum();
+        (self.last_id, self.unreleased) = (change.last_id, change.unreleased);
+        self.mark_unsaved();
+        self.settle();
+    }
+}

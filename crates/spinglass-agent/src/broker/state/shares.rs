@@ -1,0 +1,105 @@
+//! Shared subscriptions. Each member is a worker of a queue group.
+
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use spinglass::rpc::Worker;
+
+use super::State;
+use super::account::Account;
+use super::queue::{Held, Queued};
+use super::sessions::Session;
+use crate::broker::wire::ClientKey;
+use crate::broker::{Refusal, SubscribeOptions, native, topic};
+
+const MEMBERS_MAX: usize = 256;
+
+/// A session's membership in a shared subscription.
+#[derive(Debug)]
+pub(super) struct Share {
+    pub(super) filter: Arc<str>,
+    pub(super) options: SubscribeOptions,
+    /// `None` after a restart or a move, until the host has started it.
+    pub(super) worker: Option<Worker>,
+}
+
+impl Session {
+    /// Moves the jobs of its shared subscriptions to its queue. Returns whether there were any.
+    pub(super) fn poll_shares(&mut self, waker: &Waker, memory: &Account, wall_ms: u64) -> bool {
+        let mut has_jobs = false;
+        for Share { filter, options, worker } in &mut self.shares {
+            while let Some(worker) = worker
+                && self.queue.has_room(0, wall_ms)
+                && let Poll::Ready(Some(job)) =
+                    worker.poll_next_unpin(&mut Context::from_waker(waker))
+            {
+                has_jobs = true;
+                // The worker's pattern may be wider than the filter.
+                let is_match = topic::covers(topic::split_share(filter).1, &job.topic);
+                if let Some(envelope) = native::of_job(&job, wall_ms).filter(|_| is_match) {
+                    let held = Held::new(&envelope, None, memory);
+                    self.queue.push(Queued::new(held, [*options].into_iter()).with_job(job));
+                }
+            }
+        }
+        has_jobs
+    }
+}
+
+impl State {
+    pub(super) fn check_room_for_share(&self, filter: &str) -> Result<(), Refusal> {
+        match self.shares.get(filter) {
+            Some(MEMBERS_MAX..) => Err(Refusal::Quota("members of a shared subscription (256)")),
+            None if self.shares.len() >= self.limits.shared_subscriptions => {
+                Err(Refusal::Quota("shared subscriptions (--mqtt-max-shared)"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The filters of a session's shared subscriptions that need a worker.
+    pub(crate) fn unstarted_shares(&self, client: ClientKey) -> Vec<Arc<str>> {
+        let shares = self.sessions.get(&client).into_iter().flat_map(|it| &it.shares);
+        shares.filter(|it| it.worker.is_none()).map(|it| Arc::clone(&it.filter)).collect()
+    }
+
+    pub(crate) fn start_share(&mut self, client: ClientKey, filter: &str, worker: Worker) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        if let Some(share) = session.shares.iter_mut().find(|it| *it.filter == *filter) {
+            share.worker.get_or_insert(worker);
+            session.wake();
+        }
+    }
+
+    /// The disconnected members whose jobs no other member has taken in this time.
+    pub(crate) fn absent_members(&self, wait_min: Duration) -> Vec<ClientKey> {
+        let is_absent = |it: &Session| {
+            let mut workers = it.shares.iter().flat_map(|share| &share.worker);
+            it.link.is_none() && workers.any(|worker| worker.longest_wait() >= wait_min)
+        };
+        self.sessions.iter().filter(|(_, it)| is_absent(it)).map(|(client, _)| *client).collect()
+    }
+
+    /// Finishes a member's jobs, so that their messages are saved and moved with its session, and
+    /// no longer depend on their publishers' agents. Returns whether new ones have arrived.
+    pub(crate) fn absorb_shared_messages(&mut self, client: ClientKey) -> bool {
+        let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied) else {
+            return false;
+        };
+        let has_jobs = session.poll_shares(Waker::noop(), &self.account, self.clock.wall_ms());
+        session.queue.take_jobs().for_each(drop);
+        // A client that has connected meanwhile has to register its waker again.
+        session.wake();
+        has_jobs
+    }
+
+    /// Ends all workers. The jobs that they have not taken return to their senders.
+    pub(crate) fn stop_shares(&mut self) {
+        for session in self.sessions.values_mut() {
+            session.shares.iter_mut().for_each(|share| share.worker = None);
+            session.queue.take_jobs().for_each(drop);
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! Persistent clients that move between agents, and the history that agents keep for each other.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::world::World;
+use crate::broker::state::tests::{drain, message, persistent, poll, subscribe, subscriber};
+use crate::broker::state::{Answer, Link};
+use crate::broker::wire::client_key;
+use crate::broker::{Connect, Message};
+
+impl World {
+    /// One attempt to connect without a clean start, as the host makes it.
+    fn try_resume(&mut self, at: usize, id: &str) -> Option<Arc<Link>> {
+        let (client, process) = (client_key(None, id), self.machines[at].process.as_mut()?);
+        (process.state.ticks > 20).then_some(())?;
+        if let Some((agents, stamp)) = process.state.begin_search(client) {
+            let answers = agents.into_iter().filter_map(|it| self.copy(at, it, (client, stamp)));
+            let answers = answers.collect();
+            self.process(at).state.finish_search((client, stamp), answers, false).then_some(())?;
+        }
+        self.process(at).state.connect(persistent(id)).ok()
+    }
+
+    fn resume(&mut self, at: usize, id: &str) -> Arc<Link> {
+        let attempt = |_| {
+            self.run(100);
+            self.try_resume(at, id)
+        };
+        (0..200).find_map(attempt).expect("the session arrives")
+    }
+
+    /// Stops an agent cleanly. Another one takes its sessions.
+    fn stop(&mut self, at: usize) {
+        self.process(at).state.stop();
+        for attempt in 0..50 {
+            let agents = self.process(at).state.successors();
+            let Some(&to) = agents.get(attempt % agents.len().max(1)) else { break };
+            for (client, connection) in self.process(at).state.sessions_to_hand_over() {
+                let answer = self.copy(to as usize, at as u64, (client, connection + 1));
+                if let Some((answer, it)) = answer.zip(self.machines[to as usize].process.as_mut())
+                {
+                    it.state.import((client, connection + 1), answer, false);
+                }
+            }
+            self.run(100);
+        }
+        self.run(100);
+        self.machines[at].process = None;
+    }
+}
+
+/// A subscriber with QoS 2, which stops at random points of the protocol.
+#[derive(Default)]
+struct Device {
+    link: Option<(usize, Arc<Link>)>,
+    unreleased: BTreeSet<u16>,
+    received: Vec<u32>,
+}
+
+impl Device {
+    fn receive(&mut self, world: &mut World, may_break: bool) -> Option<()> {
+        let (at, link) = self.link.take()?;
+        let state = &mut world.machines[at].process.as_mut()?.state;
+        let mut survives = || (!may_break || world.rng.below(20) > 0).then_some(());
+        for delivery in poll(state, &link) {
+            let id = delivery.packet_id.unwrap();
+            survives()?;
+            if !delivery.is_release && self.unreleased.insert(id) {
+                self.received
+                    .push(str::from_utf8(&delivery.message.payload).unwrap().parse().unwrap());
+            }
+            survives()?;
+            assert_eq!(state.mark_received(&link, id), Ok(true));
+            survives()?;
+            self.unreleased.remove(&id);
+            survives()?;
+            state.acknowledge(&link, id);
+        }
+        self.link = Some((at, link));
+        Some(())
+    }
+
+    fn connect(&mut self, world: &mut World, at: usize, link: Arc<Link>) {
+        if !link.session_present {
+            self.unreleased.clear();
+            subscribe(&mut world.process(at).state, &link, "t").unwrap();
+        }
+        self.link = Some((at, link));
+    }
+}
+
+/// With outages, a client may get a new session or an old copy. Messages are then late or repeated.
+fn roam(seed: u64, has_outages: bool) {
+    let mut world = World::new(seed, 2 + (seed % 3) as usize);
+    let (mut device, mut origins) = (Device::default(), Vec::new());
+    let link = world.resume(0, "device");
+    device.connect(&mut world, 0, link);
+    world.run(3_000);
+    for _ in 0..150 {
+        let at = world.rng.index(world.machines.len());
+        let are_all_up = world
+            .machines
+            .iter()
+            .all(|it| it.process.as_ref().is_some_and(|it| it.state.ticks > 30));
+        match world.rng.below(100) {
+            _ if world.machines[at].process.is_none() => world.start(at),
+            0..40 => {
+                world.publish(at, Message { qos: 2, ..message("t", &origins.len().to_string()) });
+                origins.push(at);
+            }
+            40..60 => {
+                let Some(link) = world.try_resume(at, "device") else { continue };
+                assert!(link.session_present || has_outages, "the session is lost");
+                device.connect(&mut world, at, link);
+            }
+            60..85 => _ = device.receive(&mut world, !has_outages),
+            85..90 if are_all_up => world.stop(at),
+            90..93 if has_outages => {
+                world.run(100);
+                world.machines[at].process = None;
+                device.link.take_if(|it| it.0 == at);
+            }
+            93..100 if has_outages => world.machines[at].side = world.rng.below(2),
+            _ => (),
+        }
+        let ms = [0, 0, 0, 100, 500, 3_000][world.rng.index(6)];
+        world.run(ms);
+    }
+    world.heal();
+    let link = world.resume(0, "device");
+    device.connect(&mut world, 0, link);
+    (0..100).for_each(|_| _ = device.receive(&mut world, false));
+    let missing: Vec<_> =
+        (0..origins.len() as u32).filter(|it| !device.received.contains(it)).collect();
+    assert!(missing.is_empty(), "{missing:?} are missing");
+    let mut last = BTreeMap::new();
+    for number in device.received.into_iter().filter(|_| !has_outages) {
+        assert!(
+            last.insert(origins[number as usize], number) < Some(number),
+            "{number} is out of order"
+        );
+    }
+    world.run(10_000);
+    let has_copy = |at: &usize| {
+        world.machines[*at]
+            .process
+            .as_ref()
+            .unwrap()
+            .state
+            .sessions
+            .contains_key(&client_key(None, "device"))
+    };
+    assert!((0..world.machines.len()).filter(has_copy).eq([0]), "old copies stay");
+}
+
+fn assert_all_roam(has_outages: bool) {
+    let fails = |seed: &u64| std::panic::catch_unwind(|| roam(*seed, has_outages)).is_err();
+    let failed: Vec<_> =
+        spinglass_testbed::seeds(0..20).chain([73, 161, 359, 811]).filter(fails).take(3).collect();
+    assert!(failed.is_empty(), "seeds {failed:?} failed");
+}
+
+#[test]
+fn a_roaming_client_gets_each_message_once_and_in_order_during_restarts() {
+    assert_all_roam(false);
+}
+
+#[test]
+fn a_roaming_client_gets_each_message_after_crashes_and_partitions() {
+    assert_all_roam(true);
+}
+
+#[test]
+fn agents_that_start_apart_get_the_history_or_a_gap_notice() {
+    for (history_bytes, restarts) in
+        [(1 << 20, false), (1 << 20, true), (2_000, false), (2_000, true)]
+    {
+        let mut world = World::with_history(1, 2, history_bytes);
+        world.machines[1].side = 1;
+        (0..2).for_each(|at| world.start(at));
+        let notices = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
+        for number in 0..20 {
+            world.run(1_000);
+            if restarts && number == 10 {
+                world.start(0);
+            }
+            world.publish(0, message("t", &format!("{number:02}")));
+        }
+        world.run(10_000);
+        world.heal();
+        let has_notice = !drain(&mut world.process(1).state, &notices).is_empty();
+        let received = world.payloads(1);
+        assert!(received.is_sorted() && received.last() == Some(&"19"), "{received:?}");
+        assert_eq!(
+            (received.len() < 20, has_notice),
+            (history_bytes == 2_000, history_bytes == 2_000)
+        );
+    }
+}
+
+#[test]
+fn the_messages_of_a_dead_agent_come_from_another_one() {
+    let mut world = World::new(1, 3);
+    world.machines[2].side = 1;
+    world.publish(0, message("t", "last"));
+    world.run(5_000);
+    (world.machines[0].process, world.machines[2].side) = (None, 0);
+    world.run(15_000);
+    assert_eq!(world.payloads(2), ["last"]);
+}
+
+#[test]
+fn a_clean_start_also_ends_the_copy_of_an_agent_that_is_down() {
+    let mut world = World::new(1, 2);
+    world.resume(0, "device");
+    world.run(3_000);
+    world.machines[0].process = None;
+    let state = &mut world.process(1).state;
+    let login = Connect { clean_start: true, session_expiry: 0, ..persistent("device") };
+    let link = state.connect(login).unwrap();
+    state.disconnect(&link, 0);
+    world.run(60_000);
+    world.heal();
+    assert!(!world.resume(0, "device").session_present);
+}
+
+#[test]
+fn a_session_brings_no_message_that_its_agent_may_not_publish_and_nobody_else_has() {
+    let mut world = World::new(1, 2);
+    let link = world.resume(0, "device");
+    subscribe(&mut world.process(0).state, &link, "t").unwrap();
+    world.publish(1, message("t", "genuine"));
+    world.process(0).state.receive_native(message("t", "forged"));
+    world.run(3_000);
+    let session = (link.client, world.process(1).state.next_connection(link.client));
+    let copy = world.copy(1, 0, session).unwrap().copy;
+    let state = &mut world.process(1).state;
+    state.import(session, Answer { copy, may_publish: &|_| false }, true);
+    let link = state.connect(persistent("device")).unwrap();
+    assert_eq!(drain(state, &link), [("t".into(), "genuine".into())]);
+}

@@ -1,0 +1,237 @@
+//! Delivers the messages of each run of another agent once, and in order.
+//!
+//! Invariant: every message before a stream's position has been offered to all sessions here, or
+//! has been reported as a gap. So the positions say exactly what a session still has to get, after
+//! a restart or at another agent.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+
+use super::State;
+use super::account::Charge;
+use super::catch_up::Attempts;
+use super::history::Batch;
+use super::publish::Origin;
+use crate::broker::Message;
+use crate::broker::alarms::Problem;
+use crate::broker::calls::Position;
+use crate::broker::wire::{AgentId, Envelope, Header, RunId};
+
+/// The memory of batches that wait for earlier ones. Further ones are fetched in their turn.
+const PENDING_BYTES_MAX: usize = 32 << 20;
+/// The stream of an unreachable run is remembered for as long as a session lasts.
+const IDLE_MAX_MS: u64 = 7 * 24 * 3_600_000;
+const IDLE_STREAMS_MAX: usize = 1024;
+pub(super) const STREAMS_MAX: usize = 16_384;
+/// The topic on which this agent reports lost messages to its own clients.
+const GAPS_TOPIC: &str = "$SYS/broker/gaps";
+
+/// A batch that has not been delivered in full.
+#[derive(Debug)]
+pub(super) struct Pending {
+    pub(super) batch: Batch,
+    /// Its last messages, with `None` for those that the fleet's rules deny.
+    pub(super) messages: VecDeque<Option<Envelope>>,
+    is_begun: bool,
+    _charge: Charge,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Stream {
+    /// The position. `None` until it is known where this agent has to begin.
+    pub(super) next: Option<u64>,
+    /// The latest beginning that sessions from other agents allow.
+    pub(super) owed_from: Option<u64>,
+    /// The number of messages that are known to exist.
+    pub(super) end: u64,
+    /// When the message before the position was published.
+    pub(super) published_ms: i64,
+    pub(super) pending: BTreeMap<u64, Pending>,
+    pub(super) attempts: Attempts,
+}
+
+impl Stream {
+    pub(super) fn advance(&mut self, next: u64, published_ms: i64) {
+        (self.next, self.end, self.published_ms) = (Some(next), self.end.max(next), published_ms);
+    }
+
+    pub(super) fn is_behind(&self) -> bool {
+        self.next.unwrap_or(0) < self.end
+    }
+
+    pub(super) fn first_pending(&self) -> Option<u64> {
+        self.pending.keys().next().copied()
+    }
+}
+
+impl State {
+    /// Notes that a stream has at least `end` messages. `None` if it cannot be followed.
+    pub(super) fn extend_stream(&mut self, run: RunId, end: u64) -> Option<&mut Stream> {
+        let has_room = self.streams.len() < STREAMS_MAX || self.streams.contains_key(&run);
+        (has_room && run != (self.agent, self.run)).then_some(())?;
+        let new = || Stream { published_ms: self.clock.before(0), ..Stream::default() };
+        let stream = self.streams.entry(run).or_insert_with(new);
+        if !stream.is_behind() {
+            stream.attempts.await_multicast(self.ticks);
+        }
+        stream.end = stream.end.max(end);
+        Some(stream)
+    }
+
+    /// Takes a batch from the multicast. [`Self::deliver_next`] then delivers its messages.
+    pub(crate) fn receive_batch(
+        &mut self,
+        agent: AgentId,
+        bytes: &[u8],
+        may_publish: &dyn Fn(&str) -> bool,
+    ) -> Option<()> {
+        // A copy, so that the history does not hold on to the node's buffers.
+        let pending = self.parse_batch(agent, Bytes::copy_from_slice(bytes), 0, may_publish)?;
+        let Batch { run, first, end, .. } = pending.batch;
+        self.hear(agent, run.1, Header::parse(bytes).ok()?.0.stamp);
+        // After a restart, a fetch must show first where the earlier runs have ended.
+        let is_first_run = self.streams.range((agent, 0)..run).next().is_none();
+        let (ticks, has_room) = (self.ticks, self.pending_bytes.total() <= PENDING_BYTES_MAX);
+        let is_released = self.is_released(run);
+        let stream = self.extend_stream(run, end)?;
+        stream.next = stream.next.or_else(|| (first == 0 && is_first_run).then_some(0));
+        let is_next = stream.next >= Some(first) && stream.pending.is_empty();
+        if is_next && stream.next < Some(end) {
+            stream.attempts.await_multicast(ticks);
+        }
+        if has_room || is_next || is_released {
+            self.add_pending(pending);
+        }
+        Some(())
+    }
+
+    pub(super) fn parse_batch(
+        &self,
+        agent: AgentId,
+        bytes: Bytes,
+        age_ms: u64,
+        may_publish: &dyn Fn(&str) -> bool,
+    ) -> Option<Pending> {
+        let (batch, envelopes) = Batch::parse(agent, bytes, self.clock.before(age_ms))?;
+        let bytes = envelopes.iter().map(|it| it.message.bytes()).sum::<usize>();
+        let messages = envelopes.into_iter().map(|it| may_publish(&it.message.topic).then_some(it));
+        Some(Pending {
+            _charge: self.pending_bytes.charge(size_of::<Pending>() + batch.bytes.len() + bytes),
+            batch,
+            messages: messages.collect(),
+            is_begun: false,
+        })
+    }
+
+    pub(super) fn add_pending(&mut self, pending: Pending) {
+        let Batch { run, first, end, .. } = pending.batch;
+        if let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(end))
+            && stream.pending.get(&first).is_none_or(|it| it.batch.end < end)
+        {
+            stream.end = stream.end.max(end);
+            stream.pending.insert(first, pending);
+            self.deliverable.insert(run);
+        }
+    }
+
+    /// Whether a stream waits for an earlier run of its agent.
+    pub(super) fn is_blocked(&self, run: RunId) -> bool {
+        self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind()) && !self.is_released(run)
+    }
+
+    /// Delivers one message, if any is due. Returns its size.
+    pub(crate) fn deliver_next(&mut self) -> Option<usize> {
+        while let Some(&run) = self.deliverable.first() {
+            if let Some(bytes) = self.deliver_from(run) {
+                return Some(bytes);
+            }
+            self.deliverable.remove(&run);
+        }
+        None
+    }
+
+    fn deliver_from(&mut self, run: RunId) -> Option<usize> {
+        let stream = self.streams.get(&run)?;
+        let (&first, Pending { is_begun, .. }) = stream.pending.first_key_value()?;
+        if !is_begun && self.is_blocked(run) {
+            return None;
+        } else if stream.next < Some(first) {
+            // A released agent answers no fetch.
+            self.is_released(run).then_some(())?;
+            self.skip_to(run, first);
+        }
+        let stream = self.streams.get_mut(&run)?;
+        let mut entry = stream.pending.first_entry()?;
+        let Pending { batch, messages, is_begun, .. } = entry.get_mut();
+        // Other agents trust this one, so it must not pass a denied message on.
+        if !std::mem::replace(is_begun, true) && messages.iter().all(Option::is_some) {
+            self.history.add(batch.clone());
+        }
+        let (sequence, published_ms) = (batch.end - messages.len() as u64, batch.published_ms);
+        let message = messages.pop_front();
+        if messages.is_empty() {
+            entry.remove();
+        }
+        self.matches.clear();
+        let Some(message) = message.filter(|_| stream.next == Some(sequence)) else {
+            return Some(0);
+        };
+        stream.advance(sequence + 1, published_ms);
+        let origin = Origin { client: None, id: Some((run, sequence)), published_ms };
+        Some(message.inspect(|it| self.receive(it, origin)).map_or(0, |it| it.message.bytes()))
+    }
+
+    /// Gives up the messages before `next`, and reports those that are known to be owed.
+    pub(super) fn skip_to(&mut self, run: RunId, next: u64) {
+        let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(next)) else {
+            return;
+        };
+        let missed = stream.next.or(stream.owed_from).map(|it| next.saturating_sub(it));
+        stream.advance(next, self.clock.before(0));
+        self.history.missing_ms.insert(run, stream.published_ms);
+        self.deliverable.insert(run);
+        if missed > Some(0) {
+            self.report_gap(run.0, missed);
+        }
+    }
+
+    pub(crate) fn report_gap(&mut self, agent: AgentId, messages: Option<u64>) {
+        let member = format!("{agent:016x}");
+        let payload =
+            serde_json::json!({ "member": member, "messages": messages }).to_string().into();
+        self.stats.gaps += 1;
+        self.problems.insert(Problem::Gap, member);
+        let topic = GAPS_TOPIC.into();
+        self.receive_native(Message { topic, payload, qos: 1, ..Message::default() });
+    }
+
+    /// The positions in all streams of which a message has been delivered.
+    pub(crate) fn positions(&mut self) -> Vec<Position> {
+        self.seal_batch();
+        let position = |(run, it): (&RunId, &Stream)| {
+            let next = it.next.filter(|next| *next > 0)?;
+            Some(Position { run: *run, next, age_ms: self.clock.age(it.published_ms) })
+        };
+        self.streams.iter().filter_map(position).collect()
+    }
+
+    pub(super) fn position(&self, run: RunId) -> u64 {
+        self.streams.get(&run).and_then(|it| it.next).unwrap_or(0)
+    }
+
+    pub(super) fn forget_idle_streams(&mut self) {
+        let idle = self.streams.iter().filter(|(run, _)| self.is_orphaned(**run));
+        let mut idle: Vec<_> = idle.map(|(run, it)| (it.published_ms, *run)).collect();
+        idle.sort_unstable();
+        let excess = idle.len().saturating_sub(IDLE_STREAMS_MAX);
+        for (at, (published_ms, run)) in idle.into_iter().enumerate() {
+            if at < excess || self.clock.age(published_ms) > IDLE_MAX_MS {
+                self.streams.remove(&run);
+                // Or its messages would be fetched again, when another agent lists the stream.
+                self.owed_since_ms = self.owed_since_ms.max(published_ms + 60_000);
+            }
+        }
+        self.history.missing_ms.retain(|run, _| self.streams.contains_key(run));
+    }
+}

@@ -1,0 +1,233 @@
+"""Persistent sessions across restarts, moves between agents, and a load balancer."""
+
+import random
+import socket
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+import accounts
+import packets as p
+from client import Client, texts
+from failures import DURABLE, STOPPED
+from runner import equal, isolate, run_all, scenarios_in, wait
+from testbed import ANONYMOUS, Balancer, Network, wait_for_fleet
+
+PERSISTENT = {"clean": False, "session_expiry": 600}
+
+
+def stop(agent):
+    agent.broker.terminate()
+    wait(agent.broker.poll, STOPPED, pause=0.05)
+    return agent
+
+
+def resume(agent, name="device"):
+    client = agent.connect(name, **PERSISTENT)
+    assert client.connack.present
+    return client
+
+
+def publish_numbers(agent, start, end):
+    agent.connect().publish_all(("data", str(number)) for number in range(start, end))
+
+
+def numbers(messages):
+    return [int(text) for text in texts(messages)]
+
+
+def a_session_survives_a_stop_and_a_crash_with_its_open_deliveries():
+    with Network() as network:
+        (a,) = network.fleet(1, DURABLE)
+        client = a.connect("device", receive_max=2, **PERSISTENT).subscribe("data", options=2)
+        publisher = a.connect()
+        for number in range(50):
+            publisher.publish("data", str(number), 2)
+        first, second = client.messages(2, ack=False)
+        client.send(p.ack(p.PUBREC, first.number))
+        client.expect(p.PUBREL, first.number)
+        publish_numbers(stop(a).start(), 50, 100)
+        # A crash may lose the last second.
+        time.sleep(5)
+        a.kill()
+        client = resume(a.start())
+        client.expect(p.PUBREL, first.number)
+        found = client.messages(99, ack=False)
+        equal((found[0].number, found[0].dup), (second.number, True))
+        equal(numbers(found), list(range(1, 100)))
+
+
+def a_crashed_agent_fetches_what_its_sessions_have_missed():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        a.connect("device", **PERSISTENT).subscribe("data").disconnect()
+        time.sleep(5)
+        a.kill()
+        publish_numbers(b, 0, 500)
+        publish_numbers(stop(b).start(), 500, 1000)
+        equal(numbers(resume(a.start()).drain(b.connect())), list(range(1000)))
+
+
+def a_stopping_agent_without_a_disk_hands_its_sessions_over():
+    with Network() as network:
+        a, b = network.fleet(2, ANONYMOUS)
+        a.connect("device", **PERSISTENT).subscribe("data").disconnect()
+        publish_numbers(a, 0, 1000)
+        stop(a)
+        equal(numbers(resume(b).drain()), list(range(1000)))
+
+
+def an_unreachable_session_is_merged_after_the_heal():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        a.connect("device", **PERSISTENT).subscribe("data").disconnect()
+        publish_numbers(a, 0, 10)
+        b.connect().drain(a.connect())
+        a.cut()
+        wait_for_fleet(b)
+        publish_numbers(b, 10, 20)
+        client = b.connect("device", **PERSISTENT).subscribe("data")
+        assert not client.connack.present
+        publish_numbers(a, 20, 30)
+        publish_numbers(b, 30, 40)
+        a.heal()
+        equal(sorted(numbers(client.messages(40) + client.drain())), list(range(40)))
+
+
+def a_shared_subscription_moves_and_restarts_with_its_session():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        a.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
+        publish_numbers(a, 0, 300)
+        client = resume(b)
+        equal(sorted(numbers(client.messages(300))), list(range(300)))
+        client.disconnect()
+        stop(a)
+        publish_numbers(b, 300, 600)
+        equal(sorted(numbers(resume(stop(b).start()).messages(300))), list(range(300, 600)))
+
+
+def a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member():
+    with Network() as network:
+        a, _ = network.fleet(2, DURABLE)
+        a.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
+        publish_numbers(a, 0, 300)
+        equal(sorted(numbers(resume(stop(a).start()).messages(300))), list(range(300)))
+
+
+def an_unused_session_returns_to_its_restarted_agent():
+    with Network() as network:
+        a, b = network.add().start(DURABLE), network.add().start(ANONYMOUS)
+        wait_for_fleet(a, b)
+        a.connect("device", **PERSISTENT).subscribe("data").disconnect()
+        publish_numbers(a, 0, 100)
+        stop(a).start()
+        wait(lambda: "device" in b.get("/v1/mqtt/clients"), False)
+        b.kill()
+        equal(numbers(resume(a).drain()), list(range(100)))
+
+
+def an_unseen_restart_without_a_disk_is_a_gap():
+    with Network() as network:
+        a, b = network.fleet(2)
+        notices = a.connect().subscribe("$SYS/broker/gaps")
+        b.cut()
+        publish_numbers(b, 0, 10)
+        b.kill()
+        b.heal()
+        b.start()
+        assert '"messages":null' in notices.message().text
+
+
+class Device:
+    """A persistent client that publishes and receives, and drops its connection at random."""
+
+    def __init__(self, balancer, number, count):
+        self.balancer, self.name, self.chance = balancer, f"d{number}", random.Random(number)
+        self.qos, self.version = 1 + number % 2, (p.V3, p.V5)[number // 2 % 2]
+        self.neighbour = f"d{(number + 2) % count}"
+        # The packets that it has to repeat at the next connect, by packet id.
+        self.open, self.sent = {}, 0
+        self.unreleased, self.received = set(), []
+        client = balancer.connect(self.name, self.version, **PERSISTENT)
+        client.subscribe(self.name, options=self.qos).disconnect()
+
+    def run(self, is_quiet, is_done):
+        while not is_done.is_set():
+            client = Client(self.balancer.dial(), self.version)
+            with suppress(TimeoutError):
+                self.visit(client, is_quiet)
+            with suppress(OSError):
+                client.socket.shutdown(socket.SHUT_RDWR)
+            client.close()
+            is_done.wait(self.chance.uniform(0, 4))
+
+    def visit(self, client, is_quiet):
+        client.send(p.connect(self.version, self.name, login=self.balancer.login, **PERSISTENT))
+        if not (connack := client.read()) or connack.code:
+            return
+        assert connack.present, f"{self.name} has lost its session"
+        client.send(b"".join(self.open.values()))
+        for _ in range(0 if is_quiet.is_set() else 3):
+            self.sent += 1
+            message = (self.version, self.neighbour, str(self.sent), self.qos)
+            client.send(p.publish(*message, number=self.sent))
+            self.open[self.sent] = p.publish(*message, number=self.sent, dup=True)
+        client.socket.settimeout(self.chance.uniform(0.1, 3))
+        while (is_quiet.is_set() or self.chance.random() > 0.05) and (packet := client.read()):
+            client.send(self.answer(packet))
+
+    def answer(self, packet):
+        number = packet.number
+        if packet.kind == p.PUBLISH:
+            if number not in self.unreleased:
+                self.received.append(int(packet.text))
+            self.unreleased |= {number} if packet.qos == 2 else set()
+            return p.ack(p.PUBREC if packet.qos == 2 else p.PUBACK, number)
+        if packet.kind == p.PUBREL:
+            self.unreleased.discard(number)
+            return p.ack(p.PUBCOMP, number)
+        if packet.kind == p.PUBREC:
+            self.open[number] = p.ack(p.PUBREL, number)
+            return self.open[number]
+        self.open.pop(number, None)
+        return b""
+
+
+def a_rolling_restart_behind_a_balancer_loses_nothing():
+    count, is_quiet, is_done = 200, threading.Event(), threading.Event()
+    with Network() as network, ThreadPoolExecutor(count) as pool:
+        agents = network.fleet(3, f"{accounts.AGENT} --data-dir {{name}}", accounts.ADMIN)
+        balancer = network.add(Balancer, accounts.ADMIN).start(agents)
+        devices = [Device(balancer, number, count) for number in range(count)]
+        runs = [pool.submit(it.run, is_quiet, is_done) for it in devices]
+
+        def missing():
+            for run in runs:
+                assert not run.done(), run.exception()
+            return sum(it.sent - len(set(it.received)) for it in devices)
+
+        try:
+            for agent in agents:
+                time.sleep(3)
+                stop(agent)
+                time.sleep(2)
+                agent.start()
+            time.sleep(3)
+            is_quiet.set()
+            wait(lambda: (missing(), sum(len(it.open) for it in devices)), (0, 0))
+        finally:
+            is_done.set()
+        pool.shutdown()
+        twice = [it.name for it in devices[1::2] if len(set(it.received)) < len(it.received)]
+        equal(twice, [])
+        equal([agent.metric("mqtt_gaps_total") for agent in agents], [0] * 3)
+        print(f"{sum(it.sent for it in devices)} messages\n", end="")
+
+
+if __name__ == "__main__":
+    SCENARIOS = scenarios_in(__name__)
+    ARGUMENTS = isolate(__doc__, SCENARIOS)
+    accounts.write()
+    run_all(SCENARIOS, ARGUMENTS, workers=len(SCENARIOS))
