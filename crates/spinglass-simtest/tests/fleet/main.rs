@@ -98,7 +98,9 @@ fn every_promise_holds_over_long_paths() {
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
     let seeds = [9, 15, 23, 25, 47, 66].into_iter();
-    let reports = for_each(seeds, |seed| run::run(seed, options));
+    // Seed 47 has three newcomers. With dozens, it is a case of many members behind a narrow link.
+    let churn = |seed| (seed == 47).then_some(1.5);
+    let reports = for_each(seeds, |seed| run::run_with_churn(seed, options, churn(seed)));
     reports.iter().for_each(|report| println!("{report}"));
     reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
 }
@@ -121,7 +123,9 @@ fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
 /// neighbour that has fetched it late releases it early.
 #[test]
 fn a_region_shares_the_packets_that_it_gets_late() {
-    assert_transport_holds([2049]);
+    let options = Options { is_logged: false, is_thorough: true };
+    let report = run::run_with_churn(2049, options, Some(2.0));
+    assert!(report.broken_for_issue(68).is_empty(), "{report}");
 }
 
 /// At 700 ms, its joiner's repeated requests make three snapshots before it can fetch the first.
