@@ -13,6 +13,7 @@ use spinglass_core::table::{
 use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
 
+use crate::env;
 use crate::error::{Closed, TableError};
 use crate::node::{NodeStatus, Shared};
 use crate::runtime::inbox::Command;
@@ -325,18 +326,42 @@ impl Table {
         sql: &str,
         within: Duration,
     ) -> Result<Hosts, TableError> {
+        let started = env::Instant::now();
+        let (hosts, was_synchronizing) = self.query_once(zone, sql, within).await?;
+        // A member that has just joined can give a complete answer a moment later.
+        let patience = (within / 2).saturating_sub(started.elapsed());
+        if !was_synchronizing
+            || patience.is_zero()
+            || env::timeout(patience, self.shared.wait_until_synchronized()).await.is_none()
+        {
+            return Ok(hosts);
+        }
+        let left = within.saturating_sub(started.elapsed());
+        Ok(self.query_once(zone, sql, left).await?.0)
+    }
+
+    /// Asks at once. Also returns whether this member was still learning its region.
+    pub(crate) async fn query_once(
+        &self,
+        zone: &ZonePath,
+        sql: &str,
+        within: Duration,
+    ) -> Result<(Hosts, bool), TableError> {
         let question = Question { zone: zone.clone(), sql: Some(sql.into()), within };
         let has_seeds = self.shared.seeds.has_others();
-        let lacks_members = self.inspect(move |node| match node.member_count() {
-            ..=1 => has_seeds || node.hears_nobody(),
-            _ => seems_cut_off(node) || !node.table().is_synchronized(),
+        let membership = self.inspect(move |node| match node.member_count() {
+            ..=1 => (has_seeds || node.hears_nobody(), false),
+            _ => (seems_cut_off(node), !node.table().is_synchronized()),
         });
-        let (lacks_members, Answer { outcome, mut reach }) =
-            tokio::try_join!(lacks_members, self.ask(question))?;
+        let ((is_cut_off, is_synchronizing), Answer { outcome, mut reach }) =
+            tokio::try_join!(membership, self.ask(question))?;
+        let lacks_members = is_cut_off || is_synchronizing;
         // The rest of the fleet counts as one zone that has not answered.
         reach.asked = reach.asked.saturating_add((lacks_members && reach.silent() == 0).into());
         match outcome {
-            Outcome::Hosts { columns, rows } => Ok(Hosts { columns, rows, reach }),
+            Outcome::Hosts { columns, rows } => {
+                Ok((Hosts { columns, rows, reach }, is_synchronizing))
+            }
             outcome => Err(failure(outcome, zone)),
         }
     }
@@ -349,7 +374,7 @@ impl Table {
         sql: &str,
         least: Duration,
     ) -> Result<Hosts, TableError> {
-        self.query_in(zone, sql, self.shared.fleet_timeout(least, 4).await).await
+        Ok(self.query_once(zone, sql, self.shared.fleet_timeout(least, 4).await).await?.0)
     }
 
     /// Whether this agent is in a zone, and its own row meets a condition, as in the `WHERE` of a

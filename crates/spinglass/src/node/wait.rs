@@ -51,6 +51,17 @@ impl fmt::Display for Absent {
 
 impl std::error::Error for Absent {}
 
+impl Shared {
+    /// See [`Node::wait_until_synchronized`].
+    pub(crate) async fn wait_until_synchronized(&self) -> Result<(), Closed> {
+        const POLL_INTERVAL: Duration = Duration::from_millis(5);
+        while self.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
+            env::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+}
+
 impl Node {
     /// Waits until at least `count` members are known, this one included. After some seconds, the
     /// log lists possible reasons why they are missing.
@@ -89,11 +100,7 @@ impl Node {
     /// # Errors
     /// The node is gone.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
-        const POLL_INTERVAL: Duration = Duration::from_millis(5);
-        while self.shared.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
-            env::sleep(POLL_INTERVAL).await;
-        }
-        Ok(())
+        self.shared.wait_until_synchronized().await
     }
 
     /// Whether this member has learned all live members of its region, and has room among them.

@@ -136,7 +136,7 @@ pub(super) async fn query(
     let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
     let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
     let timeout = QUERY_TIMEOUT + round_trip * QUERY_ROUND_TRIPS;
-    let Ok(hosts) = table.query_in(&ZonePath::root(), &sql, timeout).await else {
+    let Ok((hosts, _)) = table.query_once(&ZonePath::root(), &sql, timeout).await else {
         return (Vec::new(), true);
     };
     let rows = hosts
