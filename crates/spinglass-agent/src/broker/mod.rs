@@ -141,6 +141,12 @@ impl Broker {
         Ok(Client::new(Arc::clone(&self.host), link, qos_max))
     }
 
+    /// Applies users' changed rights, also to the sessions and pending wills of absent clients.
+    /// Sessions of a user for which `of_user` returns `None` stay as they are.
+    pub fn update_rights(&self, of_user: impl Fn(&str) -> Option<Rights>) {
+        self.host.with(|state| state.update_rights(of_user));
+    }
+
     /// Raises the alarm that a client was refused at the limit which this text names.
     pub fn report_limit(&self, text: &str) {
         self.host.report(Problem::Limit, text);

@@ -58,6 +58,7 @@ pub(super) async fn run(
     let mut listeners = VecDeque::from(listeners.await);
     let mut handshakes = JoinSet::new();
     let mut started = VecDeque::<Started>::new();
+    let mut access = server.options.access.clone();
     loop {
         started.retain(|it| !it.task.is_finished());
         let limit = server.options.handshakes_max;
@@ -82,6 +83,10 @@ pub(super) async fn run(
                 }
             }
             Some(_) = connections.join_next() => (),
+            Ok(()) = access.changed() => {
+                let users = access.borrow().users.clone();
+                server.broker.update_rights(|name| Some(users.as_ref()?.get(name)?.rights.clone()));
+            }
             () = sleep_until(crowded_until), if started.len() >= limit => {
                 if let Some(oldest) = started.pop_front() {
                     oldest.task.abort();

@@ -142,6 +142,15 @@ impl State {
         } else if message.payload.len() > RELEASED_BYTES_MAX && self.reaches_released_agent() {
             return Err(Refusal::Quota("a retained message while older agents serve MQTT (2 MiB)"));
         }
+        self.charge_retained(client, message)
+    }
+
+    /// Counts a retained message towards the limit of the client's user, if it fits.
+    pub(super) fn charge_retained(
+        &mut self,
+        client: ClientKey,
+        message: &Message,
+    ) -> Result<(), Refusal> {
         let Session { rights, info, .. } = &*self.sessions[&client];
         let Some(limit) = rights.limits.retained_bytes else { return Ok(()) };
         let (bytes, until_ms) =

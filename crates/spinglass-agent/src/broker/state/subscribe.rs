@@ -147,6 +147,19 @@ impl State {
         }
     }
 
+    /// Gives each session the present rights of its user, if that is known.
+    pub(crate) fn update_rights(&mut self, of_user: impl Fn(&str) -> Option<Rights>) {
+        let changed = self.sessions.iter().filter_map(|(client, session)| {
+            let user = session.info.user.as_deref()?;
+            let rights = of_user(user)?.of_client(user, &session.info.id);
+            (rights != session.rights).then_some((*client, rights))
+        });
+        for (client, rights) in changed.collect::<Vec<_>>() {
+            self.apply_rights(client, rights);
+            self.review(client);
+        }
+    }
+
     /// Ends the subscriptions, the queued messages and the will that new rights do not allow.
     pub(super) fn apply_rights(&mut self, client: ClientKey, rights: Rights) {
         let Some(session) = self.sessions.get_mut(&client).filter(|it| it.rights != rights) else {

@@ -302,3 +302,34 @@ fn narrower_rights_end_only_the_subscriptions_and_messages_that_they_deny() {
     ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
     assert!(drain(&mut state, &link).iter().map(|it| &it.0).eq(["kept", "kept"]));
 }
+
+#[test]
+fn narrower_rights_drop_the_pending_will_of_an_absent_client() {
+    let (mut state, watcher) = start();
+    subscribe(&mut state, &watcher, "#").unwrap();
+    let clients = ["kept", "denied"].map(|id| {
+        let (user, will) = (Some("u".into()), Some(message(id, "")));
+        let link = state.connect(Connect { user, will, will_delay: 5, ..persistent(id) }).unwrap();
+        state.disconnect(&link, 0);
+        link.client
+    });
+    state.update_rights(|_| Rights::new(vec!["kept".into()], Vec::new()).ok());
+    state.clock.ms += 10_000;
+    clients.into_iter().for_each(|client| state.review(client));
+    assert_eq!(drain(&mut state, &watcher), [("kept".into(), String::new())]);
+}
+
+#[test]
+fn a_will_beyond_its_users_limit_is_delivered_but_not_retained() {
+    let (mut state, watcher) = start();
+    subscribe(&mut state, &watcher, "#").unwrap();
+    let limits = UserLimits { retained_bytes: Some(1_500_000), ..UserLimits::default() };
+    for id in ["a", "b"] {
+        let rights = Rights::new(vec!["#".into()], Vec::new()).unwrap().with_limits(limits);
+        let will = Some(Message { retain: true, ..megabyte(id) });
+        let link = state.connect(Connect { rights, will, ..connect(id) }).unwrap();
+        state.disconnect(&link, 0);
+    }
+    assert_eq!(drain(&mut state, &watcher).len(), 2);
+    assert_eq!(["a", "b"].map(|topic| state.retained.get(topic).is_some()), [true, false]);
+}

@@ -35,7 +35,15 @@ impl State {
     pub(super) fn publish_will(&mut self, client: ClientKey) {
         let last_alive = self.sessions.get(&client).map_or(0, |session| session.last_alive);
         let will = self.take_will(client).filter(|it| self.rules.may_publish(&it.message.topic));
-        let Some(will) = will.and_then(|will| self.stamp_will(will, last_alive)) else { return };
+        let Some(mut will) = will.and_then(|will| self.stamp_will(will, last_alive)) else {
+            return;
+        };
+        if will.message.retain
+            && let Err(refusal) = self.charge_retained(client, &will.message)
+        {
+            self.problems.insert(Problem::Limit, refusal.to_string());
+            Arc::make_mut(&mut will.message).retain = false;
+        }
         let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(Some(&will)));
         if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
