@@ -22,7 +22,7 @@ pub(super) trait Format: Codec + Send + 'static {
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
 
-/// A record of the file of retained messages and retained wills.
+/// A record of the file of retained messages and pending wills.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Record {
     Retained(Envelope),

@@ -57,6 +57,12 @@ impl State {
         })
     }
 
+    /// Whether messages are missing that the multicast or a fetch is expected to bring.
+    pub(super) fn has_backlog(&self) -> bool {
+        self.is_fetching
+            || self.streams.values().any(|it| it.is_behind() && it.attempts.failures == 0)
+    }
+
     pub(super) fn watch_streams(&mut self) {
         let behind = self.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
         for run in behind.map(|(run, _)| *run).collect::<Vec<_>>() {

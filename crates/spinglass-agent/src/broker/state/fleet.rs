@@ -17,7 +17,7 @@ const NEW_TICKS: u64 = 50;
 /// All agents receive each heartbeat. So the fast interval grows with their number, from this one.
 const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was heard within this many ticks.
-const REACHABLE_TICKS: u64 = 60;
+pub(super) const REACHABLE_TICKS: u64 = 60;
 /// Runs of other agents that are remembered.
 const PEERS_MAX: usize = 16_384;
 
@@ -41,8 +41,6 @@ pub(super) struct Peer {
 pub(super) struct Remote {
     pub(super) presence: Presence,
     pub(super) seen_tick: u64,
-    /// When this agent last delivered its will.
-    pub(super) will_tick: Option<u64>,
 }
 
 pub(super) const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey, AgentId)> {
@@ -156,7 +154,7 @@ impl State {
         if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
             self.send_heartbeat();
         }
-        self.deliver_orphaned_wills();
+        self.publish_orphaned_wills();
     }
 
     /// Handles a heartbeat, which may overtake messages.
@@ -226,6 +224,9 @@ impl State {
             let peer = self.peers.entry((run, agent)).or_insert(new);
             (peer.heard_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
+                let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
+                let with_will = clients.filter(|(_, it)| it.presence.will.is_some());
+                self.unsaved_wills.extend(with_will.map(|(id, _)| id.0));
                 self.count_agents();
                 self.hasten_fetches(agent);
             }
@@ -248,7 +249,9 @@ impl State {
         if version.cause == Cause::Will {
             self.cancel_remote_wills(version.client, version.connection.saturating_add(1));
         }
-        if !self.is_void(envelope) {
+        if version.cause != Cause::Publish && !self.admit_will(version, origin) {
+            return;
+        } else if !self.is_void(envelope) {
             self.accept(envelope, origin);
         } else if envelope.message.retain {
             self.merge(envelope);
@@ -278,7 +281,7 @@ impl State {
     ) {
         let old = self.remotes.remove(&(client, agent));
         let mut wills = old.iter().map(|it| &it.presence).chain(&item).flat_map(|it| &it.will);
-        self.unsaved_wills.extend(wills.any(|it| it.message.retain).then_some(client));
+        self.unsaved_wills.extend(wills.next().map(|_| client));
         let Some(mut presence) = item.filter(|it| (it.run, agent) != (self.run, self.agent)) else {
             return;
         };
@@ -287,8 +290,7 @@ impl State {
         if old.as_ref().is_some_and(|old| old.presence.will.is_none()) {
             presence.will = None;
         }
-        let will_tick = old.and_then(|old| old.will_tick);
-        self.remotes.insert((client, agent), Remote { presence, seen_tick: self.ticks, will_tick });
+        self.remotes.insert((client, agent), Remote { presence, seen_tick: self.ticks });
         self.cancel_remote_wills(client, self.latest_connection(client));
         if self
             .sessions
@@ -319,14 +321,13 @@ impl State {
 
     /// Forgets the wills of a client's connections before this one.
     pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
-        if self.inherited.get(&client).is_some_and(|it| it.version.connection < connection) {
-            self.inherited.remove(&client);
+        if self.orphans.inherited.get(&client).is_some_and(|it| it.version.connection < connection)
+        {
+            self.orphans.inherited.remove(&client);
             self.unsaved_wills.insert(client);
         }
         for (_, Remote { presence, .. }) in self.remotes.range_mut(at_any_agent(client)) {
-            if presence.connection < connection
-                && presence.will.take().is_some_and(|it| it.message.retain)
-            {
+            if presence.connection < connection && presence.will.take().is_some() {
                 self.unsaved_wills.insert(client);
             }
         }

@@ -11,6 +11,7 @@ mod fleet;
 mod history;
 mod index;
 mod moves;
+mod orphans;
 mod outbox;
 mod publish;
 mod queue;
@@ -40,6 +41,7 @@ use self::fleet::{Peer, Remote};
 use self::history::History;
 use self::index::{Index, Match};
 pub(super) use self::moves::Answer;
+use self::orphans::Orphans;
 use self::outbox::Outbox;
 use self::queue::{Held, QUEUE_BYTES_MAX};
 use self::retained::Retained;
@@ -119,10 +121,7 @@ pub(super) struct State {
     retained: Retained,
     /// Topics whose subscribers have not received the retained message last, and when they will.
     corrections: BTreeMap<Arc<str>, u64>,
-    /// Wills that the client's agent is expected to undo, and when they apply if it does not.
-    disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
-    /// Retained wills from the disk, until they are due or their clients are back.
-    inherited: BTreeMap<ClientKey, Envelope>,
+    orphans: Orphans,
     awaited_until_tick: u64,
     peers: BTreeMap<(Stamp, AgentId), Peer>,
     remotes: BTreeMap<(ClientKey, AgentId), Remote>,
@@ -192,8 +191,7 @@ impl State {
             claim_writes: BTreeMap::new(),
             retained: Retained::new(agent),
             corrections: BTreeMap::new(),
-            disputed: BTreeMap::new(),
-            inherited: BTreeMap::new(),
+            orphans: Orphans::default(),
             awaited_until_tick: 0,
             peers: BTreeMap::new(),
             remotes: BTreeMap::new(),
@@ -238,6 +236,7 @@ impl State {
 
     fn sweep(&mut self) {
         self.forget_idle_streams();
+        self.forget_old_wills();
         self.loaded.clear();
         self.stamp_floors.clear();
         self.users.retain(|_, usage| usage.sessions.total() > 0);
@@ -270,7 +269,7 @@ impl State {
         if all {
             let retained = self.retained.range(Bound::Unbounded).map(|it| it.envelope.clone());
             let remote = self.remotes.keys().map(|(client, _)| client);
-            let clients = self.sessions.keys().chain(remote).chain(self.inherited.keys());
+            let clients = self.sessions.keys().chain(remote).chain(self.orphans.inherited.keys());
             let wills = clients.filter_map(|it| Some(Record::Will(*it, Some(will(*it)?))));
             return retained.map(Record::Retained).chain(wills).collect();
         }

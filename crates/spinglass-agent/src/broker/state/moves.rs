@@ -233,7 +233,10 @@ impl State {
             for (sequence, envelope) in batch.messages().filter(|it| range.contains(&it.0)) {
                 let topic = &envelope.message.topic;
                 index.find(topic, &mut matches);
-                if matches.is_empty() || !self.rules.may_subscribe(topic) || self.is_void(&envelope)
+                if matches.is_empty()
+                    || !self.rules.may_subscribe(topic)
+                    || self.is_void(&envelope)
+                    || self.orphans.skipped.contains_key(&(batch.run, sequence))
                 {
                     continue;
                 }

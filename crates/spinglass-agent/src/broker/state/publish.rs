@@ -253,7 +253,7 @@ impl State {
 
     pub(super) fn send_corrections(&mut self) {
         let (mut due, mut bytes) = (Vec::new(), 0);
-        let delay_ms = if self.is_catching_up() { CATCH_UP_DELAY_MS } else { 0 };
+        let delay_ms = if self.has_backlog() { CATCH_UP_DELAY_MS } else { 0 };
         self.corrections.retain(|topic, at| {
             let is_due = *at + delay_ms <= self.clock.ms && bytes < CORRECTION_BYTES_MAX;
             if is_due && let Some(envelope) = self.retained.get(topic) {

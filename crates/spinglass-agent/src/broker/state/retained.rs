@@ -78,6 +78,11 @@ impl Retained {
         Self { own, ..Self::default() }
     }
 
+    /// This agent's turn to act for a lost one. Each turn has twice as many agents as the last.
+    pub(super) fn turn(&self) -> u64 {
+        (usize::BITS - self.rank.leading_zeros()).into()
+    }
+
     pub(super) fn count(&self) -> usize {
         self.entries.len() - self.tombstones.len()
     }
@@ -182,10 +187,10 @@ impl Retained {
             self.due.remove(topic);
             return;
         };
+        let turn = self.turn();
         let due = self.due.entry(Arc::clone(topic)).or_insert(u64::MAX);
         *due = if is_put && entry.envelope.version.agent != self.own {
-            let turn = usize::BITS - self.rank.leading_zeros();
-            clock.ms + ADOPT_DELAY_MS + TURN_MS * u64::from(turn)
+            clock.ms + ADOPT_DELAY_MS + TURN_MS * turn
         } else {
             (clock.ms + WRITE_DELAY_MS).min(*due)
         };

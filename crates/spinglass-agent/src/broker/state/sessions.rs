@@ -156,7 +156,7 @@ impl State {
         session.queue.rewind(connect.receive_maximum);
         if let Some(will) = connect.will {
             self.will_bytes += will.bytes();
-            self.unsaved_wills.extend(will.retain.then_some(client));
+            self.unsaved_wills.insert(client);
             let version =
                 Version { stamp: 0, cause: Cause::Will, connection, client, agent: self.agent };
             session.will = Some(Envelope { version, ..Envelope::new(will, 0) });

@@ -63,12 +63,12 @@ impl State {
 
     /// The changes of persistent sessions and of the history since the last call, or all of both.
     pub(crate) fn take_unsaved_sessions(&mut self, all: bool) -> Vec<SessionRecord> {
+        let mut needs_positions = self.has_unretained_wills();
         let (commit, saved) = (self.commit(), &mut self.saved);
         if all {
             saved.numbers = saved.numbers.end + 1..saved.numbers.end + 1;
         }
         let mut records: Vec<_> = saved.ended.drain(..).map(SessionRecord::Ended).collect();
-        let mut has_sessions = false;
         for (client, session) in &mut self.sessions {
             let was_saved = std::mem::replace(&mut session.is_saved, session.expiry > 0);
             if !session.is_saved {
@@ -78,7 +78,7 @@ impl State {
                 session.is_changed = true;
                 session.queue.mark_unsaved();
             }
-            has_sessions = true;
+            needs_positions = true;
             if std::mem::take(&mut session.is_changed) {
                 records.push(session.head(self.clock.epoch_ms));
             }
@@ -90,8 +90,8 @@ impl State {
             let wall_ms = self.clock.epoch_ms.saturating_add_signed(batch.published_ms);
             SessionRecord::Batch(batch.run.0, wall_ms, batch.bytes.clone())
         }));
-        let positions = commit.positions.iter().fold(0, |sum, it| it.next.wrapping_add(sum));
-        let has_advanced = (has_sessions || self.is_stopping) && positions != saved.positions;
+        let positions = commit.positions.iter().fold(1, |sum, it| it.next.wrapping_add(sum));
+        let has_advanced = (needs_positions || self.is_stopping) && positions != saved.positions;
         if has_advanced || !records.is_empty() {
             saved.positions = positions;
             records.push(SessionRecord::Commit(commit));
@@ -130,11 +130,15 @@ impl State {
         }
         let mut sessions = self.load(records, wall_ms);
         sessions.retain(|_, session| session.expiry > 0);
+        let needs_positions = !sessions.is_empty() || self.has_unretained_wills();
+        if needs_positions {
+            self.owed_since_ms = self.clock.before(commit.owed_age_ms.saturating_add(downtime_ms));
+        }
         for Position { run, next, age_ms } in commit.positions {
             if run.0 == self.agent {
                 // The clock may have been set back, and runs must not share a stream.
                 self.run = self.run.max(run.1.saturating_add(1));
-            } else if sessions.is_empty() {
+            } else if !needs_positions {
                 continue;
             }
             let published_ms = self.clock.before(age_ms.saturating_add(downtime_ms));
@@ -142,7 +146,6 @@ impl State {
             self.history.missing_ms.entry(run).or_insert(published_ms);
         }
         for (client, mut session) in sessions {
-            self.owed_since_ms = self.clock.before(commit.owed_age_ms.saturating_add(downtime_ms));
             (session.was_restored, session.is_from_disk) = (true, true);
             self.install(client, session);
         }

@@ -2,6 +2,7 @@
 //! `SEEDS=0..10000` chooses the seeds.
 
 mod sessions;
+mod wills;
 mod world;
 
 use std::collections::BTreeMap;

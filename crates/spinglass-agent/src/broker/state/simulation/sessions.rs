@@ -22,7 +22,7 @@ impl World {
         self.process(at).state.connect(persistent(id)).ok()
     }
 
-    fn resume(&mut self, at: usize, id: &str) -> Arc<Link> {
+    pub(super) fn resume(&mut self, at: usize, id: &str) -> Arc<Link> {
         let attempt = |_| {
             self.run(100);
             self.try_resume(at, id)
@@ -31,7 +31,7 @@ impl World {
     }
 
     /// Stops an agent cleanly. Another one takes its sessions.
-    fn stop(&mut self, at: usize) {
+    pub(super) fn stop(&mut self, at: usize) {
         self.process(at).state.stop();
         for attempt in 0..50 {
             let agents = self.process(at).state.successors();
