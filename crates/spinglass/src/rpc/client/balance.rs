@@ -42,7 +42,7 @@ impl Client {
         }
         let mut waiting = Vec::from_iter(waiting);
         waiting.sort_by_key(|(_, calls)| Reverse(calls.len()));
-        for ((holder, _), mut calls) in waiting {
+        for (holder, mut calls) in waiting {
             for (member, entry, room) in self.idle_workers(holder, calls[0], cx) {
                 for id in calls.drain(..room.min(calls.len().div_ceil(2))) {
                     if self.may_take(member, entry, id, cx) {
@@ -65,14 +65,17 @@ impl Client {
     /// The idle workers for a call, with their room. Asks the others to report when they are idle.
     fn idle_workers(
         &mut self,
-        holder: MemberId,
+        (holder, held): (MemberId, Entry),
         id: CallId,
         cx: &Cx<'_>,
     ) -> Vec<(MemberId, Entry, usize)> {
         let (work, now, mut idle) = (&self.calls[&id].work, cx.now, Vec::new());
-        let is_near = self.peers[&holder].advert.is_near;
+        let Peer { advert, slots, .. } = &self.peers[&holder];
+        let finished_at = slots.get(&held).map_or(now, |slot| slot.finished_at);
+        let may_go_far = !advert.is_near || self.may_leave_region(id, finished_at, now);
+        self.wants_far |= may_go_far;
         let others = self.directory.workers(&work.topic, work.group);
-        let others = others.filter(|(_, it)| it.member.id != holder && (it.is_near || !is_near));
+        let others = others.filter(|(_, it)| it.member.id != holder && (it.is_near || may_go_far));
         for (entry, advert) in others.take(CANDIDATES_MAX) {
             let connect = || Peer::connect(Arc::clone(advert), self.instance, &mut self.rng, now);
             let peer = self.peers.entry(advert.member.id).or_insert_with(connect);

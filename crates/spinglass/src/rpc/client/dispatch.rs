@@ -21,6 +21,10 @@ const RETRY_SILENCE: Duration = Duration::from_millis(300);
 const REPEAT_SILENCE: Duration = Duration::from_secs(2);
 /// The longest pause between two checks of waiting calls.
 const RECHECK: Duration = Duration::from_millis(50);
+/// A waiting call may go to another region once the workers of its own have finished nothing for
+/// this time, and for the round trips that a job there takes.
+const REGION_STALL: Duration = Duration::from_millis(250);
+const FAR_ROUND_TRIPS: u32 = 3;
 
 enum Choice {
     Worker(MemberId, Entry),
@@ -32,13 +36,22 @@ enum Choice {
 }
 
 impl Client {
+    /// Whether another region is likely to finish a call sooner than workers here, which have last
+    /// finished a job at this time.
+    pub(super) fn may_leave_region(&self, id: CallId, finished_at: Instant, now: Instant) -> bool {
+        let (call, detour) = (&self.calls[&id], self.round_trip * FAR_ROUND_TRIPS);
+        now >= call.created.max(finished_at) + REGION_STALL + detour
+            && call.deadline.is_none_or(|deadline| now + detour < deadline)
+    }
+
     /// Prefers the own region, then the fewest open jobs, then the worker unused for longest.
     fn choose(&mut self, id: CallId, cx: &Cx<'_>) -> Choice {
         let (call, now) = (&self.calls[&id], cx.now);
-        let mut choice = Choice::Nobody;
+        let (mut choice, mut busy, mut finished_at) = (Choice::Nobody, None, Instant::START);
         for is_near in [true, false] {
             self.wants_far |= !is_near;
-            let (mut best, mut responsive, mut busy_until) = (None, 0, now + RECHECK);
+            let (mut best, mut responsive, mut busy_until) =
+                (None, 0, busy.unwrap_or(now + RECHECK));
             let workers = self.directory.workers(&call.work.topic, call.work.group);
             let workers = workers.filter(|(_, it)| {
                 it.is_near == is_near && call.target.is_none_or(|target| target == it.member.id)
@@ -66,6 +79,7 @@ impl Client {
                 } else if now < slot.busy_until {
                     busy_until = busy_until.min(slot.busy_until);
                 }
+                finished_at = finished_at.max(slot.finished_at);
                 responsive += 1;
                 if responsive == CANDIDATES_MAX {
                     break;
@@ -73,12 +87,18 @@ impl Client {
             }
             if let Some((.., member, entry)) = best {
                 let is_ready = self.peers.get_mut(&member).is_some_and(|it| it.confirm(now));
-                return if is_ready { Choice::Worker(member, entry) } else { Choice::Silent };
+                if is_ready {
+                    return Choice::Worker(member, entry);
+                }
+                break;
             } else if responsive > 0 {
-                return Choice::Busy(busy_until);
+                busy = Some(busy_until);
+                if !self.may_leave_region(id, finished_at, now) {
+                    break;
+                }
             }
         }
-        choice
+        busy.map_or(choice, Choice::Busy)
     }
 
     /// Sends waiting calls, the lane with the oldest one first. Returns when to try the rest again.

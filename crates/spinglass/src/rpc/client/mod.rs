@@ -65,6 +65,7 @@ enum Place {
 #[derive(Debug)]
 struct Call {
     work: Work,
+    created: Instant,
     /// A published message has none.
     deadline: Option<Instant>,
     default_since: Option<Instant>,
@@ -95,7 +96,7 @@ pub(super) struct Client {
     pub(super) directory: Directory,
     /// Whether the directory is recent enough to conclude that nobody serves a topic.
     pub(super) is_complete: bool,
-    /// Set when a call has found no worker in the region. The host clears it.
+    /// Set when a call has found no free worker in the region. The host clears it.
     pub(super) wants_far: bool,
     /// The round trip to the farthest worker. The host sets it.
     pub(super) round_trip: Duration,
@@ -233,6 +234,7 @@ impl Client {
         let retries = terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient;
         let call = Call {
             work: Work { id, topic: Arc::clone(topic), group, again: false, content },
+            created: now,
             deadline: terms.map(|it| it.deadline),
             default_since: terms.and_then(|it| it.default_since),
             repeats: if retries { RETRIES } else { 0 },
@@ -349,6 +351,7 @@ impl Client {
                 slot.capacity = slot.open - 1;
             }
             Body::Ended(Outcome::NotServing) => slot.absent_until = now + ABSENCE,
+            Body::Ended(_) => slot.finished_at = now,
             _ => (),
         }
         let Body::Ended(outcome) = message.body else { return None };

@@ -31,6 +31,8 @@ pub(super) struct Slot {
     /// The row that announces the entry is outdated, until this time at least.
     pub(super) absent_until: Instant,
     pub(super) last_attempt: u64,
+    /// When they last finished a job of this sender.
+    pub(super) finished_at: Instant,
     /// Until when the member owes a report of an idle worker, and whether that has just come.
     pub(super) watched_until: Instant,
     pub(super) is_idle: bool,

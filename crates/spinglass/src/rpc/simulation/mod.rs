@@ -260,6 +260,20 @@ fn an_idle_worker_takes_the_jobs_of_a_stuck_one_also_if_it_joins_later() {
 }
 
 #[test]
+fn an_idle_worker_of_another_region_takes_the_jobs_of_a_stuck_one_but_not_of_a_fast_one() {
+    for (capacity, request) in [(1, None), (256, None), (1, ONCE), (256, ONCE)] {
+        for (job_ms, far_jobs) in [(20, 0), (30_000, 39)] {
+            let mut world = sequential(1, &[0, capacity, capacity], 10, 0);
+            (world.members[1].job_time, world.members[2].is_near) = (ms(job_ms), false);
+            world.learn(0);
+            (0..40).for_each(|_| _ = world.call(0, 1, request));
+            world.run(ms(1_900));
+            assert_eq!(world.members[2].jobs, far_jobs, "{capacity} {request:?}");
+        }
+    }
+}
+
+#[test]
 fn a_distant_worker_does_not_wait_a_round_trip_for_each_short_job() {
     let mut world = sequential(1, &[0, 256], 2, 0);
     world.delay = ms(50);
