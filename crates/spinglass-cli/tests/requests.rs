@@ -215,6 +215,16 @@ fn the_job_of_a_killed_worker_runs_again_with_retry() {
 }
 
 #[test]
+fn a_job_whose_command_is_killed_is_repeated() {
+    let (folder, agent) = first("command-killed");
+    let script = "echo $SPINGLASS_AGAIN >> runs; [ $SPINGLASS_AGAIN = 1 ] || kill -9 $$";
+    let _worker = serve(&folder, via(&agent, "serve t --queue g --repeats 1"), script);
+    let output = run(via(&agent, "send t --wait"), b"job\n");
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(read(folder.0.join("runs")), "0\n1\n");
+}
+
+#[test]
 fn a_worker_continues_after_a_restart_of_its_agent() {
     let folder = Folder::new("requests-restart");
     let data = folder.0.join("data");

@@ -85,8 +85,9 @@ pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
     let start = |job: JobInfo| {
         let mut command = Command::new(program);
         command.args(arguments);
+        let may_repeat = *repeats > 0;
         Ok(async move {
-            run(command, &job).await.unwrap_or_else(|error| {
+            run(command, &job, may_repeat).await.unwrap_or_else(|error| {
                 let reason = format!("{error:#}");
                 log(&job, &reason);
                 Outcome::Failed(reason)
@@ -106,7 +107,7 @@ fn is_executable(program: &OsStr) -> bool {
     env::var_os("PATH").is_none_or(|all| env::split_paths(&all).any(|it| runs(it.join(program))))
 }
 
-async fn run(mut command: Command, job: &JobInfo) -> Result<Outcome> {
+async fn run(mut command: Command, job: &JobInfo, may_repeat: bool) -> Result<Outcome> {
     command.stdin(Stdio::piped()).stderr(Stdio::piped());
     command.env("SPINGLASS_TOPIC", &job.topic).env("SPINGLASS_SENDER", &job.sender);
     command.env("SPINGLASS_JOB_ID", job.id.to_string());
@@ -123,6 +124,10 @@ async fn run(mut command: Command, job: &JobInfo) -> Result<Outcome> {
         log(job, "the request timed out, and its command was killed");
         return Ok(Outcome::Abandoned);
     };
+    if may_repeat && status.code().is_none() {
+        log(job, &format!("its command was killed ({status}), and the job may be repeated"));
+        return Ok(Outcome::Abandoned);
+    }
     let stderr = String::from_utf8_lossy(&output.stderr);
     let separator = if stderr.trim().is_empty() { "" } else { ": " };
     ensure!(status.success(), "{status}{separator}{}", stderr.trim());
