@@ -103,7 +103,7 @@ impl Broker {
     }
 
     /// Ends all connections, publishes their wills, hands persistent sessions over to other
-    /// agents, and sends and saves the rest. That takes 13 s at most.
+    /// agents, and sends and saves the rest. That takes 11 s at most, and the last write.
     pub async fn stop(&self) {
         self.host.stop().await;
     }
@@ -145,6 +145,11 @@ impl Broker {
     /// Sessions of a user for which `of_user` returns `None` stay as they are.
     pub fn update_rights(&self, of_user: impl Fn(&str) -> Option<Rights>) {
         self.host.with(|state| state.update_rights(of_user));
+    }
+
+    /// Ends the sessions of removed users, so that no later user of such a name inherits them.
+    pub fn end_sessions_of(&self, is_removed: impl Fn(&str) -> bool) {
+        self.host.with(|state| state.end_sessions_of(is_removed));
     }
 
     /// Raises the alarm that a client was refused at the limit which this text names.

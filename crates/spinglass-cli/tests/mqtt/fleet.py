@@ -284,7 +284,7 @@ def a_reload_ends_only_denied_subscriptions_and_removed_users():
         renamed = agent.connect(login=("renamed", accounts.GUEST[1]))
         agent.broker.send_signal(signal.SIGHUP)
         renamed.expelled(0x87)
-        admin.publish("a/open", "x")
+        admin.publish_all([("a/open", "x"), ("a/users/guest", "for the ended session")])
         equal(agent.connect("guest", **session).drain(admin), [])
 
 

@@ -59,6 +59,7 @@ pub(super) async fn run(
     let mut handshakes = JoinSet::new();
     let mut started = VecDeque::<Started>::new();
     let mut access = server.options.access.clone();
+    let mut users = access.borrow().users.clone();
     loop {
         started.retain(|it| !it.task.is_finished());
         let limit = server.options.handshakes_max;
@@ -84,7 +85,12 @@ pub(super) async fn run(
             }
             Some(_) = connections.join_next() => (),
             Ok(()) = access.changed() => {
-                let users = access.borrow().users.clone();
+                let former = std::mem::replace(&mut users, access.borrow().users.clone());
+                // A session that was handed over may be of a user that this agent has never had.
+                if let Some((former, users)) = former.zip(users.as_ref()) {
+                    let is_removed = |it: &str| former.get(it).is_some() && users.get(it).is_none();
+                    server.broker.end_sessions_of(is_removed);
+                }
                 server.broker.update_rights(|name| Some(users.as_ref()?.get(name)?.rights.clone()));
             }
             () = sleep_until(crowded_until), if started.len() >= limit => {

@@ -160,6 +160,14 @@ impl State {
         }
     }
 
+    pub(crate) fn end_sessions_of(&mut self, is_removed: impl Fn(&str) -> bool) {
+        let removed = self.sessions.iter();
+        let removed = removed.filter(|(_, it)| it.info.user.as_deref().is_some_and(&is_removed));
+        for client in removed.map(|(client, _)| *client).collect::<Vec<_>>() {
+            self.end_session(client, Refusal::NotAuthorized);
+        }
+    }
+
     /// Ends the subscriptions, the queued messages and the will that new rights do not allow.
     pub(super) fn apply_rights(&mut self, client: ClientKey, rights: Rights) {
         let Some(session) = self.sessions.get_mut(&client).filter(|it| it.rights != rights) else {
