@@ -74,8 +74,10 @@ pub(super) struct Page {
     pub(super) positions: Vec<Position>,
     /// The first consecutive batches that it has of the range, with their ages.
     pub(super) batches: Vec<(u64, Bytes)>,
+    /// Whether it expects further messages of the stream, by multicast or by a fetch of its own.
+    pub(super) is_pending: bool,
 }
-codec!(Page { start, previous_age_ms, positions, batches });
+codec!(Page { start, previous_age_ms, positions, batches, is_pending });
 
 /// All that one agent knows of a client's session.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -261,11 +261,13 @@ pub(super) struct Status {
     pub(super) orphans: u32,
     /// The hash of its address. Without a disk, it has a new id at each start.
     pub(super) address: u32,
+    /// The hash of its region.
+    pub(super) region: u32,
     /// Whether it saves sessions and its history.
     pub(super) is_durable: bool,
     pub(super) is_stopping: bool,
 }
-codec!(Status { sent, orphans, is_durable, is_stopping, address });
+codec!(Status { sent, orphans, is_durable, is_stopping, address, region });
 
 impl Heartbeat {
     pub(super) fn to_bytes(self) -> Vec<u8> {

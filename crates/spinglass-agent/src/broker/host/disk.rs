@@ -18,7 +18,10 @@ use crate::{Error, Result};
 
 /// The pause after a failed write.
 const SAVE_BACKOFF: Duration = Duration::from_secs(2);
+/// The wait for a save, beside so many times the last write's duration: a write may be under way,
+/// and a snapshot needs several syncs.
 const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
+const WRITES_AWAITED: u32 = 4;
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum File {
@@ -41,18 +44,20 @@ impl File {
 pub(super) struct Saves {
     requested: watch::Sender<u64>,
     finished: watch::Sender<u64>,
+    last_write: watch::Sender<Duration>,
 }
 
 impl Host {
     /// Saves the changes so far. The result waits for that, or for the alarm about its failure.
     pub(crate) fn save(self: &Arc<Self>, file: File) -> impl Future<Output = ()> + use<> {
-        let Saves { requested, finished } = &self.saves[file as usize];
+        let Saves { requested, finished, last_write } = &self.saves[file as usize];
+        let limit = SAVE_TIMEOUT + SAVE_TIMEOUT.min(*last_write.borrow()) * WRITES_AWAITED;
         requested.send_modify(|number| *number += 1);
         let (host, number, mut finished) =
             (Arc::clone(self), *requested.borrow(), finished.subscribe());
         async move {
-            if timeout(SAVE_TIMEOUT, finished.wait_for(|it| *it >= number)).await.is_none() {
-                host.report(Problem::Disk, "a write takes more than 5 s");
+            if timeout(limit, finished.wait_for(|it| *it >= number)).await.is_none() {
+                host.report(Problem::Disk, format!("a write takes more than {limit:.0?}"));
             }
         }
     }
@@ -76,7 +81,7 @@ impl Host {
         disk: Disk,
         take_unsaved: fn(&mut State, bool) -> Vec<R>,
     ) {
-        let Saves { requested, finished } = &self.saves[file as usize];
+        let Saves { requested, finished, last_write } = &self.saves[file as usize];
         let (mut requests, mut retry_at) = (requested.subscribe(), Instant::now());
         loop {
             let (number, started) = (*requests.borrow_and_update(), Instant::now());
@@ -89,6 +94,7 @@ impl Host {
                 let write = disk.run(move || (open.write(&records), open));
                 let Ok((written, open)) = write.await else { return };
                 log = Some(open);
+                last_write.send_replace(started.elapsed());
                 if matches!(file, File::Sessions) {
                     self.lock().set_durable(written.is_ok());
                 }

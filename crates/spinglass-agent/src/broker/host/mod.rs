@@ -3,6 +3,7 @@
 mod calls;
 mod catch_up;
 mod disk;
+mod handover;
 mod moves;
 mod readiness;
 mod receive;
@@ -110,9 +111,11 @@ impl Host {
         let (sessions_log, sessions) = open_log(sessions_file, &gateway).await?;
         let retained = gateway.items().watch(RETAINED, None).await?;
         let clients = gateway.items().watch(CLIENTS, None).await?;
+        let region = node.table().region().await?;
         let rules = Box::new(gateway.clone());
         let mut state = State::new(agent, rules, limits, wall_ms(&gateway), saved);
         state.address = wire::hash(&[node.local_addr().to_string().as_bytes()]) as u32;
+        state.region = wire::hash(&[region.as_str().as_bytes()]) as u32;
         state.restore_sessions(sessions);
         if log.is_none() {
             tracing::warn!("MQTT's retained messages and sessions are not saved: set --data-dir");

@@ -1,21 +1,17 @@
-//! Fetches sessions for clients that connect, and hands them over when the agent stops.
+//! Fetches sessions for clients that connect, and merges those that were out of reach.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{StreamExt as _, stream};
 use spinglass::env::{self, Instant, sleep, timeout};
-use spinglass::gateway::IncomingCall;
 use tokio::sync::Mutex as AsyncMutex;
 
-use super::{File, Host, TICK};
+use super::{Host, TICK};
 use crate::broker::Refusal;
 use crate::broker::calls::{Call, SessionCopy};
-use crate::broker::codec::Codec as _;
-use crate::broker::native::agent_id;
 use crate::broker::state::{Answer, State};
 use crate::broker::wire::{AgentId, ClientKey, Stamp};
 
@@ -27,10 +23,7 @@ const SEARCH_TIME_MAX: Duration = Duration::from_secs(40);
 const SEARCH_MEMORY: Duration = Duration::from_secs(600);
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
-const HANDOVER_TIMEOUT: Duration = Duration::from_secs(5);
-/// The sessions of one handover call, which share a write to the disk.
-const HANDOVER_SESSIONS: usize = 1024;
-/// Sessions that are copied from one agent at a time.
+/// Sessions that are merged at a time.
 const COPIES_MAX: usize = 64;
 
 /// When a search began, and a lock that its attempts take in turn.
@@ -106,7 +99,7 @@ impl Host {
     }
 
     /// Fetches one agent's copy of a session, and passes it to the state.
-    async fn with_copy<T>(
+    pub(super) async fn with_copy<T>(
         &self,
         agent: AgentId,
         (client, before): (ClientKey, Stamp),
@@ -136,59 +129,5 @@ impl Host {
             };
             stream::iter(merges).for_each_concurrent(COPIES_MAX, merge).await;
         }
-    }
-
-    /// Spreads the persistent sessions over the other agents, where their clients can reach them
-    /// while this one is down. They also stay on this agent's disk.
-    pub(super) async fn hand_over(&self) {
-        let mut left = self.lock().sessions_to_hand_over();
-        let attempts = async {
-            for attempt in 0_usize.. {
-                let agents = self.lock().successors();
-                if left.is_empty() {
-                    return;
-                } else if agents.is_empty() {
-                    return self.absorb_shared_messages(Duration::ZERO).await;
-                }
-                let parts = left.chunks(left.len().div_ceil(agents.len()).min(HANDOVER_SESSIONS));
-                let turns = agents.iter().cycle().skip(attempt % agents.len()).take(agents.len());
-                let calls: Vec<_> =
-                    turns.zip(parts).map(|(it, part)| (*it, Call::HandOver(part.into()))).collect();
-                let calls = calls.iter().map(|(agent, call)| self.call::<Vec<_>>(*agent, call));
-                let taken: BTreeSet<ClientKey> =
-                    join_all(calls).await.into_iter().flatten().flat_map(|it| it.0).collect();
-                let remaining = BTreeSet::from_iter(self.lock().sessions_to_hand_over());
-                left.retain(|session| !taken.contains(&session.0) && remaining.contains(session));
-                if taken.is_empty() {
-                    sleep(TICK).await;
-                }
-            }
-        };
-        if timeout(HANDOVER_TIMEOUT, attempts).await.is_none() {
-            tracing::warn!(sessions = left.len(), "not all MQTT sessions were handed over");
-        }
-    }
-
-    /// Copies the sessions of a stopping agent.
-    pub(super) async fn take_over(
-        self: Arc<Self>,
-        call: IncomingCall,
-        mut sessions: Vec<(ClientKey, Stamp)>,
-    ) {
-        sessions.truncate(if self.lock().is_stopping { 0 } else { HANDOVER_SESSIONS });
-        self.remember_member(call.caller());
-        let (host, agent) = (&*self, agent_id(call.caller()));
-        let copy = |(client, connection): (ClientKey, Stamp)| {
-            // The smallest step, so that a connection of the client anywhere is later.
-            let session = (client, connection.saturating_add(1));
-            host.with_copy(agent, session, move |state, answer| {
-                state.import(session, answer, false).then_some(client)
-            })
-        };
-        let taken: Vec<_> = stream::iter(sessions).map(copy).buffered(COPIES_MAX).collect().await;
-        let taken: Vec<_> = taken.into_iter().flatten().collect();
-        self.start_shares(taken.iter().copied()).await;
-        self.save(File::Sessions).await;
-        call.respond(taken.to_bytes(), true);
     }
 }

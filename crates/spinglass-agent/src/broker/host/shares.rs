@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use spinglass::env::{Instant, sleep, timeout};
+use spinglass::env::{Instant, sleep};
 use spinglass::rpc::{RpcError, Worker};
 
 use super::{Host, TICK};
 use crate::broker::alarms::Problem;
-use crate::broker::state::pattern_for;
+use crate::broker::state::{State, pattern_for};
 use crate::broker::wire::ClientKey;
 use crate::broker::{Refusal, topic};
 
@@ -17,7 +17,6 @@ use crate::broker::{Refusal, topic};
 const CAPACITY: usize = 128;
 /// An idle member would have taken a job in this time.
 const UNWANTED_AFTER: Duration = Duration::from_millis(300);
-const ABSORB_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Host {
     pub(crate) async fn start_worker(&self, filter: &str) -> Result<Worker, Refusal> {
@@ -52,14 +51,18 @@ impl Host {
         loop {
             sleep(2 * TICK).await;
             if self.lock().reaches_stopping_agent() {
-                timeout(ABSORB_TIMEOUT, self.absorb_shared_messages(UNWANTED_AFTER)).await;
+                self.absorb_shared_messages(UNWANTED_AFTER).await;
             }
         }
     }
 
     pub(super) async fn absorb_shared_messages(&self, wait_min: Duration) {
         let (members, mut last_arrival) = (self.lock().absent_members(wait_min), Instant::now());
-        while !members.is_empty() && last_arrival.elapsed() < UNWANTED_AFTER {
+        let is_needed = |state: &State| state.is_stopping || state.reaches_stopping_agent();
+        while is_needed(&self.lock())
+            && !members.is_empty()
+            && last_arrival.elapsed() < UNWANTED_AFTER
+        {
             for client in &members {
                 if self.with(|state| state.absorb_shared_messages(*client)) {
                     last_arrival = Instant::now();

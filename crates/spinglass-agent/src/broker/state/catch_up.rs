@@ -3,8 +3,12 @@
 //! A stream's own agent is asked first, and then a few others. A heartbeat shows how long its own
 //! stream is. For the streams of unreachable runs it has a digest, and if that differs from this
 //! agent's, their positions are listed.
+//!
+//! The agents behind a link miss the same messages. So one of each region fetches them across it,
+//! and the others ask that one before any other agent.
 
 use super::State;
+use super::streams::Stream;
 use crate::broker::calls::{Call, Fetch, Page, Position};
 use crate::broker::wire::{AgentId, RunId};
 
@@ -14,6 +18,8 @@ const MULTICAST_TICKS: u64 = 20;
 const BACKOFF_TICKS_MAX: u64 = 50;
 /// Agents that are asked in turn for one stream.
 const HOLDERS_MAX: usize = 4;
+/// The interval at which the region's holder is asked for messages that it still awaits.
+const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
 const PAGE_BYTES: usize = 256 << 10;
 /// Messages are given up after so many ticks without progress, if their agent is reachable.
@@ -32,6 +38,9 @@ pub(super) struct Attempts {
     is_running: bool,
     multicast_until_tick: u64,
     retry_tick: u64,
+    /// The time spent waiting for the region's holder, and whether the running fetch asks it.
+    regional_ticks: u64,
+    is_regional: bool,
     failures: usize,
     failing_ticks: u64,
     orphaned_ticks: u64,
@@ -47,20 +56,24 @@ impl Attempts {
     }
 }
 
+impl Stream {
+    fn expects_more(&self) -> bool {
+        self.is_behind() && self.attempts.failures == 0
+    }
+}
+
 impl State {
     /// Whether messages that a reachable agent has are still to come.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.streams.values().any(|it| {
-            it.is_behind()
-                && it.attempts.failures == 0
+            it.expects_more()
                 && (it.attempts.is_running || it.attempts.multicast_until_tick <= self.ticks)
         })
     }
 
     /// Whether messages are missing that the multicast or a fetch is expected to bring.
     pub(super) fn has_backlog(&self) -> bool {
-        self.is_fetching
-            || self.streams.values().any(|it| it.is_behind() && it.attempts.failures == 0)
+        self.is_fetching || self.streams.values().any(Stream::expects_more)
     }
 
     pub(super) fn watch_streams(&mut self) {
@@ -94,12 +107,14 @@ impl State {
         let running = self.streams.values().filter(|it| it.attempts.is_running).count();
         let due = self.streams.keys().filter_map(|run| self.due_fetch(*run));
         for fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
-            let holders = self.holders(fetch.run);
+            let (holders, regional) = (self.holders(fetch.run), self.regional_holder(fetch.run.0));
             let Some(stream) = self.streams.get_mut(&fetch.run) else { continue };
-            match stream.attempts.failures.checked_rem(holders.len()) {
-                Some(turn) => {
-                    stream.attempts.is_running = true;
-                    calls.push((holders[turn], Call::Fetch(fetch)));
+            let it = &mut stream.attempts;
+            let regional = regional.filter(|_| it.regional_ticks < PATIENCE_TICKS);
+            match regional.or_else(|| Some(holders[it.failures.checked_rem(holders.len())?])) {
+                Some(holder) => {
+                    (it.is_running, it.is_regional) = (true, regional.is_some());
+                    calls.push((holder, Call::Fetch(fetch)));
                 }
                 None => self.on_fetch_failed(fetch.run),
             }
@@ -133,6 +148,8 @@ impl State {
         let Fetch { run, from, until, age_ms } = fetch;
         let mut page = Page { start: from, positions: self.positions(), ..Page::default() };
         page.positions.retain(|it| ((run.0, 0)..=run).contains(&it.run));
+        page.is_pending =
+            self.streams.get(&run).is_some_and(|it| it.expects_more() && it.next <= Some(from));
         if let Some(age_ms) = age_ms {
             let (start, previous_ms) =
                 self.history.start_since(run, self.clock.before(age_ms), self.position(run));
@@ -183,12 +200,19 @@ impl State {
         page: Option<Page>,
         may_publish: &dyn Fn(&str) -> bool,
     ) {
+        let is_pending = page.as_ref().is_some_and(|it| it.is_pending);
         match page.and_then(|page| self.apply_page(holder, fetch, page, may_publish)) {
             Some(()) => {
                 self.streams.entry(fetch.run).and_modify(|it| it.attempts = Attempts::default());
                 self.deliverable.insert(fetch.run);
             }
-            None => self.on_fetch_failed(fetch.run),
+            None => match self.streams.get_mut(&fetch.run).map(|it| &mut it.attempts) {
+                Some(it) if it.is_regional => {
+                    it.regional_ticks += if is_pending { POLL_TICKS } else { PATIENCE_TICKS };
+                    (it.is_running, it.retry_tick) = (false, self.ticks + POLL_TICKS);
+                }
+                _ => self.on_fetch_failed(fetch.run),
+            },
         }
     }
 
@@ -260,6 +284,14 @@ impl State {
             }
             self.skip_to(run, next);
         }
+    }
+
+    /// Notes that a session has arrived. Sessions overtake pages on a full link, so the timeouts of
+    /// fetches so far are no reason to give messages up.
+    pub(super) fn excuse_failed_fetches(&mut self) {
+        let attempts = self.streams.values_mut().map(|stream| &mut stream.attempts);
+        let unanswered = attempts.filter(|it| !it.is_lost_at_origin && !it.is_evicted_elsewhere);
+        unanswered.for_each(|it| it.failing_ticks = 0);
     }
 
     /// Fetches an agent's missing messages at once, since it is reachable again.

@@ -102,6 +102,14 @@ impl State {
         self.statuses().into_keys().collect()
     }
 
+    /// The agent that fetches a stream of another region for this one, unless that is this agent.
+    pub(super) fn regional_holder(&self, origin: AgentId) -> Option<AgentId> {
+        let mut agents = self.statuses();
+        agents.retain(|_, it| it.region == self.region && !it.is_stopping);
+        let first = *agents.keys().next()?;
+        (first < self.agent && !agents.contains_key(&origin)).then_some(first)
+    }
+
     /// The agents that can take over this one's sessions: those with a disk, if there are any.
     pub(crate) fn successors(&self) -> Vec<AgentId> {
         let mut agents = self.statuses();
@@ -127,6 +135,7 @@ impl State {
             sent: self.outbox.sent(),
             orphans: self.orphans_digest(),
             address: self.address,
+            region: self.region,
             is_durable: self.is_durable,
             is_stopping: self.is_stopping,
         });

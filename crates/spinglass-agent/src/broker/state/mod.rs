@@ -76,8 +76,9 @@ pub(super) struct State {
     run: Stamp,
     rules: Box<dyn Rules>,
     limits: Limits,
-    /// The hash of this agent's address.
+    /// The hashes of this agent's address and region.
     pub(super) address: u32,
+    pub(super) region: u32,
     is_durable: bool,
     pub(super) is_stopping: bool,
     /// Whether items are still arriving after the start, so that a missing one means nothing.
@@ -162,6 +163,7 @@ impl State {
             rules,
             limits,
             address: agent as u32,
+            region: 0,
             is_durable: true,
             is_stopping: false,
             is_fetching: false,

@@ -167,6 +167,7 @@ impl State {
             *next = position.next.max(*next);
         }
         self.seal_batch();
+        self.excuse_failed_fetches();
         let mut gaps = self.verify_queue(&mut session, may_publish);
         let since_ms = self.clock.before(owed_age_ms);
         self.owed_since_ms = self.owed_since_ms.min(since_ms);

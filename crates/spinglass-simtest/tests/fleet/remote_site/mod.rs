@@ -9,6 +9,7 @@ mod leader_crash;
 mod link_alarm;
 mod many_members;
 mod many_topics;
+mod mqtt_sessions;
 mod narrow_link;
 mod ordered_topics;
 mod requests;

@@ -125,6 +125,7 @@ impl World {
         let mut state =
             State::new(at as AgentId, Box::new(AllowAll), self.limits, epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
+        state.region = at as u32 % 2;
         state.owed_since_ms = state.clock.before(0);
         state.restore_sessions(transmitted(&machine.sessions));
         machine.sessions = state.take_unsaved_sessions(true);

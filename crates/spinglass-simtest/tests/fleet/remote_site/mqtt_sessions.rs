@@ -1,0 +1,154 @@
+//! Persistent MQTT sessions and missed messages that cross the link.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::Node;
+use spinglass::env::simulated::{self, time};
+use spinglass::env::sleep;
+use spinglass_agent::broker::{
+    Broker, Client, Connect, Message, RetainHandling, Rights, SubscribeOptions,
+};
+
+use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
+
+const S: Duration = Duration::from_secs(1);
+
+fn link(round_trip_ms: u64, kbit: u32) -> Link {
+    let (round_trip, byte_time) = (Duration::from_millis(round_trip_ms), S / 125 / kbit);
+    Link { round_trip, byte_time, is_duplex: true, queue: Some(S / 5), ..Link::default() }
+}
+
+fn login(device: usize) -> Connect {
+    let mut login = Connect::default();
+    (login.id, login.rights, login.session_expiry) = (device.to_string(), Rights::all(), 86_400);
+    login
+}
+
+async fn start_broker(machine: usize) -> (Node, Broker) {
+    let node = builder(machine).state_file("/simulated/state").start().await.unwrap();
+    let broker = Broker::start(&node, Some("/simulated/state.mqtt".into())).await.unwrap();
+    broker.ready().await;
+    (node, broker)
+}
+
+async fn subscriber(broker: &Broker, device: usize, topic: &str) -> Client {
+    let mut client = broker.connect(login(device)).unwrap();
+    let mut options = SubscribeOptions::default();
+    (options.qos, options.retain_handling) = (1, RetainHandling::Never);
+    client.subscribe(&[(topic.into(), options)]).await.remove(0).unwrap();
+    client
+}
+
+fn publish(client: &mut Client, topic: &str, bytes: usize) {
+    let mut message = Message::default();
+    (message.topic, message.payload, message.qos) = (topic.into(), vec![7; bytes].into(), 1);
+    client.publish(message, None).unwrap();
+}
+
+/// Leaves sessions with one queued message each, and stops the agent after a further time.
+async fn fill_and_stop(devices: usize, bytes: usize, wait: Duration) {
+    let (node, broker) = start_broker(SEED).await;
+    sleep(15 * S).await;
+    for device in 0..devices {
+        let topic = format!("to/{device}");
+        publish(&mut subscriber(&broker, device, &topic).await, &topic, bytes);
+    }
+    sleep(wait).await;
+    broker.stop().await;
+    // A narrow link may not have carried all messages yet. They are in the history.
+    let _ = node.leave(4 * S).await;
+}
+
+/// The sessions with a queued message that an agent has after 90 s.
+async fn count_sessions(machine: usize) -> usize {
+    let (_node, broker) = start_broker(machine).await;
+    sleep(90 * S - time()).await;
+    broker.clients().iter().filter(|it| it.queued == 1).count()
+}
+
+#[test]
+fn thousands_of_sessions_are_handed_over_across_a_long_path() {
+    let taken = simulation_with(1, 2, &link(700, 20_000)).block_on(async {
+        drop(spawn(SEED, fill_and_stop(2_000, 20, 20 * S)));
+        spawn(REMOTE, count_sessions(REMOTE)).await.unwrap()
+    });
+    assert_eq!(taken, 2_000);
+}
+
+#[test]
+fn a_successor_behind_a_narrow_link_does_not_delay_the_handover_to_a_near_one() {
+    let taken = simulation_with(1, 3, &link(200, 256)).block_on(async {
+        drop(spawn(SEED, fill_and_stop(100, 9_000, S)));
+        let [far, near] = [REMOTE, 2].map(|machine| spawn(machine, count_sessions(machine)));
+        far.await.unwrap() + near.await.unwrap()
+    });
+    assert_eq!(taken, 100);
+}
+
+#[test]
+fn sessions_that_were_not_handed_over_cross_a_narrow_link_after_the_restart() {
+    const DEVICES: usize = 40;
+    let served = simulation_with(1, 2, &link(200, 256)).block_on(async {
+        let remote = spawn(REMOTE, async {
+            let ((_node, broker), admitted) = (start_broker(REMOTE).await, Rc::new(Cell::new(0)));
+            sleep(35 * S - time()).await;
+            for device in 0..DEVICES {
+                let (broker, admitted) = (broker.clone(), Rc::clone(&admitted));
+                simulated::spawn(async move {
+                    while broker.admit(login(device)).await.is_err() {}
+                    admitted.set(admitted.get() + 1);
+                });
+            }
+            // The messages cross the link in their stream and in their sessions: 23 s in all.
+            sleep(70 * S).await;
+            (admitted.get(), broker.clients().iter().filter(|it| it.queued == 1).count())
+        });
+        spawn(SEED, fill_and_stop(DEVICES, 9_000, Duration::ZERO)).await.unwrap();
+        sleep(8 * S).await;
+        drop(spawn(SEED, async {
+            let _running = start_broker(SEED).await;
+            sleep(600 * S).await;
+        }));
+        remote.await.unwrap()
+    });
+    assert_eq!(served, (DEVICES, DEVICES));
+}
+
+#[test]
+fn the_agents_of_a_region_fetch_missed_messages_across_their_link_once() {
+    const BYTES: usize = 4_000_000;
+    let link = Link { further_machines: 2..5, ..link(50, 4_000) };
+    let (cut_off, carried) = (Rc::clone(&link.cut_off), Rc::clone(&link.bytes));
+    let queued = simulation_with(1, 5, &link).block_on(async move {
+        let subscribers = [REMOTE, 2, 3, 4].map(|machine| {
+            spawn(machine, async move {
+                let node = builder(machine).region("/remote").start().await.unwrap();
+                let broker = Broker::start(&node, None).await.unwrap();
+                drop(subscriber(&broker, machine, "t").await);
+                sleep(130 * S).await;
+                broker.clients()[0].queued
+            })
+        });
+        drop(spawn(SEED, async move {
+            let (_node, broker) = start_broker(SEED).await;
+            sleep(15 * S).await;
+            cut_off.set(Some(SEED));
+            sleep(10 * S).await;
+            let mut client = broker.connect(login(SEED)).unwrap();
+            (0..400).for_each(|_| publish(&mut client, "t", BYTES / 400));
+            sleep(45 * S).await;
+            cut_off.set(None);
+            carried.set(0);
+            sleep(600 * S).await;
+        }));
+        let mut queued = Vec::new();
+        for subscriber in subscribers {
+            queued.push(subscriber.await.unwrap());
+        }
+        queued
+    });
+    assert_eq!(queued, [400; 4]);
+    assert!(link.bytes.get() < 2 * BYTES, "{} bytes have crossed the link", link.bytes.get());
+}
