@@ -39,7 +39,7 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
             drop(running);
         });
     }
-    let mean_interval = fleet.world.churn_interval.unwrap_or_else(|| dice::scaled(0.1, 3.0));
+    let mean_interval = plan.churn_interval;
     for _ in 0..if plan.faults.churn { SHORT_LIVED_MAX } else { 0 } {
         if !fleet.world.pause_in_load(seconds(mean_interval / 2.0, mean_interval * 2.0)).await {
             break;

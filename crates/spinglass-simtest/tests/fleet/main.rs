@@ -98,9 +98,7 @@ fn every_promise_holds_over_long_paths() {
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
     let seeds = [9, 15, 23, 25, 47, 66].into_iter();
-    // Seed 47 has three newcomers. With dozens, it is a case of many members behind a narrow link.
-    let churn = |seed| (seed == 47).then_some(1.5);
-    let reports = for_each(seeds, |seed| run::run_with_churn(seed, options, churn(seed)));
+    let reports = for_each(seeds, |seed| run::run(seed, options));
     reports.iter().for_each(|report| println!("{report}"));
     reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
 }
@@ -124,7 +122,7 @@ fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
 #[test]
 fn a_region_shares_the_packets_that_it_gets_late() {
     let options = Options { is_logged: false, is_thorough: true };
-    let report = run::run_with_churn(2049, options, Some(2.0));
+    let report = run::run(2049, options);
     assert!(report.broken_for_issue(68).is_empty(), "{report}");
 }
 

@@ -44,6 +44,8 @@ pub(crate) struct Plan {
     pub(crate) features: Features,
     /// Whether the run ends with an idle time, after which memory and work are compared.
     pub(crate) cools_down: bool,
+    /// The typical seconds between the starts of short-lived programs.
+    pub(crate) churn_interval: f64,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -142,6 +144,7 @@ impl Plan {
             faults: sometimes(0.7, Faults::draw),
             features: Features::draw(machines, capacity),
             cools_down: chance(0.15),
+            churn_interval: scaled(0.1, 3.0),
         }
     }
 

@@ -49,16 +49,10 @@ pub(crate) fn plan(seed: u64) -> Plan {
 }
 
 pub(crate) fn run(seed: u64, options: Options) -> Report {
-    run_with_churn(seed, options, None)
-}
-
-/// Runs a seed with a given [`World::churn_interval`]. Otherwise the interval is drawn during the
-/// run, so that any change of the product's timing gives the seed another scenario.
-pub(crate) fn run_with_churn(seed: u64, options: Options, interval: Option<f64>) -> Report {
     let Options { is_logged, is_thorough } = options;
     let _log = is_logged.then(log::start);
     let plan = plan(seed);
-    let world = World::new(plan.clone(), is_thorough, interval);
+    let world = World::new(plan.clone(), is_thorough);
     let played = catch_unwind(AssertUnwindSafe(|| play(seed, &world)));
     let (mut findings, peak_load) = (world.findings(), world.network.peak_load());
     let (trace, simulated) = played.unwrap_or_else(|panic| {

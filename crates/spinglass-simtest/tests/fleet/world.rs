@@ -36,14 +36,12 @@ pub(crate) struct World {
     pub(crate) retained_bytes: Cell<usize>,
     /// Whether the run also waits for the promises that are excluded for its plan.
     pub(crate) is_thorough: bool,
-    /// The typical seconds between the starts of short-lived programs, if a test has fixed them.
-    pub(crate) churn_interval: Option<f64>,
     phase: watch::Sender<Phase>,
     findings: RefCell<Vec<Finding>>,
 }
 
 impl World {
-    pub(crate) fn new(plan: Plan, is_thorough: bool, churn_interval: Option<f64>) -> Rc<Self> {
+    pub(crate) fn new(plan: Plan, is_thorough: bool) -> Rc<Self> {
         Rc::new(Self {
             network: Network::new(&plan),
             plan,
@@ -51,7 +49,6 @@ impl World {
             backlog_bytes: Cell::new(0),
             retained_bytes: Cell::new(0),
             is_thorough,
-            churn_interval,
             phase: watch::Sender::new(Phase::Start),
             findings: RefCell::default(),
         })
