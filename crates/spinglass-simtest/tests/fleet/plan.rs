@@ -256,9 +256,11 @@ impl Plan {
     /// was removed may stay out for 70 s.
     pub(crate) fn recovery_bound(&self, backlog_bytes: usize) -> Duration {
         let transfer = (2 * backlog_bytes * self.members()) as f64 / self.capacity();
+        let burst = if backlog_bytes > 0 { self.longest_burst() } else { Duration::ZERO };
         Duration::from_secs(100)
             + self.operation_bound()
             + Duration::from_secs_f64(transfer.min(300.0))
+                .max(burst.min(Duration::from_secs_f64(transfer)))
     }
 
     /// The part of each bound that depends on the network and the disks.
