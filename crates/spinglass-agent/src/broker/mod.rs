@@ -14,6 +14,7 @@ mod log;
 mod native;
 mod records;
 mod rights;
+mod served;
 mod state;
 mod topic;
 mod types;

@@ -13,6 +13,7 @@ use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Stamp};
 use super::{RetainHandling, Rights, SubscribeOptions, UserLimits};
 
 const MERGED_MAX: usize = 8;
+const VECTOR_AGENTS: usize = 4;
 /// The largest subscription identifier that a packet can have.
 const IDENTIFIER_MAX: u32 = (1 << 28) - 1;
 
@@ -75,12 +76,32 @@ pub(super) struct Lineage {
     pub(super) replaces: Stamp,
     /// The creation of each session that was merged into this one, or 0.
     merged: [Stamp; MERGED_MAX],
+    /// A version vector (Parker and others, 1983): the last connection that this copy reflects at
+    /// each of a few agents. If a client continues an older copy, neither branch covers the other.
+    connections: [(AgentId, Stamp); VECTOR_AGENTS],
+    /// The latest connection that has left the vector. All earlier ones count as reflected.
+    forgotten: Stamp,
 }
-codec!(Lineage { created, replaces, merged });
+codec!(Lineage { created, replaces, merged, connections, forgotten });
 
 impl Lineage {
-    pub(super) const fn new(created: Stamp, replaces: Stamp) -> Self {
-        Self { created, replaces, merged: [0; MERGED_MAX] }
+    pub(super) fn new(created: Stamp, replaces: Stamp) -> Self {
+        Self { created, replaces, ..Self::default() }
+    }
+
+    /// Whether the copy reflects what its client has done in a connection at an agent.
+    pub(super) fn has_connection(self, (agent, stamp): (AgentId, Stamp)) -> bool {
+        stamp <= self.forgotten || self.connections.iter().any(|it| it.0 == agent && it.1 >= stamp)
+    }
+
+    pub(super) fn add_connection(&mut self, connection @ (agent, _): (AgentId, Stamp)) {
+        if !self.has_connection(connection) {
+            self.connections.sort_unstable_by_key(|it| (it.0 != agent, it.1));
+            let replaced = std::mem::replace(&mut self.connections[0], connection);
+            if replaced.0 != agent {
+                self.forgotten = self.forgotten.max(replaced.1);
+            }
+        }
     }
 
     /// The creations of the sessions whose messages it has.
@@ -95,11 +116,15 @@ impl Lineage {
     /// Whether an earlier copy of the other lineage has nothing that this session needs.
     pub(super) fn covers(self, other: Self) -> bool {
         other.parts().all(|part| self.has(part))
+            && (other.parts().all(|part| part <= self.replaces) && other.created != self.created
+                || other.connections.iter().all(|it| self.has_connection(*it)))
     }
 
     /// Records a merge. In a full list, the oldest part and all before it count as discarded.
     pub(super) fn absorb(&mut self, other: Self) {
         self.replaces = self.replaces.max(other.replaces);
+        self.forgotten = self.forgotten.max(other.forgotten);
+        other.connections.into_iter().for_each(|it| self.add_connection(it));
         for part in other.parts() {
             if !self.has(part) {
                 self.merged.sort_unstable();
@@ -127,6 +152,7 @@ pub(super) struct Head {
     pub(super) rights: Rights,
     pub(super) connection: Stamp,
     pub(super) lineage: Lineage,
+    pub(super) last_subscribed: (AgentId, Stamp),
     pub(super) expiry: u32,
     /// The wall clock's time from which the expiry counts, if the client is disconnected.
     pub(super) closed_ms: Option<u64>,
@@ -141,6 +167,7 @@ codec!(Head {
     rights,
     connection,
     lineage,
+    last_subscribed,
     expiry,
     closed_ms,
     filters,
@@ -212,11 +239,13 @@ impl Codec for Entry {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Commit {
     pub(super) wall_ms: u64,
+    /// The same time by the writer's own clock, without the fleet's correction.
+    pub(super) machine_ms: u64,
     /// Of a stream without a position, the sessions are owed the messages up to this age.
     pub(super) owed_age_ms: u64,
     pub(super) positions: Vec<Position>,
 }
-codec!(Commit { wall_ms, owed_age_ms, positions });
+codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions });
 
 codec!(UserLimits {
     connections,

@@ -135,7 +135,7 @@ impl Envelope {
         Self::read(&mut Reader::new(bytes))
     }
 
-    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+    pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Some(Self::read_any(reader)?)
             .filter(|it| !topic::is_reserved(&it.message.topic))
             .ok_or(Malformed)
@@ -234,9 +234,15 @@ impl Header {
 
     /// A batch's header, and its messages up to the first malformed one.
     pub(super) fn parse(bytes: &[u8]) -> Result<(Self, impl Iterator<Item = Envelope>), Malformed> {
+        let (header, mut reader) = Self::split(bytes)?;
+        Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
+    }
+
+    /// A batch's header, and a reader of the rest.
+    pub(super) fn split(bytes: &[u8]) -> Result<(Self, Reader<'_>), Malformed> {
         let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
         let header = Self { run: reader.u64()?, stamp: reader.u64()?, sequence: reader.u64()? };
-        Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
+        Ok((header, reader))
     }
 }
 

@@ -22,7 +22,7 @@ pub use crate::items::ItemSpace;
 use crate::items::Items;
 use crate::node::Shared;
 use crate::pubsub::dispatch::{Outgoing, dispatch};
-use crate::rpc::{QueuePolicy, WorkerBuilder};
+use crate::rpc::{QueuePolicy, Service, WorkerBuilder};
 use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::{Alarm, Draft, Group, MemberId, Subscription, TopicId};
 
@@ -125,6 +125,19 @@ impl Gateway {
     pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
         let topics = Group::unregistered(Arc::clone(&self.shared), topics);
         topics.subscribe_queue(group).policy(QueuePolicy::Transient)
+    }
+
+    /// The ids of the gateways' queue groups that a message on this topic would reach now; `None`
+    /// if other regions have to be asked first.
+    #[must_use]
+    pub fn queue_groups(&self, topic: &str) -> Option<Vec<u32>> {
+        self.shared.rpc.transient_groups(topic)
+    }
+
+    /// The id of a queue group of gateways. It is never 0.
+    #[must_use]
+    pub fn queue_group_id(name: &str) -> u32 {
+        Service::transient_group_id(name)
     }
 
     /// Whether the rules let this member publish on a topic.

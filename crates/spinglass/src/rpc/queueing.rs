@@ -52,6 +52,23 @@ impl Service {
         }
     }
 
+    /// The transient groups that would get a message now. `None` if it would wait for the answers
+    /// of other regions, unless one of those was unreachable the last time.
+    pub(crate) fn transient_groups(&self, topic: &str) -> Option<Vec<u32>> {
+        if !self.has_queues.load(Ordering::Acquire) {
+            return Some(Vec::new());
+        }
+        let State { discovery, endpoint, .. } = &*self.lock();
+        let is_known = !discovery.has_far_queues || endpoint.client.is_complete;
+        let groups = endpoint.client.directory.queue_groups(topic).into_iter();
+        let transient = groups.filter(|group| group.policy == QueuePolicy::Transient);
+        (is_known || discovery.is_partial).then(|| transient.map(GroupId::encode).collect())
+    }
+
+    pub(crate) fn transient_group_id(name: &str) -> u32 {
+        GroupId::new(name, QueuePolicy::Transient).encode()
+    }
+
     /// Reserves room for a message. If there is none, publishers are woken after the next turn.
     pub(crate) fn reserve<'a>(&'a self, topic: &'a Arc<str>) -> Option<Permit<'a>> {
         let mut state = self.lock();

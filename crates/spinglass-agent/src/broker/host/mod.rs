@@ -15,10 +15,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures_util::future::join;
-use spinglass::env::{Instant, Scoped, Ticks, sleep, timeout};
+use spinglass::env::{self, Instant, Scoped, Ticks, sleep, timeout};
 use spinglass::gateway::{Gateway, ItemSpace, PatternSet};
 use spinglass::{Group, MemberId, Node};
 use tokio::sync::{Notify, watch};
@@ -90,6 +90,10 @@ impl Rules for Gateway {
     fn may_subscribe(&self, topic: &str) -> bool {
         // These messages come from this agent itself.
         topic.starts_with("$SYS/") || Self::may_subscribe(self, topic)
+    }
+
+    fn queue_groups(&self, topic: &str) -> Option<Vec<u32>> {
+        Self::queue_groups(self, topic)
     }
 }
 
@@ -239,7 +243,9 @@ impl Host {
         loop {
             interval.tick().await;
             let (heartbeat, mut problems, agents, now_ms) = self.with(|state| {
-                state.clock.epoch_ms = wall_ms(&self.gateway).saturating_sub(state.clock.ms);
+                let (wall_ms, machine_ms) = (wall_ms(&self.gateway), unix_ms(env::wall()));
+                state.clock.epoch_ms = wall_ms.saturating_sub(state.clock.ms);
+                state.clock.correction_ms = wall_ms.cast_signed() - machine_ms.cast_signed();
                 state.tick();
                 let problems = std::mem::take(&mut state.problems);
                 (state.heartbeat.take(), problems, state.agent_count(), state.clock.ms)
@@ -256,5 +262,9 @@ impl Host {
 }
 
 fn wall_ms(gateway: &Gateway) -> u64 {
-    gateway.items().now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
+    unix_ms(gateway.items().now())
+}
+
+fn unix_ms(time: SystemTime) -> u64 {
+    time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
 }

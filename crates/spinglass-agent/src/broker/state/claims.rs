@@ -87,6 +87,7 @@ impl State {
                 self.yield_session(client);
             }
             let Some(other) = claim.lineage.filter(|_| self.is_reachable(claim.run, agent)) else {
+                self.mark_as_only_copy(client);
                 continue;
             };
             // A stopping agent keeps its copies: their new agent may have no disk.
@@ -102,6 +103,18 @@ impl State {
             } else if !is_later && !lineage.covers(other) && expiry > 0 {
                 self.merges.insert(client, (agent, claim.connection));
             }
+        }
+    }
+
+    /// Counts a handover as a connection, once the former agent no longer queues for its own copy.
+    /// This one may then get messages that no history can bring to the other.
+    pub(super) fn mark_as_only_copy(&mut self, client: ClientKey) {
+        if let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied)
+            && !session.lineage.has_connection((self.agent, session.connection))
+        {
+            session.lineage.add_connection((self.agent, session.connection));
+            session.is_changed = true;
+            self.update_claim(client, false);
         }
     }
 

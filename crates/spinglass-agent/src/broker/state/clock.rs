@@ -13,16 +13,22 @@ const AGE_MAX_MS: u64 = 1 << 40;
 
 #[derive(Debug, Default)]
 pub(crate) struct Clock {
-    /// Monotonic milliseconds. The host sets both fields.
+    /// Monotonic milliseconds. The host sets this field and the next two.
     pub(crate) ms: u64,
     /// The wall clock's time at which `ms` was zero.
     pub(crate) epoch_ms: u64,
+    /// How far that time, which follows the fleet, is ahead of this machine's own clock.
+    pub(crate) correction_ms: i64,
     last: Stamp,
 }
 
 impl Clock {
     pub(crate) const fn wall_ms(&self) -> u64 {
         self.epoch_ms + self.ms
+    }
+
+    pub(super) const fn machine_ms(&self) -> u64 {
+        self.wall_ms().saturating_add_signed(-self.correction_ms)
     }
 
     /// The monotonic time that was `age_ms` ago. It is negative if that precedes the start.

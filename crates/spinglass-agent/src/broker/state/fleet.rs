@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 use super::publish::Origin;
 use super::sessions::PRESENCE_TTL_MS;
@@ -251,8 +252,8 @@ impl State {
             })
     }
 
-    /// Handles a message of another agent's client.
-    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin) {
+    /// Handles a message of another agent's client, and the shared subscriptions that it has missed.
+    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
         let version = envelope.version;
         self.clock.observe(version.stamp);
         if version.cause == Cause::Will {
@@ -262,6 +263,7 @@ impl State {
             return;
         } else if !self.is_void(envelope) {
             self.accept(envelope, origin);
+            missed.iter().for_each(|filter| _ = self.offer_to_member(filter, envelope, origin));
         } else if envelope.message.retain {
             self.merge(envelope);
         }
@@ -278,6 +280,7 @@ impl State {
         if let Some(envelope) = item.filter(|it| !self.dispute_will(it)) {
             self.merge(envelope);
         }
+        self.orphans.note_item(topic, agent, item.map(|it| it.version));
         self.retained.set_copy(topic, agent, item.map(|it| it.version), &self.clock);
     }
 

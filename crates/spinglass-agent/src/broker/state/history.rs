@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
+use crate::broker::served::Served;
+use crate::broker::topic;
 use crate::broker::wire::{AgentId, Envelope, Header, MessageId, RunId};
 
 /// The memory of a batch beside its bytes.
@@ -22,6 +24,7 @@ pub(crate) struct Batch {
     pub(super) published_ms: i64,
     /// Whether it has a message with a quality of service above 0.
     pub(super) is_acknowledged: bool,
+    pub(super) served: Option<Served>,
 }
 
 impl Batch {
@@ -30,8 +33,13 @@ impl Batch {
         bytes: Bytes,
         published_ms: i64,
     ) -> Option<(Self, Vec<Envelope>)> {
-        let (header, envelopes) = Header::parse(&bytes).ok()?;
-        let envelopes: Vec<_> = envelopes.collect();
+        let (header, mut reader) = Header::split(&bytes).ok()?;
+        let mut served = None;
+        let next = || {
+            served = Served::read(reader);
+            Envelope::read(&mut reader).ok()
+        };
+        let envelopes: Vec<_> = std::iter::from_fn(next).collect();
         let batch = Self {
             run: (agent, header.run),
             first: header.sequence,
@@ -39,8 +47,15 @@ impl Batch {
             bytes,
             published_ms,
             is_acknowledged: envelopes.iter().any(|it| it.message.qos > 0),
+            served,
         };
         Some((batch, envelopes))
+    }
+
+    /// Whether a message matches a shared subscription that its publisher's agent did not know.
+    pub(super) fn has_missed(&self, filter: &str, sequence: u64, topic: &str) -> bool {
+        matches!(topic::split_share(filter), (Some(_), topics) if topic::covers(topics, topic))
+            && self.served.as_ref().is_some_and(|it| !it.contains(sequence, filter))
     }
 
     /// Its messages with their sequence numbers.

@@ -62,10 +62,14 @@ const SWEEP_TICKS: u64 = 300;
 /// Ticks between two looks at sessions of which other agents have copies.
 const CONTESTED_TICKS: u64 = 10;
 
-/// The fleet's rules for this agent.
+/// The fleet's rules for this agent, and the shared subscriptions that its node knows.
 pub(super) trait Rules: Send {
     fn may_publish(&self, topic: &str) -> bool;
     fn may_subscribe(&self, topic: &str) -> bool;
+    /// The groups for which a message becomes a job; `None` if they are not known yet.
+    fn queue_groups(&self, _topic: &str) -> Option<Vec<u32>> {
+        None
+    }
 }
 
 pub(super) struct State {
@@ -93,8 +97,8 @@ pub(super) struct State {
     will_bytes: usize,
     index: Index,
     matches: Vec<Match>,
-    /// The number of members of each shared subscription.
-    shares: BTreeMap<Arc<str>, usize>,
+    /// The members of each shared subscription.
+    shares: BTreeMap<Arc<str>, BTreeSet<ClientKey>>,
     has_unsubscribed: bool,
     last_statistics: Vec<Message>,
 

@@ -160,7 +160,7 @@ impl State {
         client: ClientKey,
         Answer { mut copy, may_publish }: Answer<'_>,
     ) -> Option<(Box<Session>, BTreeSet<AgentId>)> {
-        let Commit { wall_ms, owed_age_ms, positions } = pop_commit(&mut copy.records)?;
+        let Commit { wall_ms, owed_age_ms, positions, .. } = pop_commit(&mut copy.records)?;
         let mut session = self.load(copy.records, wall_ms).remove(&client)?;
         for position in &positions {
             let next = session.ahead.entry(position.run).or_default();
@@ -230,20 +230,34 @@ impl State {
             return;
         }
         let (index, mut matches) = (index_of(session), Vec::new());
+        let mut shares = session.filters.clone();
+        shares.retain(|filter, _| topic::split_share(filter).0.is_some());
         for (batch, range) in batches.into_values() {
             for (sequence, envelope) in batch.messages().filter(|it| range.contains(&it.0)) {
                 let topic = &envelope.message.topic;
                 index.find(topic, &mut matches);
-                if matches.is_empty()
-                    || !self.rules.may_subscribe(topic)
+                let id = (batch.run, sequence);
+                if !self.rules.may_subscribe(topic)
                     || self.is_void(&envelope)
-                    || self.orphans.skipped.contains_key(&(batch.run, sequence))
+                    || self.orphans.skipped.contains_key(&id)
                 {
                     continue;
                 }
-                let held = self.hold_once(&envelope, Some((batch.run, sequence)));
-                let queued = Queued::new(held, matches.iter().map(|it| it.1));
-                session.offer(queued, self.clock.wall_ms(), &mut self.stats, &mut self.problems);
+                let plain = (!matches.is_empty()).then(|| {
+                    Queued::new(self.hold_once(&envelope, Some(id)), matches.iter().map(|it| it.1))
+                });
+                let missed = shares.iter().filter(|it| batch.has_missed(it.0, sequence, topic));
+                let missed = missed.map(|(_, options)| {
+                    Queued::new(Held::new(&envelope, None, &self.account), [*options].into_iter())
+                });
+                for queued in missed.chain(plain) {
+                    session.offer(
+                        queued,
+                        self.clock.wall_ms(),
+                        &mut self.stats,
+                        &mut self.problems,
+                    );
+                }
             }
         }
     }
@@ -280,7 +294,8 @@ impl State {
         self.import((client, connection.saturating_add(1)), answer, accepts_gaps).then_some(())
     }
 
-    /// Adds a session that was out of reach to the one that its client has got in its place.
+    /// Adds a session that was out of reach to the one that its client has got in its place: a new
+    /// one, or an older copy.
     pub(crate) fn merge_session(
         &mut self,
         client: ClientKey,
@@ -293,7 +308,17 @@ impl State {
         let Session { queue, filters, lineage, .. } = *other;
         let session = self.sessions.get_mut(&client).filter(|it| !it.lineage.covers(lineage))?;
         let (index, mut matches) = (index_of(session), Vec::new());
+        // A branch that has subscribed since the fork, or has had a gap, may lack any message.
+        let is_fork = lineage.created == session.lineage.created;
+        let has_gap = session.was_restored && self.stats.gaps > 0;
+        let may_lack_any = is_fork && (has_gap || !lineage.has_connection(session.last_subscribed));
+        let mut queued = BTreeSet::new();
+        session.queue.retain(|held| {
+            queued.extend(held.id);
+            true
+        });
         let subscribed_at = |run: RunId| match &session.subscribed_at {
+            _ if may_lack_any => u64::MAX,
             Some(positions) => positions.get(&run).copied().unwrap_or(0),
             None if lineage.parts().all(|it| session.lineage.created <= it) => 0,
             None => u64::MAX,
@@ -302,6 +327,7 @@ impl State {
             index.find(&held.message.topic, &mut matches);
             let is_offered = held.id.is_some_and(|(run, sequence)| {
                 self.streams.get(&run).and_then(|it| it.next) <= Some(sequence)
+                    || queued.contains(&(run, sequence))
                     || !matches.is_empty() && sequence >= subscribed_at(run)
             });
             !is_offered && session.rights.may_receive(&held.message.topic)

@@ -15,7 +15,7 @@ use super::publish::Origin;
 use super::retained::tombstone;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
-use crate::broker::wire::{Cause, ClientKey, Envelope, MessageId, Stamp, Version};
+use crate::broker::wire::{AgentId, Cause, ClientKey, Envelope, MessageId, Stamp, Version};
 
 /// The silence after which an agent's clients count as lost.
 const LOST_MS: u64 = 12_000;
@@ -40,6 +40,17 @@ pub(super) struct Orphans {
     pub(super) skipped: BTreeMap<MessageId, u64>,
     /// Wills that the client's agent is expected to undo, and when they apply if it does not.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
+    /// The items on those topics. The register has no place for them before it has a message.
+    disputed_items: BTreeMap<Arc<str>, BTreeMap<AgentId, Option<Version>>>,
+}
+
+impl Orphans {
+    /// Notes the version of an agent's item for a retained message, if its topic is disputed.
+    pub(super) fn note_item(&mut self, topic: &str, agent: AgentId, version: Option<Version>) {
+        if let Some((topic, _)) = self.disputed.get_key_value(topic) {
+            self.disputed_items.entry(Arc::clone(topic)).or_default().insert(agent, version);
+        }
+    }
 }
 
 impl State {
@@ -152,6 +163,11 @@ impl State {
                 self.orphans.disputed.insert(topic, (at, will));
             } else {
                 self.merge(&will);
+                for (agent, version) in
+                    self.orphans.disputed_items.remove(&topic).unwrap_or_default()
+                {
+                    self.retained.set_copy(&topic, agent, version, &self.clock);
+                }
             }
         }
     }

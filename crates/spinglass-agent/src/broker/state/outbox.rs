@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::State;
 use super::history::Batch;
+use crate::broker::served::Served;
 use crate::broker::wire::{Envelope, Header, MessageId};
 
 /// A batch is sealed once it has this many bytes.
@@ -21,6 +22,7 @@ struct Open {
     first: u64,
     is_multicast: bool,
     is_acknowledged: bool,
+    served: Served,
 }
 
 #[derive(Debug, Default)]
@@ -62,10 +64,12 @@ impl State {
             first: sequence,
             is_multicast,
             is_acknowledged: false,
+            served: Served::default(),
         });
         if let Some(envelope) = envelope {
             envelope.encode(&mut open.bytes);
             open.is_acknowledged |= envelope.message.qos > 0;
+            open.served.add(sequence, self.rules.queue_groups(&envelope.message.topic).as_deref());
             outbox.sequence += 1;
         }
         if is_multicast {
@@ -76,7 +80,12 @@ impl State {
 
     /// Closes the open batch. Only then do the history and the positions include its messages.
     pub(super) fn seal_batch(&mut self) {
-        let Some(open) = self.outbox.open.take() else { return };
+        let Some(mut open) = self.outbox.open.take() else { return };
+        let before = open.bytes.len();
+        open.served.encode(&mut open.bytes);
+        if open.is_multicast {
+            self.outbox.added += (open.bytes.len() - before) as u64;
+        }
         let batch = Batch {
             run: (self.agent, self.run),
             first: open.first,
@@ -85,6 +94,7 @@ impl State {
             bytes: Bytes::copy_from_slice(&open.bytes),
             published_ms: self.clock.before(0),
             is_acknowledged: open.is_acknowledged,
+            served: Some(open.served),
         };
         if batch.first < batch.end {
             self.streams.entry(batch.run).or_default().advance(batch.end, batch.published_ms);

@@ -54,7 +54,7 @@ impl Origin {
 impl Session {
     /// Whether it has not been offered a message at its last agent. A transient session also skips
     /// late messages from before its time.
-    fn is_owed(&self, origin: Origin) -> bool {
+    pub(super) fn is_owed(&self, origin: Origin) -> bool {
         (self.expiry > 0 || self.created_ms <= origin.published_ms)
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
     }

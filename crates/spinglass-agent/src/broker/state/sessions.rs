@@ -13,7 +13,9 @@ use super::queue::Queue;
 use super::shares::Share;
 use crate::broker::records::{Claim, Lineage};
 use crate::broker::topic::{self, NAME_BYTES_MAX};
-use crate::broker::wire::{self, Cause, ClientKey, Envelope, Positions, Presence, Stamp, Version};
+use crate::broker::wire::{
+    self, AgentId, Cause, ClientKey, Envelope, Positions, Presence, Stamp, Version,
+};
 use crate::broker::{ClientInfo, Connect, Refusal, Rights, SubscribeOptions};
 
 /// Seconds for which a session outlasts its connection: seven days.
@@ -65,6 +67,8 @@ pub(super) struct Session {
     resumes: bool,
 
     pub(super) lineage: Lineage,
+    /// The agent and the stamp of the last connection that has added a subscription.
+    pub(super) last_subscribed: (AgentId, Stamp),
     /// Its last agent's positions, where they are beyond those of this agent.
     pub(super) ahead: Positions,
     /// The positions at its first subscription, if an unreachable agent may have an earlier session
@@ -151,6 +155,7 @@ impl State {
         (session.is_announced, session.resumes) = (is_announced, !connect.clean_start);
         (session.connected, session.is_current, session.is_copied) = (connection, true, false);
         session.is_from_disk = false;
+        session.lineage.add_connection((self.agent, connection));
         session.charges.connection.set(1);
         (session.expiry, session.will_delay) = (link.session_expiry, connect.will_delay);
         session.queue.rewind(connect.receive_maximum);
@@ -200,6 +205,7 @@ impl State {
             is_announced: false,
             resumes: false,
             lineage: Lineage::default(),
+            last_subscribed: (0, 0),
             ahead: Positions::new(),
             subscribed_at: None,
             is_current: false,
@@ -282,6 +288,7 @@ impl State {
         self.is_stopping = true;
         for client in self.sessions.keys().copied().collect::<Vec<_>>() {
             self.close(client, Refusal::ShuttingDown, 0);
+            self.mark_as_only_copy(client);
         }
         self.send_heartbeat();
     }

@@ -1,5 +1,6 @@
 //! Shared subscriptions. Each member is a worker of a queue group.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
@@ -9,18 +10,24 @@ use spinglass::rpc::Worker;
 
 use super::State;
 use super::account::Account;
+use super::publish::Origin;
 use super::queue::{Held, Queued};
 use super::sessions::Session;
-use crate::broker::wire::ClientKey;
+use crate::broker::wire::{ClientKey, Envelope};
 use crate::broker::{Refusal, SubscribeOptions, native, topic};
 
 const MEMBERS_MAX: usize = 256;
+/// The time in which all regions learn of a new group. Until then, it is owed no missed message:
+/// each of its agents would take a copy.
+pub(super) const SPREAD_MS: i64 = 10_000;
 
 /// A session's membership in a shared subscription.
 #[derive(Debug)]
 pub(super) struct Share {
     pub(super) filter: Arc<str>,
     pub(super) options: SubscribeOptions,
+    /// The time from which it is owed the messages that have become no job.
+    pub(super) owed_since_ms: i64,
     /// `None` after a restart or a move, until the host has started it.
     pub(super) worker: Option<Worker>,
 }
@@ -29,7 +36,7 @@ impl Session {
     /// Moves the jobs of its shared subscriptions to its queue. Returns whether there were any.
     pub(super) fn poll_shares(&mut self, waker: &Waker, memory: &Account, wall_ms: u64) -> bool {
         let mut has_jobs = false;
-        for Share { filter, options, worker } in &mut self.shares {
+        for Share { filter, options, worker, .. } in &mut self.shares {
             while let Some(worker) = worker
                 && self.queue.has_room(0, wall_ms)
                 && let Poll::Ready(Some(job)) =
@@ -50,13 +57,35 @@ impl Session {
 
 impl State {
     pub(super) fn check_room_for_share(&self, filter: &str) -> Result<(), Refusal> {
-        match self.shares.get(filter) {
+        match self.shares.get(filter).map(BTreeSet::len) {
             Some(MEMBERS_MAX..) => Err(Refusal::Quota("members of a shared subscription (256)")),
             None if self.shares.len() >= self.limits.shared_subscriptions => {
                 Err(Refusal::Quota("shared subscriptions (--mqtt-max-shared)"))
             }
             _ => Ok(()),
         }
+    }
+
+    /// Queues a message that has become no job for the member with the shortest queue, if possible
+    /// a connected one.
+    pub(super) fn offer_to_member(
+        &mut self,
+        filter: &str,
+        envelope: &Envelope,
+        origin: Origin,
+    ) -> Option<()> {
+        self.rules.may_subscribe(&envelope.message.topic).then_some(())?;
+        let members = self.shares.get(filter)?.iter().filter_map(|client| {
+            let session = self.sessions.get(client).filter(|it| it.is_owed(origin))?;
+            let share = session.shares.iter().find(|it| *it.filter == *filter)?;
+            let rank = (session.is_copied, session.link.is_none(), session.queue.len());
+            (share.owed_since_ms <= origin.published_ms).then_some((rank, *client, share.options))
+        });
+        let (_, client, options) = members.min_by_key(|(rank, ..)| *rank)?;
+        let queued = Queued::new(Held::new(envelope, None, &self.account), [options].into_iter());
+        let session = self.sessions.get_mut(&client)?;
+        session.offer(queued, self.clock.wall_ms(), &mut self.stats, &mut self.problems);
+        Some(())
     }
 
     /// The filters of a session's shared subscriptions that need a worker.

@@ -32,6 +32,7 @@ impl Session {
             rights: self.rights.clone(),
             connection: self.connection,
             lineage: self.lineage,
+            last_subscribed: self.last_subscribed,
             expiry: self.expiry,
             closed_ms: self.link.is_none().then_some(epoch_ms + self.closed_ms),
             filters: self.filters.clone().into_iter().chain(shares).collect(),
@@ -51,14 +52,19 @@ impl Session {
         (self.connection, self.lineage, self.filters) =
             (head.connection, head.lineage, head.filters);
         (self.ahead, self.subscribed_at) = (head.ahead, head.subscribed_at);
-        self.was_restored = head.was_restored;
+        (self.was_restored, self.last_subscribed) = (head.was_restored, head.last_subscribed);
     }
 }
 
 impl State {
     fn commit(&mut self) -> Commit {
         let (wall_ms, owed_age_ms) = (self.clock.wall_ms(), self.owed_age_ms());
-        Commit { wall_ms, owed_age_ms, positions: self.positions() }
+        Commit {
+            wall_ms,
+            machine_ms: self.clock.machine_ms(),
+            owed_age_ms,
+            positions: self.positions(),
+        }
     }
 
     /// The changes of persistent sessions and of the history since the last call, or all of both.
@@ -116,10 +122,16 @@ impl State {
 
     /// Continues with the sessions, the positions and the history of the last run.
     pub(crate) fn restore_sessions(&mut self, mut records: Vec<SessionRecord>) {
-        let (Some(commit), wall_ms) = (pop_commit(&mut records), self.clock.wall_ms()) else {
-            return;
-        };
-        let downtime_ms = wall_ms.saturating_sub(commit.wall_ms);
+        let Some(commit) = pop_commit(&mut records) else { return };
+        // The fleet has not corrected this machine's clock yet, which may still be wrong or may
+        // have been set. In doubt, messages and sessions are young, and much is owed.
+        let mut downtimes = [
+            self.clock.wall_ms().saturating_sub(commit.wall_ms),
+            self.clock.machine_ms().saturating_sub(commit.machine_ms),
+        ];
+        downtimes.sort_unstable();
+        let [downtime_ms, longest_ms] = downtimes;
+        let wall_ms = commit.wall_ms.saturating_add(downtime_ms);
         for record in &records {
             let SessionRecord::Batch(agent, at, bytes) = record else { continue };
             let published_ms = self.clock.before(wall_ms.saturating_sub(*at));
@@ -132,7 +144,7 @@ impl State {
         sessions.retain(|_, session| session.expiry > 0);
         let needs_positions = !sessions.is_empty() || self.has_unretained_wills();
         if needs_positions {
-            self.owed_since_ms = self.clock.before(commit.owed_age_ms.saturating_add(downtime_ms));
+            self.owed_since_ms = self.clock.before(commit.owed_age_ms.saturating_add(longest_ms));
         }
         for Position { run, next, age_ms } in commit.positions {
             if run.0 == self.agent {

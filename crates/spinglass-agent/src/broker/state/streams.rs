@@ -5,6 +5,7 @@
 //! a restart or at another agent.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 use bytes::Bytes;
 
@@ -170,6 +171,10 @@ impl State {
         }
         let (sequence, published_ms) = (batch.end - messages.len() as u64, batch.published_ms);
         let message = messages.pop_front();
+        let is_missed = |filter: &&Arc<str>| {
+            message.iter().flatten().any(|it| batch.has_missed(filter, sequence, &it.message.topic))
+        };
+        let missed: Vec<_> = self.shares.keys().filter(is_missed).cloned().collect();
         if messages.is_empty() {
             entry.remove();
         }
@@ -179,7 +184,11 @@ impl State {
         };
         stream.advance(sequence + 1, published_ms);
         let origin = Origin { client: None, id: Some((run, sequence)), published_ms };
-        Some(message.inspect(|it| self.receive(it, origin)).map_or(0, |it| it.message.bytes()))
+        Some(
+            message
+                .inspect(|it| self.receive(it, origin, &missed))
+                .map_or(0, |it| it.message.bytes()),
+        )
     }
 
     /// Gives up the messages before `next`, and reports those that are known to be owed.

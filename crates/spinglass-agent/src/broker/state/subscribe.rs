@@ -9,7 +9,7 @@ use spinglass::rpc::Worker;
 
 use super::queue::Source;
 use super::sessions::{self, Link, Session};
-use super::shares::Share;
+use super::shares::{SPREAD_MS, Share};
 use super::{Rules, State, cover};
 use crate::broker::topic::{self, NAME_BYTES_MAX};
 use crate::broker::wire::ClientKey;
@@ -72,6 +72,9 @@ impl State {
         let filter = Arc::<str>::from(filter);
         self.add_subscription(link.client, Arc::clone(&filter), options, worker);
         let session = sessions::of(&mut self.sessions, link)?;
+        if is_new {
+            session.last_subscribed = (self.agent, session.connected);
+        }
         if let Some(positions) = positions {
             session.subscribed_at = Some(positions.iter().map(|it| (it.run, it.next)).collect());
         }
@@ -112,8 +115,11 @@ impl State {
         if let Some(share) = session.shares.iter_mut().find(|it| it.filter == filter) {
             share.options = options;
         } else if topic::split_share(&filter).0.is_some() {
-            *self.shares.entry(Arc::clone(&filter)).or_default() += 1;
-            session.shares.push(Share { filter, options, worker });
+            self.shares.entry(Arc::clone(&filter)).or_default().insert(client);
+            let is_restored = worker.is_none();
+            let owed_since_ms =
+                if is_restored { i64::MIN } else { self.clock.before(0) + SPREAD_MS };
+            session.shares.push(Share { filter, options, owed_since_ms, worker });
         } else {
             self.index.insert(&filter, client, options);
             cover::add(&mut self.patterns, &filter);
@@ -207,8 +213,8 @@ impl State {
     }
 
     fn forget_subscription(&mut self, client: ClientKey, filter: &str) {
-        if let Some((filter, members @ 2..)) = self.shares.remove_entry(filter) {
-            self.shares.insert(filter, members - 1);
+        if self.shares.get_mut(filter).is_some_and(|it| it.remove(&client) && it.is_empty()) {
+            self.shares.remove(filter);
         }
         self.index.remove(filter, client);
         self.has_unsubscribed = true;

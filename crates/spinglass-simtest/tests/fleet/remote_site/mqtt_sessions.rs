@@ -1,12 +1,13 @@
 //! Persistent MQTT sessions and missed messages that cross the link.
 
 use std::cell::Cell;
+use std::future::poll_fn;
 use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::Node;
 use spinglass::env::simulated::{self, time};
-use spinglass::env::sleep;
+use spinglass::env::{sleep, timeout};
 use spinglass_agent::broker::{
     Broker, Client, Connect, Message, RetainHandling, Rights, SubscribeOptions,
 };
@@ -151,4 +152,45 @@ fn the_agents_of_a_region_fetch_missed_messages_across_their_link_once() {
     });
     assert_eq!(queued, [400; 4]);
     assert!(link.bytes.get() < 2 * BYTES, "{} bytes have crossed the link", link.bytes.get());
+}
+
+#[test]
+fn a_shared_subscription_gets_the_messages_of_an_agent_that_did_not_know_it_once() {
+    let received = simulation_with(1, 2, &link(50, 4_000)).block_on(async {
+        let first_run = spawn(REMOTE, async {
+            let (node, broker) = start_broker(REMOTE).await;
+            drop(subscriber(&broker, 0, "$share/group/t").await);
+            broker.stop().await;
+            node.leave(4 * S).await.unwrap();
+        });
+        first_run.await.unwrap();
+        drop(spawn(SEED, async {
+            let (_node, broker) = start_broker(SEED).await;
+            let mut client = broker.connect(login(1)).unwrap();
+            for number in 0..300 {
+                publish(&mut client, "t", number);
+                sleep(S / 10).await;
+            }
+            sleep(600 * S).await;
+        }));
+        sleep(10 * S).await;
+        let second_run = spawn(REMOTE, async {
+            let (_node, broker) = start_broker(REMOTE).await;
+            let (mut client, mut sizes) = (broker.admit(login(0)).await.unwrap(), Vec::new());
+            let mut new = Vec::new();
+            while timeout(20 * S, poll_fn(|cx| client.poll_deliveries(cx, &mut new)))
+                .await
+                .is_some()
+            {
+                for delivery in std::mem::take(&mut new) {
+                    client.acknowledge(delivery.packet_id.unwrap());
+                    sizes.push(delivery.message.payload.len());
+                }
+            }
+            sizes.sort_unstable();
+            sizes
+        });
+        second_run.await.unwrap()
+    });
+    assert_eq!(received, Vec::from_iter(0..300));
 }

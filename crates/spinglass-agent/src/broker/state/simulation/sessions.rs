@@ -240,3 +240,63 @@ fn a_session_brings_no_message_that_its_agent_may_not_publish_and_nobody_else_ha
     let link = state.connect(persistent("device")).unwrap();
     assert_eq!(drain(state, &link), [("t".into(), "genuine".into())]);
 }
+
+#[test]
+fn an_older_copy_that_its_client_continues_gets_the_subscriptions_and_queue_of_the_newer_one() {
+    for subscribes_again in [false, true] {
+        let mut world = World::new(1, 2);
+        let publish = |world: &mut World, at, topic, payload| {
+            world.publish(at, Message { qos: 1, ..message(topic, payload) });
+        };
+        for (at, filter) in [(0, "old"), (1, "new")] {
+            let link = world.resume(at, "device");
+            subscribe(&mut world.process(at).state, &link, filter).unwrap();
+            publish(&mut world, at, filter, filter);
+            world.stop(at);
+        }
+        world.start(0);
+        let link = world.resume(0, "device");
+        assert!(link.session_present);
+        publish(&mut world, 0, "new", "meanwhile");
+        if subscribes_again {
+            subscribe(&mut world.process(0).state, &link, "new").unwrap();
+        }
+        world.heal();
+        publish(&mut world, 0, "new", "later");
+        let received = drain(&mut world.process(0).state, &link).into_iter();
+        let mut payloads: Vec<_> = received.map(|(_, payload)| payload).collect();
+        payloads.sort();
+        assert_eq!(payloads, ["later", "meanwhile", "new", "old"], "{subscribes_again}");
+        assert_eq!(world.process(1).state.stats().sessions, 1, "only the observer's is left");
+    }
+}
+
+#[test]
+fn a_copy_that_was_handed_over_keeps_the_messages_that_are_in_no_history() {
+    let mut world = World::new(1, 2);
+    let link = world.resume(0, "device");
+    subscribe(&mut world.process(0).state, &link, "t").unwrap();
+    world.stop(0);
+    world.process(1).state.receive_native(Message { qos: 1, ..message("t", "native") });
+    world.stop(1);
+    world.start(0);
+    let link = world.resume(0, "device");
+    world.heal();
+    assert_eq!(drain(&mut world.process(0).state, &link), [("t".into(), "native".into())]);
+}
+
+#[test]
+fn a_restart_with_a_clock_that_is_not_corrected_yet_does_not_age_the_history() {
+    let mut world = World::new(1, 2);
+    let link = world.resume(0, "device");
+    subscribe(&mut world.process(0).state, &link, "t").unwrap();
+    world.machines[1].side = 1;
+    world.start(1);
+    world.process(1).state.clock.correction_ms = -300_000;
+    world.publish(1, Message { qos: 1, ..message("t", "kept") });
+    world.run(10_000);
+    world.machines[1].skew_ms = 300_000;
+    world.start(1);
+    world.heal();
+    assert_eq!(drain(&mut world.process(0).state, &link), [("t".into(), "kept".into())]);
+}
