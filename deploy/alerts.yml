@@ -51,7 +51,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} gets datagrams that no member sent"
-          description: "Another group on this port, another key, or an attacker: docs/security.md."
+          description: "Another group on this port, another key, or an attacker: docs/concepts/security.md."
       - alert: SpinglassQuarantine
         expr: increase(spinglass_members_quarantined_total[10m]) > 0
         labels: { severity: critical }

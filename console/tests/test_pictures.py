@@ -1,4 +1,4 @@
-"""The pictures of docs/console.md: each page on a laptop and on a phone.
+"""The pictures of docs/guides/console.md: each page on a laptop and on a phone.
 
 `cargo xtask console --pictures` writes them there. Otherwise they are only made, and thrown away.
 """
@@ -28,7 +28,7 @@ BYTES_MAX = 100_000
 
 class Pictures(ConsoleTest):
     def test_the_manual_shows_every_page(self) -> None:
-        manual = (ROOT.parent / "docs/console.md").read_text(encoding="utf-8")
+        manual = (ROOT.parent / "docs/guides/console.md").read_text(encoding="utf-8")
         thrown_away = tempfile.TemporaryDirectory()
         self.addCleanup(thrown_away.cleanup)
         folder = Path(os.environ.get("PICTURES", thrown_away.name))

@@ -20,7 +20,7 @@ const CHECKS: [(&str, &[&str]); 2] = [
     ("the console's built files match its sources", &["run", "build", "--", "--check"]),
     ("the console's types, lints and format", &["run", "check"]),
 ];
-/// Where docs/console.md has its pictures.
+/// Where docs/guides/console.md has its pictures.
 const PICTURES: &str = "docs/console";
 
 /// Runs the command with these options. Returns whether all went well.

@@ -55,7 +55,7 @@ usage: cargo xtask test              every test of Rust, Python and the console;
                                      there; needs Node.js
        cargo xtask console --check | --pictures
                                      check its types, lints and built files, and test it in
-                                     a browser; or take the pictures of docs/console.md
+                                     a browser; or take the pictures of docs/guides/console.md
        cargo xtask deb               a package for Debian, by cargo-deb: target/debian/
        cargo xtask release --check [--quick | --packages | --downloads | --wheels]
                            [--unoptimised]

@@ -84,7 +84,7 @@ fn our_chain(name: &str) -> Folder {
     folder
 }
 
-/// The extensions for openssl, as docs/certificates.md shows them.
+/// The extensions for openssl, as docs/guides/certificates.md shows them.
 const CONFIG: &str = "\
 [req]
 distinguished_name = nothing
@@ -353,9 +353,9 @@ fn blocks(document: &str, kind: &str) -> String {
 fn documented_commands_run() {
     let folder = Folder::new("documents");
     let document = concat!(
-        include_str!("../../../docs/certificates.md"),
-        include_str!("../../../docs/rules.md"),
-        include_str!("../../../docs/keys.md")
+        include_str!("../../../docs/guides/certificates.md"),
+        include_str!("../../../docs/reference/access-rules.md"),
+        include_str!("../../../docs/guides/key-rotation.md")
     );
     folder.write("openssl.cnf", &blocks(document, "ini"));
     folder.write("policy.toml", &blocks(document, "toml"));

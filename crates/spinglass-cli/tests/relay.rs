@@ -1,4 +1,4 @@
-//! A relay and members as a user runs them: the commands of docs/relay.md.
+//! A relay and members as a user runs them: the commands of docs/guides/relay.md.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -134,7 +134,7 @@ fn what_a_relay_lacks_it_says() {
 #[test]
 fn documented_commands_run() {
     let folder = Folder::new("relay-documents");
-    let document = include_str!("../../../docs/relay.md");
+    let document = include_str!("../../../docs/guides/relay.md");
     let parts = document.split("```sh\n").skip(1).filter_map(|part| part.split("```").next());
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_spinglass"));
     let ours = program.parent().expect("a program lies in a folder").display();

@@ -391,7 +391,8 @@ async fn add(node: &Node) -> Result<f64, Box<dyn std::error::Error>> {
 
 #[tokio::test]
 async fn the_manuals_rust_example_runs() {
-    let (_, example) = include_str!("../../../docs/requests.md").split_once("async fn").unwrap();
+    let (_, example) =
+        include_str!("../../../docs/guides/requests.md").split_once("async fn").unwrap();
     assert!(include_str!("requests.rs").contains(example.split_once("```").unwrap().0));
     let node = Node::builder().bind(SocketAddr::from(([127, 0, 0, 1], 0))).start().await.unwrap();
     assert_eq!(add(&node).await.unwrap(), 3.5);

@@ -1,4 +1,4 @@
-//! The test vectors of docs/wire.md: the tests compare them with the output of the sources, and
+//! The test vectors of docs/reference/wire.md: the tests compare them with the output of the sources, and
 //! decode them again. `SPINGLASS_BLESS=1` writes them.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
@@ -36,7 +36,7 @@ use spinglass_core::{
 };
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
-const DOCUMENT: &str = "../../docs/wire.md";
+const DOCUMENT: &str = "../../docs/reference/wire.md";
 const FENCE: &str = "```";
 const VECTOR: &str = "```vector ";
 /// Hexadecimal digits on one line of the document.

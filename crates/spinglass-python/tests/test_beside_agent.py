@@ -18,7 +18,7 @@ Machines = tuple[Machine, Machine]
 OPEN = "import spinglass.sync as s; node = s.open(seeds=['10.0.0.1'], group_key='group.key', {}); "
 CERTIFIED = "--identity agent.key --certificate agent.crt --trust ca/ca.crt"
 APPS = re.findall(
-    r"```python\n(# app.py[^\0]*?)```", (PACKAGE / "../../docs/python.md").read_text()
+    r"```python\n(# app.py[^\0]*?)```", (PACKAGE / "../../docs/start/python.md").read_text()
 )
 
 

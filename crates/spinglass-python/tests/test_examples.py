@@ -8,7 +8,7 @@ import pytest
 from network import Machine
 from support import PACKAGE
 
-PAGES = (PACKAGE / "README.md").read_text() + (PACKAGE / "../../docs/python.md").read_text()
+PAGES = (PACKAGE / "README.md").read_text() + (PACKAGE / "../../docs/start/python.md").read_text()
 SAMPLES = re.findall(r"```python\n([^\0]*?)```\n\n```text\n([^\0]*?)```", PAGES)
 
 

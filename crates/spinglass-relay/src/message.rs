@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Datagrams of equal size go together, one after the other; the last may be shorter. Numbers and
-//! addresses are written as in datagrams (docs/wire.md). Parsers are total.
+//! addresses are written as in datagrams (docs/reference/wire.md). Parsers are total.
 
 use std::net::SocketAddr;
 

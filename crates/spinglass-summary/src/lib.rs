@@ -18,7 +18,7 @@
 //! # Ok::<(), spinglass_summary::SqlError>(())
 //! ```
 //!
-//! The SQL is explained in `docs/sql.md`.
+//! The SQL is explained in `docs/reference/summary-functions.md`.
 
 #![no_std]
 #![forbid(unsafe_code)]

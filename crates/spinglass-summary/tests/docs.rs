@@ -1,4 +1,4 @@
-//! Every statement, aggregate and function in docs/sql.md does what it says there.
+//! Every statement, aggregate and function in docs/reference/summary-functions.md does what it says there.
 //!
 //! The hosts are those of the document's table. Each statement is evaluated over the hosts of each
 //! zone, and then over the zones' rows: `-- gives: name value` is an output at the top, and
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use spinglass_summary::{Budget, Function, Name, Query, Row, RowBuilder, Value};
 
 const TEXT: &str = concat!(
-    include_str!("../../../docs/sql.md"),
+    include_str!("../../../docs/reference/summary-functions.md"),
     include_str!("../../../docs/reference/queries.md")
 );
 

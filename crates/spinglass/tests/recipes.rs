@@ -1,4 +1,4 @@
-//! Runs the table's examples, which check their own results, and parses the SQL in docs/recipes.md.
+//! Runs the table's examples, which check their own results, and parses the SQL in docs/guides/table-recipes.md.
 
 #![expect(clippy::duplicate_mod, reason = "each example is a program, with its own copy")]
 
@@ -42,7 +42,7 @@ fn a_directive_reaches_those_who_are_meant() {
 
 #[test]
 fn the_statements_of_the_page_are_sql() {
-    let page = include_str!("../../../docs/recipes.md");
+    let page = include_str!("../../../docs/guides/table-recipes.md");
     let blocks = page.split("```sql\n").skip(1).filter_map(|rest| rest.split("```").next());
     let mut read = 0;
     for sql in blocks {

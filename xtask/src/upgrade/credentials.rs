@@ -79,7 +79,7 @@ impl Credentials {
         self.folder.join(name).display().to_string()
     }
 
-    /// Makes a TLS certificate for a relay on loopback, as docs/relay.md does.
+    /// Makes a TLS certificate for a relay on loopback, as docs/guides/relay.md does.
     pub(super) fn certify_relay(&self) -> Result<()> {
         let words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 \
                      -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 \

@@ -67,7 +67,7 @@ const TROUBLES: [(&str, &str, &str); 6] = [
     (
         "rejected.forged",
         "signatures of members did not verify",
-        "a member of the group lies, or its memory is broken: docs/security.md",
+        "a member of the group lies, or its memory is broken: docs/concepts/security.md",
     ),
     (
         "rejected.misplaced",

@@ -38,7 +38,7 @@ the rules allow `door relay`. Allow incoming TCP to --listen and UDP to --ports,
 The relay reads files again that change while it runs: renewed TLS certificates, roots, rules, lists
 of revocations, relay keys. Members that are no longer allowed are disconnected; others stay.
 
-It runs until Ctrl-C, and then prints what it counted. `docs/relay.md` says more.")]
+It runs until Ctrl-C, and then prints what it counted. `docs/guides/relay.md` says more.")]
 pub(crate) struct Relay {
     /// The address to listen on for TLS; the port defaults to 443
     #[arg(long, default_value = "0.0.0.0:443", value_name = "ADDRESS[:PORT]",

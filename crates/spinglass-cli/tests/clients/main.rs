@@ -246,13 +246,13 @@ expect() {
 }
 "#;
 
-/// Every command of docs/tutorial.md, in one shell, with nothing else on the network.
+/// Every command of docs/start/tutorial.md, in one shell, with nothing else on the network.
 #[test]
 fn the_tutorial_runs_as_printed() {
     if !require(&[Need::UserNamespaces]) {
         return;
     }
-    let text = include_str!("../../../../docs/tutorial.md");
+    let text = include_str!("../../../../docs/start/tutorial.md");
     let mut script = EXPECT.to_owned();
     let mut commands = 0;
     for block in text.split("```sh\n").skip(1) {

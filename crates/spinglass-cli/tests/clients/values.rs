@@ -322,7 +322,7 @@ fn grafana_finds_tables_and_columns() {
 fn the_manuals_examples_run_as_printed() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
-    let manual = include_str!("../../../../docs/postgres.md");
+    let manual = include_str!("../../../../docs/guides/sql-clients.md");
     let mut statements = 0;
     for block in manual.split("```sql\n").skip(1) {
         let block = block.split("```").next().expect("a split has a first part");

@@ -65,7 +65,7 @@ tests:
           - exp_labels: {severity: warning, job: spinglass, instance: ill}
             exp_annotations:
               summary: "ill gets datagrams that no member sent"
-              description: "Another group on this port, another key, or an attacker: docs/security.md."
+              description: "Another group on this port, another key, or an attacker: docs/concepts/security.md."
       - eval_time: 29m
         alertname: SpinglassQuarantine
         exp_alerts:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from testbed import ALLOWED, Machine, run, testbed, wait, wait_for_all
 
-MANUAL = Path(__file__).resolve().parents[4] / "docs/guard.md"
+MANUAL = Path(__file__).resolve().parents[4] / "docs/guides/guard.md"
 
 
 def lines(client: str, count: int) -> str:

@@ -12,7 +12,7 @@ import packets as p
 from client import Client, unique
 from runner import DEADLINE, MANUAL, fixtures, wait
 
-GUIDE = MANUAL.parent / "mqtt.md"
+GUIDE = MANUAL.parent / "guides/mqtt.md"
 PORT = 1883
 ANONYMOUS = f"--mqtt 127.0.0.1:{PORT} --mqtt-anonymous"
 

@@ -19,29 +19,29 @@ const BLOCK: &str = "```sh\n";
 /// nothing but an agent.
 const GIVEN: [(&str, &str); 16] = [
     ("README.md", ""),
-    ("agent.md", ""),
-    ("certificates.md", ""),
-    ("keys.md", ""),
-    ("mqtt.md", ""),
-    ("postgres.md", "agent"),
-    ("rules.md", ""),
-    ("sql.md", "two_regions"),
+    ("guides/agent.md", ""),
+    ("guides/certificates.md", ""),
+    ("guides/key-rotation.md", ""),
+    ("guides/mqtt.md", ""),
+    ("guides/sql-clients.md", "agent"),
+    ("reference/access-rules.md", ""),
+    ("reference/summary-functions.md", "two_regions"),
     ("reference/queries.md", "two_regions"),
-    ("ordered.md", "agent; echo buy > trades"),
+    ("concepts/store.md", "agent; echo buy > trades"),
     ("start/first-service.md", "agent; web_server"),
     ("guides/haproxy.md", "agent; web_server"),
     ("guides/service-policies.md", "agent; web_server; spinglass service add web --port 8080"),
     ("guides/templates.md", "agent; web_server; spinglass service add web --port 8080"),
-    ("store-operations.md", "agent; spinglass kv set colour blue"),
-    ("topics.md", "agent; echo 'a=1' | tee alarms trade readings changes; slow() { cat; }"),
+    ("guides/store-operations.md", "agent; spinglass kv set colour blue"),
+    ("guides/topics.md", "agent; echo 'a=1' | tee alarms trade readings changes; slow() { cat; }"),
 ];
 
 /// Files that a page's commands read: the page, the page that prints the file, the beginning of the
 /// first block in that file's language, which is its content, and the file's name.
 const FILES: [(&str, &str, &str, &str); 3] = [
-    ("certificates.md", "certificates.md", "```ini\n", "openssl.cnf"),
-    ("certificates.md", "rules.md", "```toml\n", "policy.toml"),
-    ("rules.md", "rules.md", "```toml\n", "policy.toml"),
+    ("guides/certificates.md", "guides/certificates.md", "```ini\n", "openssl.cnf"),
+    ("guides/certificates.md", "reference/access-rules.md", "```toml\n", "policy.toml"),
+    ("reference/access-rules.md", "reference/access-rules.md", "```toml\n", "policy.toml"),
 ];
 
 /// The script before a page's commands. A reader runs commands that do not end by themselves in
@@ -187,7 +187,7 @@ macro_rules! pages {
             assert!(pages.contains_key("lab/simulating.md"), "pages in folders count, too");
             pages.retain(|name, page| !blocks(name, page).is_empty());
             let names: Vec<String> = pages.into_keys().collect();
-            let mut tested = vec!["tutorial.md", $($name),*];
+            let mut tested = vec!["start/tutorial.md", $($name),*];
             tested.sort_unstable();
             assert_eq!(names, tested);
         }
@@ -196,27 +196,27 @@ macro_rules! pages {
 
 pages! {
     the_readme_runs: "README.md",
-    adhoc_runs: "adhoc.md",
-    agent_runs: "agent.md",
-    guard_runs: "guard.md",
-    certificates_runs: "certificates.md",
-    items_runs: "items.md",
-    mqtt_runs: "mqtt.md",
-    keys_runs: "keys.md",
-    operating_runs: "operating.md",
-    ordered_runs: "ordered.md",
-    partitions_runs: "partitions.md",
+    adhoc_runs: "guides/adhoc.md",
+    agent_runs: "guides/agent.md",
+    guard_runs: "guides/guard.md",
+    certificates_runs: "guides/certificates.md",
+    items_runs: "guides/items.md",
+    mqtt_runs: "guides/mqtt.md",
+    keys_runs: "guides/key-rotation.md",
+    operating_runs: "guides/operations.md",
+    ordered_runs: "concepts/store.md",
+    partitions_runs: "guides/partitions.md",
     placement_runs: "guides/placement.md",
     spreadsheets_runs: "guides/spreadsheets.md",
-    postgres_runs: "postgres.md",
-    relay_runs: "relay.md",
-    requests_runs: "requests.md",
-    rules_runs: "rules.md",
+    postgres_runs: "guides/sql-clients.md",
+    relay_runs: "guides/relay.md",
+    requests_runs: "guides/requests.md",
+    rules_runs: "reference/access-rules.md",
     services_runs: "start/first-service.md",
-    sql_runs: "sql.md",
-    store_operations_runs: "store-operations.md",
-    store_runs: "store.md",
-    topics_runs: "topics.md",
+    sql_runs: "reference/summary-functions.md",
+    store_operations_runs: "guides/store-operations.md",
+    store_runs: "guides/store.md",
+    topics_runs: "guides/topics.md",
     production_runs: "start/production.md",
     attributes_runs: "guides/attributes.md",
     haproxy_runs: "guides/haproxy.md",

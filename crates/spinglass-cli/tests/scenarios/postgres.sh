@@ -18,7 +18,7 @@ prepare() {
 }
 create() {
     as initdb -D "$1" -A trust -N >/dev/null
-    documented postgres-failover.md wal_log_hints >>"$1/postgresql.conf"
+    documented guides/postgres-failover.md wal_log_hints >>"$1/postgresql.conf"
 }
 first_server() {
     prepare
@@ -199,10 +199,10 @@ test_the_documented_units_start_a_primary() {
     mount --rbind bin /usr/local/bin
     sed -i s,/usr/bin/spinglass,/usr/local/bin/spinglass, spinglass.service
     systemd-analyze verify ./spinglass.service ./spinglass-postgresql.service
-    mapfile -t environment < <(documented postgres-failover.md PGDATA= | sed "s,/usr/lib/postgresql/15/bin,${PATH%%:*},")
+    mapfile -t environment < <(documented guides/postgres-failover.md PGDATA= | sed "s,/usr/lib/postgresql/15/bin,${PATH%%:*},")
     setting() { sed -n "s/^$1=//p" "$units/$2"; }
     mkdir services
-    documented postgres-failover.md service.ledger >services/ledger.toml
+    documented guides/postgres-failover.md service.ledger >services/ledger.toml
     create /var/lib/postgresql/ledger
     prints postgres setting User agent.conf
     prints postgres setting User guard.conf

@@ -32,7 +32,7 @@ fn programs() -> Option<PathBuf> {
 
 /// The manual's block that begins with these words.
 fn documented(start: &str) -> &'static str {
-    let manual = include_str!("../../../../docs/postgres-failover.md");
+    let manual = include_str!("../../../../docs/guides/postgres-failover.md");
     manual[manual.find(start).expect("it is documented")..].split("```").next().expect("a block")
 }
 

@@ -285,7 +285,7 @@ mod tests {
         assert!((0..10_000).all(|number| !sieve(0.0).takes(number) && sieve(1.0).takes(number)));
     }
 
-    /// As defined in docs/wire.md.
+    /// As defined in docs/reference/wire.md.
     #[test]
     fn a_rank_is_made_of_decimal_digits() {
         for number in [0_u32, 5, 123_456, 999_999, 700_001] {

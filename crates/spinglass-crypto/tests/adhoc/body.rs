@@ -20,7 +20,7 @@ pub fn node(spread: Spread) -> Node {
     Node::new(Instant::START, config, Box::new(crypto(0)), Boot([0; 12])).expect("valid settings")
 }
 
-/// Seals frames as docs/wire.md says.
+/// Seals frames as docs/reference/wire.md says.
 pub fn sealed(counter: u8, frames: &[u8]) -> Vec<u8> {
     let (mut crypto, mut salt, mut frames) = (crypto(1), [0; 16], frames.to_vec());
     salt[..12].fill(1);

@@ -1,6 +1,6 @@
 //! The vectors of the wire are those of the release.
 //!
-//! The test `wire_vectors` holds today's vectors, in docs/wire.md, against today's code: it makes
+//! The test `wire_vectors` holds today's vectors, in docs/reference/wire.md, against today's code: it makes
 //! each one and reads it.
 
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ fn vectors(text: &str) -> BTreeMap<&str, String> {
 #[test]
 fn todays_encoders_make_the_bytes_of_the_release() {
     let then = std::fs::read_to_string(released("vectors.md")).unwrap();
-    let now = std::fs::read_to_string(released("../../docs/wire.md")).unwrap();
+    let now = std::fs::read_to_string(released("../../docs/reference/wire.md")).unwrap();
     let (then, now) = (vectors(&then), vectors(&now));
     assert!(then.len() > 30, "{}", then.len());
     for (name, digits) in then {

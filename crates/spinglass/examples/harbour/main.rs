@@ -1,5 +1,5 @@
 //! Three shore stations publish vessels as items. A page shows each station's view, filters it by
-//! a condition, and cuts stations off. See docs/demos.md.
+//! a condition, and cuts stations off. See docs/guides/demos.md.
 //!
 //! ```sh
 //! cargo run --release -p spinglass --example harbour

@@ -1,4 +1,4 @@
-//! Synchrophasors on the 39-bus system, with a page. See docs/demos.md.
+//! Synchrophasors on the 39-bus system, with a page. See docs/guides/demos.md.
 //!
 //! ```text
 //! replay --C37.118 by TCP--> a node per bus --topics--> a node per role --C37.118 by TCP--> tools

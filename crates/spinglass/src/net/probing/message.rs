@@ -1,4 +1,4 @@
-//! The payloads of signals. `docs/wire.md` has the format.
+//! The payloads of signals. `docs/reference/wire.md` has the format.
 
 use std::net::SocketAddr;
 
