@@ -4,4 +4,3 @@ description: A Spinglass agent on every node, which tell each other how they are
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-home: https://github.com/spinglass/spinglass

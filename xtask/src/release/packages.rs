@@ -56,7 +56,7 @@ pub(super) fn metadata(_: &Release) -> Result<String> {
 
 fn faults(package: &Value) -> Vec<String> {
     let name = package["name"].as_str().unwrap_or_default();
-    let wanted = ["description", "license", "readme", "repository"];
+    let wanted = ["description", "license", "readme"];
     let missing =
         wanted.into_iter().filter(|field| package[field].as_str().is_none_or(str::is_empty));
     let mut faults: Vec<String> = missing.map(|field| format!("{name} has no {field}")).collect();
@@ -236,7 +236,7 @@ mod tests {
     fn what_a_package_lacks_is_named() {
         let mut package = json!({
             "name": "ours", "description": "d", "license": "MIT", "readme": "README.md",
-            "repository": "https://forge.example/ours", "keywords": ["a"], "categories": ["b"],
+            "keywords": ["a"], "categories": ["b"],
             "dependencies": [
                 { "name": "fine", "req": "^1.2", "kind": null },
                 { "name": "tool", "req": "=0.3.1", "kind": "dev" },
