@@ -68,10 +68,11 @@ fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
         let output = agent.ask(&["query", sql, "--json"]);
         let error = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{sql}: {error}");
-        serde_json::from_slice(&output.stdout).expect("JSON")
+        serde_json::from_slice(&output.stdout).expect("valid JSON")
     };
     let all = query(first, "SELECT id, zone, load FROM hosts ORDER BY load, id");
-    let ids: Vec<_> = all["rows"].as_array().expect("rows").iter().map(|row| &row["id"]).collect();
+    let ids: Vec<_> =
+        all["rows"].as_array().expect("`rows` is an array").iter().map(|row| &row["id"]).collect();
     assert_eq!(ids, ["fr1", "db1", "web1", "web2"]);
     assert_eq!(all["rows"][0]["zone"], "/eu/paris");
     // The summary of the least load rules out every zone, so no zone is asked for a lower one, as
@@ -91,7 +92,7 @@ fn what_does_not_answer_is_told_of() {
     let mut second = start_agent("there", "/eu", &first.address);
     first.wait_for("/", "nmembers", "2");
     second.wait_for("/", "nmembers", "2");
-    second.process.kill().expect("it runs");
+    second.process.kill().expect("the agent is killed");
     let output = first.ask(&["query", "SELECT id FROM hosts", "--within", "1"]);
     let (text, error) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
@@ -103,7 +104,11 @@ fn what_does_not_answer_is_told_of() {
 #[test]
 fn agents_on_one_network_need_no_seeds() {
     // A port of its own keeps this test's group apart.
-    let free = UdpSocket::bind("127.0.0.1:0").expect("a port").local_addr().expect("it").port();
+    let free = UdpSocket::bind("127.0.0.1:0")
+        .expect("a port is free")
+        .local_addr()
+        .expect("the socket is bound")
+        .port();
     let group = format!("239.192.77.13:{free}");
     let network = ["--interface", "127.0.0.1", "--multicast", &group];
     let first = start_agent_with("web3", "/usa/ithaca", &network);
@@ -116,10 +121,10 @@ fn agents_on_one_network_need_no_seeds() {
 #[test]
 fn agents_join_by_a_name_and_come_back_by_their_memory() {
     let folder = std::env::temp_dir().join(format!("spinglass-{}-state", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a folder");
-    let state = folder.to_str().expect("a path in letters");
+    std::fs::create_dir_all(&folder).expect("mkdir succeeds");
+    let state = folder.to_str().expect("a UTF-8 path");
     let first = start_agent("web5", "/usa/ithaca", "127.0.0.1:1");
-    let port = first.address.rsplit(':').next().expect("a port");
+    let port = first.address.rsplit(':').next().expect("the address has a port");
     let seeds = format!("localhost:{port}");
     let mut second =
         start_agent_with("web6", "/usa/boston", &["--seeds", &seeds, "--state", state]);
@@ -134,7 +139,7 @@ fn agents_join_by_a_name_and_come_back_by_their_memory() {
         agent.wait_for("/", "nmembers", "2");
     }
     drop(second);
-    std::fs::remove_dir_all(&folder).expect("it was there");
+    std::fs::remove_dir_all(&folder).expect("the folder is removed");
 }
 
 #[test]
@@ -151,20 +156,20 @@ fn files_and_long_functions_travel_as_objects() {
         |name: &str| std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
     let (file, copy) = (scratch("object.bin"), scratch("copy.bin"));
     let content: Vec<u8> = (0..200_000_u32).map(|at| (at.wrapping_mul(at) / 7) as u8).collect();
-    std::fs::write(&file, &content).expect("a file");
-    let name = first.text(&["table", "set", "doc", "--file", file.to_str().expect("UTF-8")]);
+    std::fs::write(&file, &content).expect("the file is written");
+    let name = first.text(&["table", "set", "doc", "--file", file.to_str().expect("a UTF-8 path")]);
     assert!(name.starts_with("object:") && name.ends_with(":200000"), "{name}");
     let sql = "SELECT FIRST(1, doc) AS doc FROM zone";
     assert!(first.ask(&["summary", "install", "doc", sql]).status.success());
     second.wait_for_output(&["table", "get", "doc", "--of", "doc1"], &name);
     third.wait_for_output(&["table", "get", "doc", "--zone", "/", "--of", "usa"], &name);
 
-    let to = copy.to_str().expect("UTF-8");
+    let to = copy.to_str().expect("a UTF-8 path");
     let fetched = second.ask(&["table", "get", "doc", "--of", "doc1", "--to", to, "--json"]);
     assert!(fetched.status.success(), "{fetched:?}");
-    let report: Value = serde_json::from_slice(&fetched.stdout).expect("JSON");
+    let report: Value = serde_json::from_slice(&fetched.stdout).expect("valid JSON");
     assert_eq!((&report["bytes"], &report["object"]), (&200_000.into(), &name.as_str().into()));
-    assert!(std::fs::read(&copy).expect("a file") == content);
+    assert!(std::fs::read(&copy).expect("the file is read") == content);
     // Its owner dies. An agent that has fetched the object keeps it, also for another continent,
     // and may name it, too.
     assert!(second.ask(&["table", "set", "doc", &name]).status.success());
@@ -172,7 +177,7 @@ fn files_and_long_functions_travel_as_objects() {
     let get = ["table", "get", "doc", "--zone", "/", "--of", "usa", "--to", to];
     let fetched = third.ask(&get);
     assert!(fetched.status.success(), "{fetched:?}");
-    assert!(std::fs::read(&copy).expect("a file") == content);
+    assert!(std::fs::read(&copy).expect("the file is read") == content);
 
     let sql = format!("SELECT MIN(load) AS load FROM zone{}", " ".repeat(4096 - 34));
     let install = third.ask(&["summary", "install", "load", &sql, "--for", "2h"]);
@@ -214,8 +219,8 @@ struct Papers(PathBuf);
 impl Papers {
     fn new(name: &str, policy: &str) -> Self {
         let folder = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
-        std::fs::write(folder.join("policy.toml"), policy).expect("a file");
+        std::fs::create_dir_all(&folder).expect("mkdir succeeds");
+        std::fs::write(folder.join("policy.toml"), policy).expect("the file is written");
         let papers = Self(folder);
         papers.run(&["ca", "init", "example.org", "--dir", "ca"]);
         papers
@@ -223,7 +228,7 @@ impl Papers {
 
     fn run(&self, arguments: &[&str]) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-        let output = command.current_dir(&self.0).args(arguments).output().expect("it runs");
+        let output = command.current_dir(&self.0).args(arguments).output().expect("spinglass runs");
         assert!(output.status.success(), "{arguments:?}: {output:?}");
     }
 
@@ -307,7 +312,8 @@ pub(crate) fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
 
 fn rules_come_and_go(papers: &Papers, first: &Agent, second: &Agent) {
     let file = papers.0.join("strict.toml");
-    std::fs::write(&file, OPERATED.replace("write * in /**", "write load in /**")).expect("a file");
+    std::fs::write(&file, OPERATED.replace("write * in /**", "write load in /**"))
+        .expect("the file is written");
     let strict = file.display().to_string();
     assert!(!second.ask(&["respond", "rules", &strict]).status.success(), "it may not govern");
     assert!(sets_odd(second));

@@ -23,9 +23,9 @@ fn namespaces_of(process: u32) -> usize {
 }
 
 fn report(command: &mut Command) -> Value {
-    let child = command.args(["--network", "bridge", "--json"]).spawn().expect("it starts");
+    let child = command.args(["--network", "bridge", "--json"]).spawn().expect("spinglass runs");
     let process = child.id();
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.wait_with_output().expect("the process exits");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(namespaces_of(process), 0);
     serde_json::from_slice(&output.stdout).expect("the report is JSON")

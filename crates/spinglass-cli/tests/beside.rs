@@ -73,8 +73,8 @@ fn recv(socket: &Path, arguments: &[&str]) -> (Process, Lines, Lines) {
     let mut command = spinglass(socket);
     command.arg("recv").args(arguments).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut process = command.spawn().expect("the program that cargo built runs");
-    let out = Lines::of(process.stdout.take().expect("it is piped"));
-    let errors = Lines::of(process.stderr.take().expect("it is piped"));
+    let out = Lines::of(process.stdout.take().expect("stdout is piped"));
+    let errors = Lines::of(process.stderr.take().expect("stderr is piped"));
     (process.into(), out, errors)
 }
 
@@ -84,20 +84,20 @@ fn send(socket: &Path, members: usize, arguments: &[&str], message: &[u8]) -> St
     command.args(["send", "--patience", "60", "--members", &members.to_string()]).args(arguments);
     command.stdin(Stdio::piped()).stderr(Stdio::piped());
     let mut process = command.spawn().expect("the program that cargo built runs");
-    let mut input = process.stdin.take().expect("it is piped");
+    let mut input = process.stdin.take().expect("stdin is piped");
     // `send` may fail before it has read everything.
     let _ = input.write_all(message);
     drop(input);
-    let said = process.wait_with_output().expect("it ends");
+    let said = process.wait_with_output().expect("the process exits");
     assert!(said.status.success(), "{}", String::from_utf8_lossy(&said.stderr));
     String::from_utf8_lossy(&said.stderr).into_owned()
 }
 
 fn request(door: &str, head: &str, body: &str) -> TcpStream {
-    let mut stream = TcpStream::connect(door).expect("the door is open");
+    let mut stream = TcpStream::connect(door).expect("connect succeeds");
     let length = body.len();
     let request = format!("{head}\r\nHost: localhost\r\nContent-Length: {length}\r\n\r\n{body}");
-    stream.write_all(request.as_bytes()).expect("the door reads");
+    stream.write_all(request.as_bytes()).expect("the request is sent");
     stream
 }
 
@@ -107,8 +107,8 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
     command.args(["-X", "-At", "-h", "127.0.0.1", "-U", "me", "-d", "spinglass", "-p", port]);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut process = command.spawn().expect("psql is installed");
-    let lines = Lines::of(process.stdout.take().expect("it is piped"));
-    let input = process.stdin.take().expect("it is piped");
+    let lines = Lines::of(process.stdout.take().expect("stdout is piped"));
+    let input = process.stdin.take().expect("stdin is piped");
     (process.into(), input, lines)
 }
 
@@ -119,18 +119,19 @@ fn clients_of_an_agent_hear_one_another() {
     let socket = file("clients.sock");
     let agent = agent(&socket, &["--region", "/usa/ithaca"]);
     let at = &agent.started;
-    let door = at["http"].as_str().expect("it has a door");
-    let sql = at["sql"].as_str().and_then(|at| at.rsplit(':').next()).expect("it has one for SQL");
+    let door = at["http"].as_str().expect("HTTP is enabled");
+    let sql =
+        at["sql"].as_str().and_then(|at| at.rsplit(':').next()).expect("the address has a port");
 
     let events = Lines::of(request(door, "GET /v1/topics/news HTTP/1.1", ""));
     events.next_of(&["200 OK"]);
     let upgrade = "GET /v1/topics/news/ws HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
                    Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==";
     let mut web_socket = request(door, upgrade, "");
-    let frames = Lines::of(web_socket.try_clone().expect("it can be"));
+    let frames = Lines::of(web_socket.try_clone().expect("the socket is cloned"));
     frames.next_of(&["101 Switching"]);
     let (_psql, mut statements, notices) = psql(sql);
-    writeln!(statements, "LISTEN news;\nSELECT 'listens';").expect("it reads");
+    writeln!(statements, "LISTEN news;\nSELECT 'listens';").expect("psql reads its input");
     notices.next_of(&["listens"]);
     let (_recv, heard, _) = recv(&socket, &["news"]);
 
@@ -141,12 +142,12 @@ fn clients_of_an_agent_hear_one_another() {
     // A short masked text frame, with a mask of zeros.
     let mut frame = vec![0x81, 0x80 | 13, 0, 0, 0, 0];
     frame.extend(b"by-websocket\n");
-    web_socket.write_all(&frame).expect("it is open");
+    web_socket.write_all(&frame).expect("the request is sent");
     let all = ["by-send", "by-post", "by-websocket", "by-notify"];
     heard.next_of(&all[2..3]);
-    writeln!(statements, "NOTIFY news, 'by-notify\n';").expect("it reads");
+    writeln!(statements, "NOTIFY news, 'by-notify\n';").expect("psql reads its input");
     events.next_of(&all[3..]);
-    writeln!(statements, "SELECT 1;").expect("it reads");
+    writeln!(statements, "SELECT 1;").expect("psql reads its input");
     drop(statements);
 
     frames.next_of(&all[3..]);
@@ -173,18 +174,20 @@ fn what_goes_through_an_agent_is_unharmed() {
     command.args(["recv", "--raw", "--count", "1", "--where", "price > 10", "reports"]);
     let mut receiver = Process::spawn(command.stdout(Stdio::piped()));
     let (_recv, lines, _) = recv(&socket, &["--json", "reports"]);
-    let mut out = receiver.stdout.take().expect("it is piped");
+    let mut out = receiver.stdout.take().expect("stdout is piped");
     let reader = spawn(move || {
         let mut got = Vec::new();
         out.read_to_end(&mut got).map(|_| got)
     });
     send(&socket, 4, &["--header", "price=9", "reports"], b"cheap");
     send(&socket, 4, &["--header", "price=11.5", "--whole", "reports"], &message);
-    assert!(reader.join().expect("it reads").expect("it ends") == message);
+    assert!(
+        reader.join().expect("the thread does not panic").expect("the output is read") == message
+    );
     let line = lines.next_of(&["11.5"]);
-    let told: Value = serde_json::from_str(&line).expect("JSON");
+    let told: Value = serde_json::from_str(&line).expect("valid JSON");
     assert_eq!(told["bytes"], message.len());
-    let hex = told["hex"].as_str().expect("it is no text");
+    let hex = told["hex"].as_str().expect("`hex` is a string");
     assert!(hex.starts_with("000000") && hex.len() == 2 * message.len());
 }
 
@@ -253,7 +256,7 @@ fn a_program_takes_part_beside_the_agent() {
     let said = || {
         let mut program = Command::new(std::env::current_exe().unwrap());
         program.args(["--exact", "beside::program", "--ignored", "--nocapture"]);
-        let said = program.env("SPINGLASS_SOCKET", &socket).output().expect("it runs");
+        let said = program.env("SPINGLASS_SOCKET", &socket).output().expect("the program runs");
         String::from_utf8_lossy(&said.stdout).into_owned()
     };
     let open = agent(&socket, &["--region", "/usa/ithaca"]);
@@ -261,9 +264,9 @@ fn a_program_takes_part_beside_the_agent() {
     drop(open);
     let key = file("group.key");
     let mut keygen = spinglass(&socket);
-    let made = keygen.args(["keygen", "--group"]).arg(&key).output().expect("it runs");
+    let made = keygen.args(["keygen", "--group"]).arg(&key).output().expect("keygen runs");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-    let key = key.to_str().expect("a plain name");
+    let key = key.to_str().expect("a UTF-8 path");
     let _closed = agent(&socket, &["--region", "/usa/ithaca", "--group-key", key]);
     let alone = said();
     assert!(alone.contains("has a group key, and this member has not"), "{alone}");
@@ -277,8 +280,9 @@ fn in_a_network_of_its_own(name: &str, script: &str) {
         return;
     }
     let folder = file(name);
-    std::fs::create_dir_all(&folder).expect("the folder for such files is there");
-    let program = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("it is in a folder");
+    std::fs::create_dir_all(&folder).expect("mkdir succeeds");
+    let program =
+        Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("the path has a parent");
     let path = std::env::var("PATH").unwrap_or_default();
     let script = format!(
         "ip link set lo up\n\
@@ -287,7 +291,7 @@ fn in_a_network_of_its_own(name: &str, script: &str) {
     let mut command = Command::new("unshare");
     command.args(["-r", "-n", "bash", "-c"]).arg(script).env_remove("SPINGLASS_SOCKET");
     command.env("PATH", format!("{}:{path}", program.display())).env("FOLDER", &folder);
-    let said = command.stdin(Stdio::null()).output().expect("it runs");
+    let said = command.stdin(Stdio::null()).output().expect("spinglass runs");
     let told = String::from_utf8_lossy(&said.stdout);
     assert!(said.status.success(), "{told}{}", String::from_utf8_lossy(&said.stderr));
     // A folder that can't be removed does no harm.

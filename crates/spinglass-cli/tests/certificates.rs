@@ -13,7 +13,7 @@ struct Folder(PathBuf);
 impl Folder {
     fn new(name: &str) -> Self {
         let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder can be made");
+        fs::create_dir_all(&path).expect("mkdir succeeds");
         Self(path)
     }
 
@@ -52,11 +52,11 @@ impl Folder {
     }
 
     fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.path(name)).expect("it was written")
+        fs::read_to_string(self.path(name)).expect("the file is read")
     }
 
     fn write(&self, name: &str, text: &str) {
-        fs::write(self.path(name), text).expect("it can be written");
+        fs::write(self.path(name), text).expect("the file is written");
     }
 
     fn bundle(&self, name: &str, parts: &[&str]) {
@@ -72,7 +72,7 @@ impl Drop for Folder {
 }
 
 fn mode(path: &Path) -> u32 {
-    fs::metadata(path).expect("it is there").permissions().mode() & 0o777
+    fs::metadata(path).expect("the file exists").permissions().mode() & 0o777
 }
 
 /// A root, a certifier of /usa, and a member n1 below it.
@@ -199,12 +199,13 @@ fn the_chain_of_openssl_holds_with_us_until_it_is_revoked() {
     folder.bundle("bundle.pem", &["words", "n1.crt", "usa.crt", "root.crt"]);
     folder.ours("ca verify bundle.pem --root root.crt", 0);
     // Our command issues certificates with openssl's authority, in a folder of our shape.
-    fs::create_dir(folder.path("usa")).expect("a folder");
+    fs::create_dir(folder.path("usa")).expect("mkdir succeeds");
     folder.bundle("usa/ca.crt", &["usa.crt"]);
     folder.bundle("usa/ca.key", &["usa.key"]);
     let said = folder.ours("ca issue /usa/n2 --ca usa --out n2", 1);
     assert!(said.contains("chmod 600"), "{said}");
-    fs::set_permissions(folder.path("usa/ca.key"), fs::Permissions::from_mode(0o600)).expect("own");
+    fs::set_permissions(folder.path("usa/ca.key"), fs::Permissions::from_mode(0o600))
+        .expect("chmod succeeds");
     folder.ours("ca issue /usa/n2 --ca usa --out n2", 0);
     folder.ours("ca verify n2.crt --root root.crt", 0);
     folder.openssl("verify -CAfile root.crt -untrusted n2.crt n2.crt");
@@ -324,7 +325,7 @@ fn a_policy_explains_its_decisions() {
         (output.status.code(), serde_json::from_slice::<Value>(&output.stdout).ok())
     };
     let rule = |report: Option<Value>| {
-        let report = report.expect("a report");
+        let report = report.expect("the report is JSON");
         (report["rule"]["rule"].as_u64(), report["rule"]["line"].as_u64())
     };
     let (code, report) = check("spiffe://example.org/usa/ithaca/n1", "publish grid/ny");
@@ -360,7 +361,7 @@ fn documented_commands_run() {
     folder.write("openssl.cnf", &blocks(document, "ini"));
     folder.write("policy.toml", &blocks(document, "toml"));
     let program = Path::new(env!("CARGO_BIN_EXE_spinglass"));
-    let ours = program.parent().expect("a program lies in a folder").display();
+    let ours = program.parent().expect("the path has a parent").display();
     let script = format!("set -ex\nPATH={ours}:$PATH\n{}", blocks(document, "sh"));
     assert!(script.matches("spinglass ").count() > 20, "the pages have commands");
     folder.write("commands.sh", &script);

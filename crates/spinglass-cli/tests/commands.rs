@@ -180,7 +180,7 @@ fn an_interrupted_simulation_ends() {
 
 fn children(of: &Child) -> Vec<String> {
     let path = format!("/proc/{0}/task/{0}/children", of.id());
-    let pids = std::fs::read_to_string(path).expect("a running process has its children listed");
+    let pids = std::fs::read_to_string(path).expect("the file is read");
     pids.split_whitespace().map(str::to_owned).collect()
 }
 

@@ -39,10 +39,10 @@ impl Configured {
         let path = file(&format!("{name}.toml"));
         let socket = file(&format!("{name}.sock"));
         let all = format!("socket = {socket:?}\nbind = \"127.0.0.1:0\"\n{settings}");
-        std::fs::write(&path, all).expect("the folder for such files is there");
+        std::fs::write(&path, all).expect("the file is written");
         let mut command = spinglass();
         command.args(["agent", "--json", "--http", "127.0.0.1:0", "--config"]).arg(&path);
-        let log = std::fs::File::create(file(&format!("{name}.log"))).expect("there is room");
+        let log = std::fs::File::create(file(&format!("{name}.log"))).expect("the file is created");
         command.args(more).envs(environment.iter().copied()).stderr(log);
         Self(Agent::start(&mut command).removing(path))
     }
@@ -55,7 +55,7 @@ impl Configured {
     /// Sends a request. Returns the status and the body, and checks the form of every refusal.
     fn http(&self, method: &str, path: &str, headers: &str, body: &str) -> (u16, String) {
         let door = self.at("http");
-        let mut stream = TcpStream::connect(door).expect("the door is open");
+        let mut stream = TcpStream::connect(door).expect("connect succeeds");
         let length = body.len();
         let request = format!(
             "{method} {path} HTTP/1.1\r\n{headers}\r\nContent-Length: {length}\r\nConnection: \
@@ -74,13 +74,13 @@ impl Configured {
         };
         assert!(answer.contains(kind), "{method} {path}: {answer}");
         let body = answer.split_once("\r\n\r\n").map(|(_, body)| body.to_owned());
-        (status.expect("a status"), body.expect("a body"))
+        (status.expect("an HTTP status code"), body.expect("an HTTP body"))
     }
 
     fn json(&self, path: &str) -> Value {
         let (status, body) = self.get(path, "localhost");
         assert_eq!(status, 200, "{path}: {body}");
-        serde_json::from_str(&body).expect("JSON")
+        serde_json::from_str(&body).expect("valid JSON")
     }
 
     /// The agent's own row, once it has this attribute.
@@ -175,12 +175,12 @@ fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
         }
     }
     let door = other.at("http");
-    let mut stream = TcpStream::connect(door).expect("the door is open");
-    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("it takes one");
+    let mut stream = TcpStream::connect(door).expect("connect succeeds");
+    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("the timeout is set");
     let path = "/v1/topics/grid%2F+?buffered=true&where=hz%3E40";
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    stream.write_all(request.as_bytes()).expect("it listens");
-    let lines = BufReader::new(stream).lines().map(|line| line.expect("it goes on"));
+    stream.write_all(request.as_bytes()).expect("the request is sent");
+    let lines = BufReader::new(stream).lines().map(|line| line.expect("a line is read"));
     let mut told: Vec<String> = lines
         .filter(|line| line.starts_with("id: ") || line.starts_with("data: "))
         .take(4)
@@ -188,14 +188,14 @@ fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
     told.sort();
     assert_eq!(told, ["data: 49.9", "data: 50.0", "id: grid/nj", "id: grid/ny"]);
     // A second client gets the same messages; as JSON with the details of each.
-    let mut stream = TcpStream::connect(door).expect("the door is open");
-    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("it takes one");
+    let mut stream = TcpStream::connect(door).expect("connect succeeds");
+    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("the timeout is set");
     let path = "/v1/topics/grid%2Fny?buffered=true&where=hz%3E40&json=true";
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
-    stream.write_all(request.as_bytes()).expect("it listens");
-    let mut lines = BufReader::new(stream).lines().map(|line| line.expect("it goes on"));
-    let line = lines.find(|line| line.starts_with("data: ")).expect("it is told");
-    let told: Value = serde_json::from_str(&line["data: ".len()..]).expect("JSON");
+    stream.write_all(request.as_bytes()).expect("the request is sent");
+    let mut lines = BufReader::new(stream).lines().map(|line| line.expect("a line is read"));
+    let line = lines.find(|line| line.starts_with("data: ")).expect("an event arrives");
+    let told: Value = serde_json::from_str(&line["data: ".len()..]).expect("valid JSON");
     assert_eq!((&told["topic"], &told["text"]), (&"grid/ny".into(), &"50.0".into()));
     assert_eq!(told["headers"], serde_json::json!({"hz": 50.0}));
 }
@@ -204,11 +204,11 @@ fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
 fn a_supervisor_learns_that_the_agent_is_there() {
     let path = file("supervisor.sock");
     let supervisor = UnixDatagram::bind(&path).expect("the folder for such files is there");
-    supervisor.set_read_timeout(Some(Duration::from_secs(60))).expect("it takes one");
-    let to = path.to_str().expect("a name of letters");
+    supervisor.set_read_timeout(Some(Duration::from_secs(60))).expect("the timeout is set");
+    let to = path.to_str().expect("a UTF-8 path");
     let _agent = Configured::start("notify", "", &[], &[("NOTIFY_SOCKET", to)]);
     let mut said = [0; 64];
-    let length = supervisor.recv(&mut said).expect("it is told");
+    let length = supervisor.recv(&mut said).expect("a notification arrives");
     assert_eq!(said.split_at(length).0.trim_ascii_end(), b"READY=1");
     let _ = std::fs::remove_file(&path);
 }
@@ -217,7 +217,7 @@ fn a_supervisor_learns_that_the_agent_is_there() {
 fn what_is_wrong_with_settings_is_told_with_its_line() {
     let path = file("wrong.toml");
     let checked = |settings: &str| {
-        std::fs::write(&path, settings).expect("the folder for such files is there");
+        std::fs::write(&path, settings).expect("the file is written");
         let mut command = spinglass();
         command.args(["agent", "--check-config", "--config"]).arg(&path);
         let output = command.output().expect("the program that cargo built runs");
@@ -240,10 +240,10 @@ fn what_is_wrong_with_settings_is_told_with_its_line() {
         assert!(error.contains(expected), "{settings}: {error}");
     }
     // A setting that the command line excludes is ignored, and no error.
-    std::fs::write(&path, "facts = \"5s\"\nno_http = true\n").expect("the folder is there");
+    std::fs::write(&path, "facts = \"5s\"\nno_http = true\n").expect("the file is written");
     let mut command = spinglass();
     command.args(["agent", "--no-facts", "--http", "127.0.0.1:0", "--check-config", "--config"]);
-    assert!(command.arg(&path).output().expect("it runs").status.success());
+    assert!(command.arg(&path).output().expect("spinglass runs").status.success());
     assert_eq!(checked("name = \"a\"\nseeds = [\"b\", \"127.0.0.1:7710\"]\n").0, Some(0));
     let _ = std::fs::remove_file(&path);
 }
@@ -255,7 +255,7 @@ fn the_file_with_all_settings_is_good_and_the_one_in_deploy() {
     let printed = String::from_utf8_lossy(&printed).into_owned();
     let kept = include_str!("../../../deploy/agent.toml");
     assert_eq!(printed, kept, "spinglass agent --print-config > deploy/agent.toml");
-    let parsed: toml::Table = printed.parse().expect("TOML");
+    let parsed: toml::Table = printed.parse().expect("valid TOML");
     assert_eq!(parsed.keys().collect::<Vec<_>>(), ["attributes"], "nothing is set");
     for key in ["region", "seeds", "rotate_every", "facts", "socket"] {
         assert!(printed.contains(&format!("\n# {key} = ")), "{key}");
@@ -281,16 +281,17 @@ fn programs_read_by_http_what_the_agent_knows() {
     assert_eq!(second.json("/v1/zones")[1]["path"], "/eu");
     assert_eq!(second.json("/v1/members")[0]["region"], "/eu");
     let hosts = second.json("/v1/query?sql=SELECT+id,+zone+FROM+hosts+ORDER+BY+id");
-    let ids: Vec<_> = hosts["rows"].as_array().expect("rows").iter().map(|it| &it["id"]).collect();
+    let ids: Vec<_> =
+        hosts["rows"].as_array().expect("`rows` is an array").iter().map(|it| &it["id"]).collect();
     assert_eq!(ids, ["db1", "web1"]);
     let (status, metrics) = first.get("/metrics", "[::1]:7780");
     assert!(status == 200 && metrics.contains("\nspinglass_members 2.0\n"), "{metrics}");
 
     let problem = |path: &str, host: &str| {
         let (status, body) = first.get(path, host);
-        let problem: Value = serde_json::from_str(&body).expect("JSON");
+        let problem: Value = serde_json::from_str(&body).expect("valid JSON");
         assert_eq!(problem["status"], status);
-        (status, problem["detail"].as_str().expect("it says what to do").to_owned())
+        (status, problem["detail"].as_str().expect("`detail` is a string").to_owned())
     };
     assert_eq!(problem("/v1/zones", "rebound.example").0, 403);
     assert_eq!(problem("/nothing", "localhost").0, 404);
@@ -300,15 +301,16 @@ fn programs_read_by_http_what_the_agent_knows() {
 
     // Silent connections take no room from others, up to a limit.
     let door = first.at("http");
-    let silent: Vec<_> = (0..60).map(|_| TcpStream::connect(door).expect("it is open")).collect();
+    let silent: Vec<_> =
+        (0..60).map(|_| TcpStream::connect(door).expect("connect succeeds")).collect();
     assert_eq!(first.json("/healthz")["status"], "ok");
     drop(silent);
 
     // A long query does not keep an agent from its good-bye.
     let door = second.at("http");
-    let mut asking = TcpStream::connect(door).expect("the door is open");
+    let mut asking = TcpStream::connect(door).expect("connect succeeds");
     let long = "/v1/query?sql=SELECT+id+FROM+hosts&within_ms=60000";
-    write!(asking, "GET {long} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("it reads");
+    write!(asking, "GET {long} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("the request is sent");
     assert_eq!(second.text(&["leave"]), "it has left");
     for _ in 0..50 {
         if first.json("/v1/zones/")["summary"]["nmembers"] == 1 {
@@ -329,7 +331,8 @@ fn programs_read_by_http_what_the_agent_knows() {
 #[test]
 fn settings_are_read_again_when_the_agent_is_told_to() {
     let (token, log) = (file("again.token"), file("again.log"));
-    let secret = |letter: &str| std::fs::write(&token, letter.repeat(20)).expect("there is room");
+    let secret =
+        |letter: &str| std::fs::write(&token, letter.repeat(20)).expect("the file is written");
     let settings = |more: &str| {
         format!("log_format = \"json\"\nhttp_token = {token:?}\n{more}\n[attributes]\n")
     };
@@ -337,16 +340,17 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
     let first = settings("") + "role = \"web\"\nrack = 7";
     let agent =
         Configured::start("again", &first, &["--region", "/again", "--seeds", "127.0.0.1:1"], &[]);
-    let head = std::fs::read_to_string(file("again.toml")).expect("it is there");
-    let head = head.strip_suffix(&first).expect("it ends so").to_owned();
+    let head = std::fs::read_to_string(file("again.toml")).expect("the file is read");
+    let head = head.strip_suffix(&first).expect("the file ends with the settings").to_owned();
     // The agent logs the outcome last.
     let said = |lines: &str| lines.matches("the settings ").count();
     let again = |settings: &str| {
-        let before = said(&std::fs::read_to_string(&log).expect("it is there"));
-        std::fs::write(file("again.toml"), format!("{head}{settings}")).expect("there is room");
+        let before = said(&std::fs::read_to_string(&log).expect("the file is read"));
+        std::fs::write(file("again.toml"), format!("{head}{settings}"))
+            .expect("the file is written");
         agent.process.signal(Signal::HUP);
         for _ in 0..100 {
-            let lines = std::fs::read_to_string(&log).expect("it is there");
+            let lines = std::fs::read_to_string(&log).expect("the file is read");
             if said(&lines) > before {
                 return lines;
             }
@@ -369,7 +373,8 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
         let line: Value = serde_json::from_str(line).expect("a line is JSON");
         assert!(line["timestamp"].is_string() && line["message"].is_string(), "{line}");
     }
-    let late = lines.lines().find(|line| line.contains("need a restart")).expect("it says so");
+    let late =
+        lines.lines().find(|line| line.contains("need a restart")).expect("a warning is logged");
     assert!(late.contains(r#""settings":"facts""#) && late.contains("WARN"), "{late}");
     let row = agent.own_row("/again", "role");
     assert_eq!(row["attributes"]["role"], "db", "{row}");
@@ -378,14 +383,14 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
 
     secret("c");
     let lines = again(&(settings("rolle = 1") + "role = \"cache\""));
-    let last = lines.lines().last().expect("there are lines");
+    let last = lines.lines().last().expect("the log is not empty");
     assert!(last.contains("stay as they were") && last.contains("rolle"), "{last}");
     assert_eq!(agent.own_row("/again", "role")["attributes"]["role"], "db");
 
     // If one attribute does not fit, all stay as they are.
     let much = format!("role = \"cache\"\nrack = \"{}\"", "x".repeat(4000));
     let lines = again(&(settings("") + &much));
-    let last = lines.lines().last().expect("there are lines");
+    let last = lines.lines().last().expect("the log is not empty");
     assert!(last.contains("stay as they were") && last.contains("bytes"), "{last}");
     assert_eq!(agent.own_row("/again", "role")["attributes"]["role"], "db");
     assert_eq!((change("b"), change("c")), (204, 401), "nothing of a wrong file holds");
@@ -415,13 +420,14 @@ fn a_dead_machine_is_told_of_by_the_others() {
     };
     let fleet = |agent: &Configured| agent.json("/v1/zones/")["rows"][0]["attributes"].clone();
     let cpus = &first.own_row("/eu/paris", "cpus")["attributes"]["cpus"];
-    let cpus = cpus.as_i64().expect("a number");
+    let cpus = cpus.as_i64().expect("a JSON integer");
     wait_for("the root sums up three machines", &|| fleet(&third)["fleet_cpus"] == 3 * cpus);
     assert_eq!(fleet(&third)["fleet_down"], 0);
     let kinds = |agent: &Configured, since: &str| -> Vec<(String, String)> {
         let history = agent.json(&format!("/v1/history{since}"));
-        let events = history["events"].as_array().expect("a list").clone();
-        let text = |event: &Value, name: &str| event[name].as_str().expect("a text").to_owned();
+        let events = history["events"].as_array().expect("a JSON array").clone();
+        let text =
+            |event: &Value, name: &str| event[name].as_str().expect("a JSON string").to_owned();
         events.iter().map(|event| (text(event, "kind"), text(event, "name"))).collect()
     };
     let is_there =
@@ -438,7 +444,7 @@ fn a_dead_machine_is_told_of_by_the_others() {
         (&down["member"], &down["attributes"]["cpus"]),
         (&second.started["id"], &cpus.into())
     );
-    let since = format!("?since={}", down["since"].as_str().expect("a time"));
+    let since = format!("?since={}", down["since"].as_str().expect("a JSON string"));
     assert_eq!(kinds(&first, &since), [("failed".to_owned(), "m2".to_owned())]);
     let (status, said) = first.get("/v1/history?since=yesterday", "localhost");
     assert!(status == 400 && said.contains("2026-01-31"), "{said}");
@@ -447,8 +453,8 @@ fn a_dead_machine_is_told_of_by_the_others() {
     });
 
     let charts = first.json("/v1/charts");
-    let series = charts["series"].as_object().expect("several");
-    let lengths = series.values().map(|values| values.as_array().expect("a list").len());
+    let series = charts["series"].as_object().expect("a JSON object");
+    let lengths = series.values().map(|values| values.as_array().expect("a JSON array").len());
     assert_eq!((charts["every"].as_i64(), series.len()), (Some(10), 8));
     assert!(lengths.clone().min() == lengths.max(), "{charts}");
 

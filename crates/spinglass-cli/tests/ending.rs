@@ -25,17 +25,17 @@ fn start(name: &str, log: impl Into<Stdio>, more: &[&str]) -> Agent {
 
 /// Connects a client that sends this statement. Returns the connection and the answer.
 fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
-    let mut client = TcpStream::connect(agent.at("sql")).expect("the door is open");
-    client.write_all(LOGIN).expect("it reads");
+    let mut client = TcpStream::connect(agent.at("sql")).expect("connect succeeds");
+    client.write_all(LOGIN).expect("the request is sent");
     say(&mut client, sql);
     // One `ReadyForQuery` is for the login, one for the statement.
     let (mut heard, mut ready) = (Vec::new(), 0);
     while ready < 2 {
         let mut head = [0; 5];
-        client.read_exact(&mut head).expect("it answers");
+        client.read_exact(&mut head).expect("the agent responds");
         let length = u32::from_be_bytes([head[1], head[2], head[3], head[4]]);
         let mut body = vec![0; length as usize - 4];
-        client.read_exact(&mut body).expect("it answers");
+        client.read_exact(&mut body).expect("the agent responds");
         ready += usize::from(head[0] == b'Z');
         heard.extend(body);
     }
@@ -44,9 +44,9 @@ fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
 
 /// Sends a statement.
 fn say(client: &mut TcpStream, sql: &str) {
-    let length = u32::try_from(sql.len() + 5).expect("a short one").to_be_bytes();
+    let length = u32::try_from(sql.len() + 5).expect("the length fits u32").to_be_bytes();
     let message = [&b"Q"[..], &length, sql.as_bytes(), b"\0"].concat();
-    client.write_all(&message).expect("it reads");
+    client.write_all(&message).expect("the request is sent");
 }
 
 /// The agent's log goes to a full pipe without a reader: as soon as the agent logs something, that
@@ -57,17 +57,17 @@ fn an_agent_ends_while_nobody_reads_its_log() {
     let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     keygen.args(["keygen", "--group"]).arg(&key).stdout(Stdio::null());
     assert!(keygen.status().expect("the program that cargo built runs").success());
-    let (reader, mut writer) = std::io::pipe().expect("a pipe");
-    writer.write_all(&[b'\n'; PIPE_BYTES]).expect("there is room for as much");
-    let key = key.to_str().expect("a plain name");
+    let (reader, mut writer) = std::io::pipe().expect("a pipe is created");
+    writer.write_all(&[b'\n'; PIPE_BYTES]).expect("the pipe is filled");
+    let key = key.to_str().expect("a UTF-8 path");
     let more = ["--group-key", key, "--log-level", "debug"];
     let agent = start("unheard", writer, &more);
     // The agent logs bytes that are no message of the protocol.
-    let mut client = TcpStream::connect(agent.at("sql")).expect("the door is open");
-    client.write_all(&[0xff; 64]).expect("it reads");
+    let mut client = TcpStream::connect(agent.at("sql")).expect("connect succeeds");
+    client.write_all(&[0xff; 64]).expect("the request is sent");
     assert_eq!(agent.process.terminate().code(), Some(INTERRUPTED));
     drop(reader);
-    std::fs::remove_file(key).expect("it was there");
+    std::fs::remove_file(key).expect("the file is removed");
 }
 
 /// Clients whose statements keep all of the agent's threads for queries busy for a minute, and one

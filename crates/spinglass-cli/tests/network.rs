@@ -31,5 +31,5 @@ fn agents_on_two_machines_find_each_other_without_seeds() {
     });
     agents.iter().for_each(|agent| agent.wait_for("/", "nmembers", "2"));
     drop(agents);
-    std::fs::remove_file(&key).expect("it was there");
+    std::fs::remove_file(&key).expect("the file is removed");
 }

@@ -21,12 +21,12 @@ impl Drop for Folder {
 impl Folder {
     fn new(name: &str) -> Self {
         let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder can be made");
+        fs::create_dir_all(&path).expect("mkdir succeeds");
         let names = ["127.0.0.1".to_owned()];
         let CertifiedKey { cert, signing_key } =
-            generate_simple_self_signed(names).expect("a certificate");
-        fs::write(path.join("tls.crt"), cert.pem()).expect("it can be written");
-        fs::write(path.join("tls.key"), signing_key.serialize_pem()).expect("it can be written");
+            generate_simple_self_signed(names).expect("signing succeeds");
+        fs::write(path.join("tls.crt"), cert.pem()).expect("the file is written");
+        fs::write(path.join("tls.key"), signing_key.serialize_pem()).expect("the file is written");
         Self(path)
     }
 
@@ -53,7 +53,7 @@ impl Folder {
 }
 
 fn line(process: &mut Process) -> Value {
-    let text = process.line().expect("it says something");
+    let text = process.line().expect("a line is printed");
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
@@ -69,7 +69,7 @@ fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
          --json",
     );
     let listening = line(&mut relay);
-    let url = format!("wss://{}", listening["listening"].as_str().expect("an address"));
+    let url = format!("wss://{}", listening["listening"].as_str().expect("a JSON string"));
     let topic = "recv --group-key group.key --count 1 --json logs --bind";
     let heard = UdpPort::free();
     let mut receiver = folder.start(&format!("{topic} 127.0.0.1:{}", heard.0));
@@ -78,13 +78,13 @@ fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
          127.0.0.1:{} --bind 127.0.0.1:0 logs",
         heard.0
     ));
-    fs::write(folder.0.join("line"), "hello\n").expect("it can be written");
-    let input = fs::File::open(folder.0.join("line")).expect("it was written");
-    let sent = send.stdin(input).output().expect("it runs");
+    fs::write(folder.0.join("line"), "hello\n").expect("the file is written");
+    let input = fs::File::open(folder.0.join("line")).expect("the input file opens");
+    let sent = send.stdin(input).output().expect("send runs");
     assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
     // Skips the events about new members.
     while line(&mut receiver)["text"] != "hello" {}
-    assert_eq!(receiver.wait().expect("it ends").code(), Some(0));
+    assert_eq!(receiver.wait().expect("the process exits").code(), Some(0));
     // A member of another group.
     folder.ours("keygen --group other.key");
     let refused = folder.run(&format!(
@@ -106,8 +106,8 @@ struct UdpPort(u16);
 
 impl UdpPort {
     fn free() -> Self {
-        let socket = std::net::UdpSocket::bind("127.0.0.1:0").expect("a port");
-        Self(socket.local_addr().expect("it is bound").port())
+        let socket = std::net::UdpSocket::bind("127.0.0.1:0").expect("a port is free");
+        Self(socket.local_addr().expect("the socket is bound").port())
     }
 }
 
@@ -137,9 +137,9 @@ fn documented_commands_run() {
     let document = include_str!("../../../docs/guides/relay.md");
     let parts = document.split("```sh\n").skip(1).filter_map(|part| part.split("```").next());
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_spinglass"));
-    let ours = program.parent().expect("a program lies in a folder").display();
+    let ours = program.parent().expect("the path has a parent").display();
     let script = format!("set -ex\nPATH={ours}:$PATH\n{}", parts.collect::<String>());
-    fs::write(folder.0.join("commands.sh"), script).expect("it can be written");
+    fs::write(folder.0.join("commands.sh"), script).expect("the file is written");
     let output = Command::new("sh").arg("commands.sh").current_dir(&folder.0).output();
     let output = output.expect("sh runs");
     let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();

@@ -43,7 +43,7 @@ fn lock(agent: &Agent, name: &str, arguments: &[&str]) -> Output {
 fn commands_on_all_machines_share_keys_and_locks() {
     let agents = agents(3);
     let revision = agents[0].text(&["kv", "set", "config/colour", "blue"]);
-    let revision = revision.strip_prefix("revision ").expect("it tells the revision").to_owned();
+    let revision = revision.strip_prefix("revision ").expect("a revision is printed").to_owned();
     assert_eq!(agents[1].text(&["kv", "get", "config/colour"]), "blue");
     assert!(agents[2].ask(&["kv", "cas", "config/colour", &revision, "red"]).status.success());
     let late = agents[0].ask(&["kv", "cas", "config/colour", &revision, "green"]);
@@ -63,7 +63,10 @@ fn commands_on_all_machines_share_keys_and_locks() {
         let once = ["--once", "monday", "--", "echo", "done"];
         let run = |agent| move || lock(agent, "nightly", &once).stdout;
         let runs: Vec<_> = agents.iter().map(|agent| scope.spawn(run(agent))).collect();
-        runs.into_iter().map(|run| run.join().expect("it runs")).collect::<Vec<_>>().concat()
+        runs.into_iter()
+            .map(|run| run.join().expect("the thread does not panic"))
+            .collect::<Vec<_>>()
+            .concat()
     });
     assert_eq!(runs, b"done\n");
     assert!(!agents[0].text(&["lock"]).contains("nightly"));
@@ -82,17 +85,20 @@ fn an_ordered_topic_is_the_same_on_all_machines() {
                 format!("seq {count} | {} send --ordered trades", env!("CARGO_BIN_EXE_spinglass"));
             let mut shell = Command::new("sh");
             shell.args(["-c", &script]).env("SPINGLASS_SOCKET", &agent.socket);
-            shell.status().expect("it runs").success()
+            shell.status().expect("the shell runs").success()
         };
         while !readers.iter().all(thread::ScopedJoinHandle::is_finished) {
             assert!(send(&agents[0], 50) && send(&agents[1], 50));
         }
-        readers.into_iter().map(|reader| reader.join().expect("it runs")).collect::<Vec<_>>()
+        readers
+            .into_iter()
+            .map(|reader| reader.join().expect("the thread does not panic"))
+            .collect::<Vec<_>>()
     });
     let ordered = |lines: &str| -> BTreeMap<u64, String> {
         let pair = |line: &str| {
-            let (position, text) = line.split_once('\t').expect("a place and a line");
-            (position.parse().expect("a number"), text.to_owned())
+            let (position, text) = line.split_once('\t').expect("the line has a tab");
+            (position.parse().expect("a numeric position"), text.to_owned())
         };
         lines.lines().map(pair).collect()
     };
@@ -112,7 +118,7 @@ fn an_agent_that_may_lends_itself_to_a_pair_and_takes_over_from_a_dead_reader() 
     let read = |agent: &Agent| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
         command.args(["recv", "--ordered", "--count", "1", "pair"]).stdout(Stdio::piped());
-        command.env("SPINGLASS_SOCKET", &agent.socket).spawn().expect("it runs")
+        command.env("SPINGLASS_SOCKET", &agent.socket).spawn().expect("spinglass runs")
     };
     let [mut dies, lives] = [read(&agents[0]), read(&agents[1])];
     let shown = |agent: &Agent| {
@@ -126,13 +132,13 @@ fn an_agent_that_may_lends_itself_to_a_pair_and_takes_over_from_a_dead_reader() 
     assert_eq!(parts, ["member", "member", "lent"]);
 
     drop(agents.remove(0));
-    dies.wait().expect("it ends with its agent");
+    dies.wait().expect("the command exits");
     let script = format!("echo hello | {} send --ordered pair", env!("CARGO_BIN_EXE_spinglass"));
     let mut shell = Command::new("sh");
     let sent = shell.args(["-c", &script]).env("SPINGLASS_SOCKET", &agents[1].socket).output();
-    let sent = sent.expect("it runs");
+    let sent = sent.expect("send runs");
     assert!(sent.status.success(), "{}", error(&sent));
-    assert_eq!(lives.wait_with_output().expect("it ends").stdout, b"1\thello\n");
+    assert_eq!(lives.wait_with_output().expect("the process exits").stdout, b"1\thello\n");
 }
 
 #[test]
@@ -140,7 +146,7 @@ fn the_store_survives_a_restart_of_all_agents() {
     let folder = std::env::temp_dir().join(format!("spinglass-store-{}", std::process::id()));
     let state = |number: usize| {
         let folder = folder.join(number.to_string());
-        std::fs::create_dir_all(&folder).expect("a folder");
+        std::fs::create_dir_all(&folder).expect("mkdir succeeds");
         vec!["--state".into(), folder.display().to_string(), "--keep-identity".into()]
     };
     let before = agents_with("kept", 3, state);
@@ -153,7 +159,7 @@ fn the_store_survives_a_restart_of_all_agents() {
     let works = after[0].ask(&["kv", "recover"]);
     assert!(error(&works).contains("nothing to recover"), "{}", error(&works));
     drop(after);
-    std::fs::remove_dir_all(folder).expect("it is there");
+    std::fs::remove_dir_all(folder).expect("the folder is removed");
 }
 
 #[test]

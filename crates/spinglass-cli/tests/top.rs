@@ -35,12 +35,12 @@ fn it_draws_what_the_agent_tells_until_it_is_stopped() {
         .stdout(Stdio::piped())
         .spawn()
         .expect("script runs");
-    let mut out = terminal.stdout.take().expect("it is piped");
-    let mut keys = terminal.stdin.take().expect("it is piped");
+    let mut out = terminal.stdout.take().expect("stdout is piped");
+    let mut keys = terminal.stdin.take().expect("stdin is piped");
     let (mut drawn, mut part) = (String::new(), [0; 4096]);
     // The last line is drawn last.
     while !drawn.contains("search") {
-        let read = out.read(&mut part).expect("it is a pipe");
+        let read = out.read(&mut part).expect("the output is read");
         assert!(read > 0, "{drawn}");
         drawn += &String::from_utf8_lossy(&part[..read]);
     }
@@ -48,9 +48,9 @@ fn it_draws_what_the_agent_tells_until_it_is_stopped() {
         assert!(drawn.contains(expected), "{expected}: {drawn}");
     }
     assert!(!drawn.contains("\x1b[38;"), "there is a colour: {drawn}");
-    keys.write_all(b"q").expect("it reads keys");
+    keys.write_all(b"q").expect("the key is sent");
     let mut rest = String::new();
-    out.read_to_string(&mut rest).expect("it is text");
+    out.read_to_string(&mut rest).expect("the output is read");
     assert!(rest.contains("\x1b[?1049l"), "the shell's screen is back: {rest}");
-    assert!(terminal.wait().expect("it has ended").success());
+    assert!(terminal.wait().expect("the process exits").success());
 }

@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     fn sample() -> HostsInfo {
-        let row = json!({ "id": "a", "load": 0.5 }).as_object().expect("one").clone();
+        let row = json!({ "id": "a", "load": 0.5 }).as_object().expect("a JSON object").clone();
         let columns = ["id", "load", "os"].map(String::from).to_vec();
         let (whole, cut) = (false, true);
         let rows = vec![row];

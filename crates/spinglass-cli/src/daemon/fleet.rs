@@ -103,7 +103,7 @@ mod tests {
     }
 
     fn summary(rows: &[Row]) -> Row {
-        let function = Function::parse(SQL).expect("it is a function");
+        let function = Function::parse(SQL).expect("the summary SQL parses");
         let rows: Vec<(&str, &Row)> = rows.iter().map(|row| ("", row)).collect();
         let evaluation = function.evaluate(&rows, Budget::default());
         assert!(evaluation.errors.is_empty(), "{:?}", evaluation.errors);
@@ -141,7 +141,7 @@ mod tests {
         assert_eq!(paris, row(&expected));
         let lyon = summary(&[machine(16.0, &[]), machine(16.0, &[])]);
         let france = summary(&[paris.clone(), lyon]);
-        let number = |name| france.get(name).cloned().expect("it is given");
+        let number = |name| france.get(name).cloned().expect("the output exists");
         assert_eq!(number("fleet_down"), Value::Int(2));
         assert_eq!(number("fleet_alarms"), Value::Int(1));
         assert_eq!(number("fleet_cpus"), Value::Int(80));

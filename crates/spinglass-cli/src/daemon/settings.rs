@@ -424,7 +424,7 @@ fn example(argument: &Arg) -> String {
 fn commented(text: &str) -> String {
     let mut lines = vec![String::from("#")];
     for word in text.split_whitespace() {
-        let last = lines.last_mut().expect("there is one from the start");
+        let last = lines.last_mut().expect("`lines` starts non-empty");
         if last.len() + 1 + word.len() > COMMENT_COLUMNS {
             lines.push(format!("# {word}"));
         } else {

@@ -9,7 +9,7 @@ use super::requests::Snapshot;
 
 /// The row of a machine or a zone.
 pub(super) fn row(name: &str, attributes: &Json) -> RowInfo {
-    let attributes = attributes.as_object().expect("an object").clone();
+    let attributes = attributes.as_object().expect("a JSON object").clone();
     RowInfo { name: name.into(), member: None, own: false, age: 1.0, attributes }
 }
 
@@ -35,7 +35,7 @@ pub(super) fn region(path: &str, rows: Vec<RowInfo>) -> ZoneInfo {
 
 /// A zone that contains zones.
 pub(super) fn zone(path: &str, rows: Vec<RowInfo>, summary: &Json) -> ZoneInfo {
-    let summary = summary.as_object().expect("an object").clone();
+    let summary = summary.as_object().expect("a JSON object").clone();
     ZoneInfo { path: path.into(), region: false, rows, summary, errors: Vec::new(), whole: true }
 }
 
@@ -58,7 +58,7 @@ pub(super) fn snapshot(path: Vec<ZoneInfo>) -> Snapshot {
 
 /// An answer to a query.
 pub(super) fn hosts(rows: &[Json]) -> HostsInfo {
-    let rows = rows.iter().map(|row| row.as_object().expect("an object").clone()).collect();
+    let rows = rows.iter().map(|row| row.as_object().expect("a JSON object").clone()).collect();
     HostsInfo {
         columns: Vec::new(),
         rows,

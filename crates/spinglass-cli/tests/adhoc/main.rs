@@ -31,10 +31,12 @@ fn node(fleet: &Fleet, machine: usize, words: &str) -> Process {
 /// Runs a command with this input. Returns its errors.
 fn feed(fleet: &Fleet, machine: usize, words: &str, input: &str) -> String {
     let file = fleet.folder.join("input");
-    fs::write(&file, input).expect("room");
-    let said =
-        fleet.ours(machine, words).stdin(fs::File::open(file).expect("it is there")).output();
-    String::from_utf8_lossy(&said.expect("it runs").stderr).into()
+    fs::write(&file, input).expect("the file is written");
+    let said = fleet
+        .ours(machine, words)
+        .stdin(fs::File::open(file).expect("the input file opens"))
+        .output();
+    String::from_utf8_lossy(&said.expect("spinglass runs").stderr).into()
 }
 
 /// The lines of a machine's log that are messages of these tests.

@@ -35,7 +35,7 @@ fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
 /// A folder of this test alone.
 fn folder() -> PathBuf {
     let folder = std::env::temp_dir().join(format!("spinglass-clients-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("the folder for such files is there");
+    std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     folder
 }
 
@@ -77,7 +77,7 @@ fn wait_for(agent: &Agent, sql: &str, expected: &str) {
 }
 
 fn run(mut command: Command) {
-    let Output { status, stdout, stderr } = command.output().expect("it is installed");
+    let Output { status, stdout, stderr } = command.output().expect("the program runs");
     let said = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
     assert!(status.success(), "{command:?}\n{said}");
     print!("{said}");
@@ -89,7 +89,7 @@ fn run_python(script: &str, arguments: &[&str]) {
         return;
     }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients");
-    let mut command = Command::new(clients().expect("they are required").join("bin/python"));
+    let mut command = Command::new(clients().expect("clients are installed").join("bin/python"));
     command.arg(folder.join(script)).args(arguments).env("CHROMIUM", "/usr/bin/chromium");
     run(command);
 }
@@ -153,7 +153,7 @@ fn psql_reads_changes_and_describes() {
 fn who_comes_in_by_a_password_does_what_the_file_says() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let file = folder().join("users.toml");
-    let mut users = std::fs::File::create(&file).expect("it can be made");
+    let mut users = std::fs::File::create(&file).expect("the file is created");
     for (name, more) in [("reader", ""), ("writer", "changes = true\n")] {
         let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
         keygen
@@ -161,13 +161,13 @@ fn who_comes_in_by_a_password_does_what_the_file_says() {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
         let mut keygen = keygen.spawn().expect("the program that cargo built runs");
-        let mut input = keygen.stdin.take().expect("it is piped");
-        writeln!(input, "secret of {name}").expect("it reads");
+        let mut input = keygen.stdin.take().expect("stdin is piped");
+        writeln!(input, "secret of {name}").expect("keygen reads the password");
         drop(input);
-        let output = keygen.wait_with_output().expect("it ends");
+        let output = keygen.wait_with_output().expect("keygen exits");
         assert!(output.status.success() && !output.stdout.windows(6).any(|it| it == b"secret"));
-        users.write_all(&output.stdout).expect("there is room");
-        users.write_all(more.as_bytes()).expect("there is room");
+        users.write_all(&output.stdout).expect("the file is written");
+        users.write_all(more.as_bytes()).expect("the file is written");
     }
     let file = file.display().to_string();
     let agent = start("guarded", "/", None, &["--sql-users", &file]);
@@ -209,7 +209,7 @@ fn a_browser_shows_the_console() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let file = folder().join("token");
     let file = file.display().to_string();
-    std::fs::write(&file, "a-token-of-the-test\n").expect("there is room");
+    std::fs::write(&file, "a-token-of-the-test\n").expect("the file is written");
     let first = start("web1", "/usa/ithaca", None, &[]);
     let more = ["--http-token", &file];
     let second = start("web2", "/usa/ithaca", Some(&first.address), &more);
@@ -275,7 +275,7 @@ fn the_tutorial_runs_as_printed() {
 /// A shell that finds the program, with nothing else on the network.
 fn in_a_network_of_its_own(script: &str) -> Command {
     let program = Path::new(env!("CARGO_BIN_EXE_spinglass"));
-    let folder = program.parent().expect("it is in a folder").display();
+    let folder = program.parent().expect("the path has a parent").display();
     let path = std::env::var("PATH").unwrap_or_default();
     let mut shell = Command::new("unshare");
     shell.args(["-r", "-n", "bash", "-c"]).arg(format!("ip link set lo up\n{script}"));
@@ -322,10 +322,10 @@ fn sql_from_afar_takes_tls_and_a_password_or_a_certificate() {
         return;
     }
     let folder = folder();
-    let made = rcgen::generate_simple_self_signed(["afar".to_owned()]).expect("a certificate");
+    let made = rcgen::generate_simple_self_signed(["afar".to_owned()]).expect("signing succeeds");
     let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
-    std::fs::write(folder.join("afar.crt"), certificate).expect("there is room");
-    std::fs::write(folder.join("afar.key"), key).expect("there is room");
+    std::fs::write(folder.join("afar.crt"), certificate).expect("the file is written");
+    std::fs::write(folder.join("afar.key"), key).expect("the file is written");
     write_clients(&folder);
     let mut shell = in_a_network_of_its_own(FROM_AFAR);
     shell.env("FOLDER", folder);
@@ -336,33 +336,35 @@ fn sql_from_afar_takes_tls_and_a_password_or_a_certificate() {
 fn the_chart_is_rendered_and_an_agent_takes_what_it_says() {
     let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/helm/spinglass");
     let folder = folder().join("helm");
-    std::fs::create_dir_all(&folder).expect("the folder for such files is there");
+    std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     let arguments = [Path::new(env!("CARGO_BIN_EXE_spinglass")), &chart, &folder];
-    run_python("with_helm.py", &arguments.map(|path| path.to_str().expect("a plain name")));
+    run_python("with_helm.py", &arguments.map(|path| path.to_str().expect("a UTF-8 path")));
 }
 
 /// Certificates of clients: two by the certifier, one of which names a user, and one by another.
 fn write_clients(folder: &Path) {
     let certifier = || {
-        let mut params = CertificateParams::new(Vec::new()).expect("no names");
+        let mut params = CertificateParams::new(Vec::new()).expect("valid parameters");
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        CertifiedIssuer::self_signed(params, KeyPair::generate().expect("a key"))
-            .expect("a certificate")
+        CertifiedIssuer::self_signed(params, KeyPair::generate().expect("a key is generated"))
+            .expect("signing succeeds")
     };
     let (certifier, other) = (certifier(), certifier());
-    std::fs::write(folder.join("certifier.crt"), certifier.pem()).expect("there is room");
+    std::fs::write(folder.join("certifier.crt"), certifier.pem()).expect("the file is written");
     let clients = [
         ("carol", "carol", &certifier),
         ("stranger", "stranger", &certifier),
         ("forger", "carol", &other),
     ];
     for (file, name, by) in clients {
-        let mut params = CertificateParams::new(Vec::new()).expect("no names");
+        let mut params = CertificateParams::new(Vec::new()).expect("valid parameters");
         params.distinguished_name.push(DnType::CommonName, name);
-        let key = KeyPair::generate().expect("a key");
-        let certificate = params.signed_by(&key, by).expect("a certificate");
-        std::fs::write(folder.join(format!("{file}.crt")), certificate.pem()).expect("room");
-        std::fs::write(folder.join(format!("{file}.key")), key.serialize_pem()).expect("room");
+        let key = KeyPair::generate().expect("a key is generated");
+        let certificate = params.signed_by(&key, by).expect("signing succeeds");
+        std::fs::write(folder.join(format!("{file}.crt")), certificate.pem())
+            .expect("the file is written");
+        std::fs::write(folder.join(format!("{file}.key")), key.serialize_pem())
+            .expect("the file is written");
     }
 }
 
@@ -384,10 +386,10 @@ fn jdbc_and_isql_are_clients() {
     let mut isql = Command::new("isql");
     isql.args(["-k", &place, "-b", "-d|"]).stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut isql = isql.spawn().expect("isql is installed");
-    let mut input = isql.stdin.take().expect("it is piped");
-    writeln!(input, "SELECT id, cpus > 0 FROM hosts ORDER BY id").expect("it reads");
+    let mut input = isql.stdin.take().expect("stdin is piped");
+    writeln!(input, "SELECT id, cpus > 0 FROM hosts ORDER BY id").expect("isql reads its input");
     drop(input);
-    let said = isql.wait_with_output().expect("it ends").stdout;
+    let said = isql.wait_with_output().expect("isql exits").stdout;
     let said = String::from_utf8_lossy(&said).into_owned();
     assert!(said.contains("web1|1") && said.contains("web3|1"), "{said}");
 }

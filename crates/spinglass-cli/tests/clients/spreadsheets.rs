@@ -83,7 +83,7 @@ fn get(agent: &Agent, path: &str, sql: &str) -> String {
     let mut curl = Command::new("curl");
     curl.args(["-sG", "--noproxy", "*", "-w", "%{http_code} %{content_type}", "--data-urlencode"]);
     curl.arg(format!("sql={sql}")).arg(format!("http://{}{path}", agent.at("http")));
-    String::from_utf8(curl.output().expect("curl is installed").stdout).expect("UTF-8")
+    String::from_utf8(curl.output().expect("curl is installed").stdout).expect("valid UTF-8")
 }
 
 #[test]

@@ -21,12 +21,12 @@ fn documented(language: &str, words: &str) -> String {
     );
     let begin = format!("```{language}\n");
     let mut blocks = document.split(&begin).skip(1).filter_map(|block| block.split("```").next());
-    blocks.find(|block| block.contains(words)).expect("it is documented").to_owned()
+    blocks.find(|block| block.contains(words)).expect("the manual has the block").to_owned()
 }
 
 /// Runs a program. Returns its standard output and standard error; panics if it fails.
 fn run(command: &mut Command) -> String {
-    let Output { status, stdout, stderr } = command.output().expect("it is installed");
+    let Output { status, stdout, stderr } = command.output().expect("the program runs");
     let said = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
     assert!(status.success(), "{command:?}\n{said}");
     said

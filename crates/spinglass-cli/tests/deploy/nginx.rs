@@ -20,7 +20,8 @@ fn proxy(fleet: &Fleet) -> Process {
                        /CN=fleet.example.org -keyout fleet.key -out fleet.crt";
     run(Command::new("openssl").args(certificate.split(' ')).current_dir(&fleet.folder));
     let password = run(Command::new("openssl").args(["passwd", "-apr1", "secret"]));
-    fs::write(fleet.folder.join("spinglass.users"), format!("me:{password}")).expect("room");
+    fs::write(fleet.folder.join("spinglass.users"), format!("me:{password}"))
+        .expect("the file is written");
     // Adds a second location without a trailing slash, for which nginx asks the agent for `//FILE`.
     let bare = "location /bare { proxy_pass http://127.0.0.1:7780/; }";
     let site =
@@ -31,7 +32,7 @@ fn proxy(fleet: &Fleet) -> Process {
         "daemon off;\nmaster_process off;\nuser root;\npid {folder}/nginx.pid;\n\
          error_log stderr;\nevents {{}}\nhttp {{\naccess_log off;\n{site}\n}}\n"
     );
-    fs::write(fleet.folder.join("nginx.conf"), settings).expect("room");
+    fs::write(fleet.folder.join("nginx.conf"), settings).expect("the file is written");
     let mut nginx = fleet.run_at(1, "nginx");
     nginx.args(["-c", &format!("{folder}/nginx.conf"), "-p", &folder.to_string()]);
     let nginx = fleet.start(1, nginx);
@@ -52,7 +53,7 @@ fn ask(fleet: &Fleet, path: &str, more: &[&str]) -> (u16, String) {
     let output = curl(fleet, path, &[more, &["-w", "\n%{http_code}"]].concat()).output();
     let said = output.expect("curl is installed").stdout;
     let said = String::from_utf8_lossy(&said).into_owned();
-    let (body, code) = said.rsplit_once('\n').expect("a code");
+    let (body, code) = said.rsplit_once('\n').expect("an HTTP status code");
     (code.parse().unwrap_or(0), body.to_owned())
 }
 
@@ -62,7 +63,7 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
         return;
     }
     let Some(fleet) = Fleet::new("nginx", 1) else { return };
-    fs::write(fleet.folder.join("token"), TOKEN).expect("room");
+    fs::write(fleet.folder.join("token"), TOKEN).expect("the file is written");
     let agent = fleet.agent(1, "--http-token token");
     let _nginx = proxy(&fleet);
     wait_for("the agent answers", 20, || ask(&fleet, "/spin/healthz", &[]).0 == 200);
@@ -97,7 +98,7 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
     // Events come as they happen, not when a buffer is full.
     let mut events = curl(&fleet, "/spin/v1/events", &["-N", "-i"]);
     let mut events = Process::spawn(events.stdout(Stdio::piped()));
-    let lines = BufReader::new(events.stdout.take().expect("it is piped")).lines();
+    let lines = BufReader::new(events.stdout.take().expect("stdout is piped")).lines();
     let mut lines = lines.map_while(Result::ok);
     assert!(lines.any(|line| line.is_empty()), "it begins with headers");
     let json = "Content-Type: application/json";
@@ -113,7 +114,7 @@ fn in_a_browser(fleet: &Fleet) {
     if !require(&[Need::Clients, Need::Program("chromium")]) {
         return;
     }
-    let python = clients().expect("they are required").join("bin/python");
+    let python = clients().expect("clients are installed").join("bin/python");
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/deploy/with_nginx.py");
     let mut browser = fleet.run_at(1, &python.display().to_string());
     browser.args([script, SITE, TOKEN]).env("CHROMIUM", "/usr/bin/chromium");

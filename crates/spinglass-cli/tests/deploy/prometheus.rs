@@ -21,12 +21,13 @@ fn has_prometheus() -> bool {
 fn prometheus(fleet: &Fleet, machine: usize) -> Process {
     let settings = documented("yaml", "scrape_configs").replace("10.0.0.5", &address(1));
     let often = "global: {scrape_interval: 1s, evaluation_interval: 1s}\n";
-    fs::write(fleet.folder.join("prometheus.yml"), format!("{often}{settings}")).expect("room");
+    fs::write(fleet.folder.join("prometheus.yml"), format!("{often}{settings}"))
+        .expect("the file is written");
     // Alerts that must hold for minutes must hold for a second here.
     let minute = |line: &str| line.trim_start().starts_with("for: ");
     let alerts = ALERTS.lines().map(|line| if minute(line) { "        for: 1s" } else { line });
     let alerts = alerts.collect::<Vec<_>>().join("\n");
-    fs::write(fleet.folder.join("alerts.yml"), alerts).expect("room");
+    fs::write(fleet.folder.join("alerts.yml"), alerts).expect("the file is written");
     run(Command::new("promtool")
         .args(["check", "config", "prometheus.yml"])
         .current_dir(&fleet.folder));
@@ -95,8 +96,8 @@ fn promtool_finds_nothing_wrong_with_the_metrics() {
     let _agent = fleet.agent(1, "");
     wait_for("the agent answers", 20, || fleet.http(1, "/metrics").0 == 200);
     let (_, metrics) = fleet.http(1, "/metrics");
-    fs::write(fleet.folder.join("metrics"), &metrics).expect("room");
-    let metrics = fs::File::open(fleet.folder.join("metrics")).expect("it was written");
+    fs::write(fleet.folder.join("metrics"), &metrics).expect("the file is written");
+    let metrics = fs::File::open(fleet.folder.join("metrics")).expect("the input file opens");
     let said = run(Command::new("promtool").args(["check", "metrics"]).stdin(Stdio::from(metrics)));
     assert_eq!(said, "", "it has nothing to say");
 }

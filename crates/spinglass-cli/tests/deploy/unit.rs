@@ -52,19 +52,19 @@ impl<'a> Root<'a> {
 
     fn copy(&self, from: &Path, to: &str) {
         let to = self.at(to);
-        fs::create_dir_all(to.parent().expect("it lies in a folder")).expect("room");
-        fs::copy(from, to).expect("it can be read");
+        fs::create_dir_all(to.parent().expect("the path has a parent")).expect("mkdir succeeds");
+        fs::copy(from, to).expect("the file is copied");
     }
 
     fn folder(&self, path: &str, owner: u32, mode: u32) {
-        fs::create_dir_all(self.at(path)).expect("room");
+        fs::create_dir_all(self.at(path)).expect("mkdir succeeds");
         self.give(path, (owner, owner, mode));
     }
 
     fn give(&self, path: &str, (owner, group, mode): (u32, u32, u32)) {
         let path = self.at(path);
-        chown(&path, Some(owner), Some(group)).expect("we are root");
-        fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("we are root");
+        chown(&path, Some(owner), Some(group)).expect("chown succeeds");
+        fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("chmod succeeds");
     }
 
     /// Starts a command line on the first machine, as this user and without root's rights.
@@ -86,8 +86,8 @@ impl<'a> Root<'a> {
             answers()
         });
         let (_, told) = self.fleet.http(1, "/v1/agent");
-        let told: serde_json::Value = serde_json::from_str(&told).expect("JSON");
-        told["id"].as_str().expect("it has one").to_owned()
+        let told: serde_json::Value = serde_json::from_str(&told).expect("valid JSON");
+        told["id"].as_str().expect("`id` is a string").to_owned()
     }
 }
 
@@ -112,7 +112,7 @@ fn the_service_reads_its_key_and_stays_the_same_member() {
     let settings = include_str!("../../../../deploy/agent.toml");
     let settings =
         settings.replacen("[attributes]", &format!("group_key = {key:?}\n[attributes]"), 1);
-    fs::write(root.at("/etc/spinglass/agent.toml"), settings).expect("room");
+    fs::write(root.at("/etc/spinglass/agent.toml"), settings).expect("the file is written");
     let environment = [unit("Environment").to_owned()];
     let mut ids = Vec::new();
     // The owner and mode from the unit's first lines, and another usual choice.
@@ -134,9 +134,9 @@ fn the_service_reads_its_key_and_stays_the_same_member() {
         .args(["-c", GRANT])
         .arg(root.at(&credential))
         .arg(USER.to_string()));
-    fs::remove_file(root.at(key)).expect("it is there");
+    fs::remove_file(root.at(key)).expect("the file is removed");
     let documented = UNIT.lines().find_map(|line| line.strip_prefix("#   Environment="));
-    let variable = documented.expect("the unit says how").replace("%d", credentials);
+    let variable = documented.expect("the unit documents the variable").replace("%d", credentials);
     let environment = [environment[0].clone(), variable];
     let mut agent = root.start(USER, unit("ExecStart"), &environment);
     assert_eq!(root.id(&mut agent), ids[0]);
@@ -160,7 +160,7 @@ fn systemd_takes_the_unit() {
     let Some(fleet) = Fleet::new("verify", 1) else { return };
     let path = fleet.folder.join("spinglass.service");
     let program = env!("CARGO_BIN_EXE_spinglass");
-    fs::write(&path, UNIT.replace("/usr/bin/spinglass", program)).expect("room");
+    fs::write(&path, UNIT.replace("/usr/bin/spinglass", program)).expect("the file is written");
     let said = run(Command::new("systemd-analyze").args(["verify", "--man=no"]).arg(&path));
     assert!(!said.contains("spinglass.service"), "{said}");
 }
@@ -183,7 +183,7 @@ fn the_package_makes_the_services_user_once() {
 /// The words of an instruction in JSON, such as `CMD`.
 fn image(instruction: &str) -> Vec<String> {
     let line = IMAGE.lines().find_map(|line| line.strip_prefix(instruction)?.strip_prefix(' '));
-    serde_json::from_str(line.expect("the image has it")).expect("JSON")
+    serde_json::from_str(line.expect("the instruction exists")).expect("valid JSON")
 }
 
 #[test]
@@ -193,11 +193,12 @@ fn the_image_runs_as_it_comes_and_keeps_its_state() {
     // The image has `COPY --chown=OWNER:GROUP FROM TO`, and then a volume, which begins as a copy
     // of that folder.
     let copied = IMAGE.lines().find_map(|line| line.strip_prefix("COPY --from=build --chown="));
-    let words: Vec<&str> = copied.expect("it brings a folder").split([':', ' ']).collect();
+    let words: Vec<&str> = copied.expect("the image copies a folder").split([':', ' ']).collect();
     let [owner, _, _, folder] = words[..] else { panic!("{words:?}") };
     assert!(IMAGE.contains(&format!("\nVOLUME {folder}\n")));
-    root.folder(folder, owner.parse().expect("a number"), 0o755);
-    let variables = IMAGE.split("\nENV ").nth(1).expect("it has some").split("\nVOLUME").next();
+    root.folder(folder, owner.parse().expect("a numeric owner"), 0o755);
+    let variables =
+        IMAGE.split("\nENV ").nth(1).expect("the image has ENV").split("\nVOLUME").next();
     let variables = variables.expect("a split has a first part").replace('\\', " ");
     let variables: Vec<String> = variables.split_whitespace().map(str::to_owned).collect();
     let line = [image("ENTRYPOINT"), image("CMD")].concat().join(" ");

@@ -36,10 +36,10 @@ impl Scene {
         if !require(&[Need::Clients, Need::Namespaces]) {
             return None;
         }
-        let clients = clients().expect("they are required");
+        let clients = clients().expect("clients are installed");
         let id = std::process::id();
         let folder = std::env::temp_dir().join(format!("spinglass-{driver}-{id}"));
-        std::fs::create_dir_all(&folder).expect("the folder for such files is there");
+        std::fs::create_dir_all(&folder).expect("mkdir succeeds");
         let machines = Namespace::pair(ADDRESSES);
         let mut scene = Self { clients, folder, agents: Vec::new(), machines };
         scene.write_papers();
@@ -58,11 +58,12 @@ impl Scene {
 
     /// Writes the group's key, the door's certificate, and its users.
     fn write_papers(&self) {
-        let made = rcgen::generate_simple_self_signed(["door".to_owned()]).expect("a certificate");
+        let made =
+            rcgen::generate_simple_self_signed(["door".to_owned()]).expect("signing succeeds");
         let write = |name: &str, text: &str| {
             let path = self.folder.join(name);
-            std::fs::write(&path, text).expect("there is room");
-            std::fs::set_permissions(path, Permissions::from_mode(0o600)).expect("it is ours");
+            std::fs::write(&path, text).expect("the file is written");
+            std::fs::set_permissions(path, Permissions::from_mode(0o600)).expect("chmod succeeds");
         };
         write("door.crt", &made.cert.pem());
         write("door.key", &made.signing_key.serialize_pem());
@@ -73,11 +74,11 @@ impl Scene {
         let mut keygen = self.on(0, program);
         keygen.args(["keygen", "--sql-password", USER]);
         let mut keygen =
-            keygen.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("it runs");
-        let mut input = keygen.stdin.take().expect("it is piped");
-        writeln!(input, "{PASSWORD}").expect("it reads");
+            keygen.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("keygen runs");
+        let mut input = keygen.stdin.take().expect("stdin is piped");
+        writeln!(input, "{PASSWORD}").expect("keygen reads the password");
         drop(input);
-        let user = keygen.wait_with_output().expect("it ends").stdout;
+        let user = keygen.wait_with_output().expect("keygen exits").stdout;
         write("users.toml", &format!("{}changes = true\n", String::from_utf8_lossy(&user)));
     }
 
@@ -99,7 +100,7 @@ impl Scene {
         command.args(arguments).args([ADDRESSES[0], PORT, USER, PASSWORD]);
         command.env("PSYCOPG_IMPL", "python");
         command.env("NODE_PATH", self.clients.join("node/node_modules"));
-        let Output { status, stdout, stderr } = command.output().expect("it is installed");
+        let Output { status, stdout, stderr } = command.output().expect("the program runs");
         let said = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
         assert!(status.success(), "{command:?}\n{said}");
     }

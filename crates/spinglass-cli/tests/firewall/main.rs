@@ -27,7 +27,7 @@ fn a_member_that_may_only_open_tcp_443_is_a_member_by_a_relay() {
     // The member may choose its path, but the relay is the only one.
     let by_relay = format!("--relay wss://{OUTSIDE} --relay-trust tls.crt --patience 20");
     assert_eq!(folder.send(inside, &by_relay), 2);
-    while !receiver.line().expect("it prints a line").contains("hello") {}
+    while !receiver.line().expect("a line is printed").contains("hello") {}
 }
 
 fn relay(folder: &Folder, outside: &Namespace) -> Process {
@@ -38,7 +38,7 @@ fn relay(folder: &Folder, outside: &Namespace) -> Process {
              --relay-key relay.key"
         ),
     );
-    assert!(relay.line().expect("it prints a line").contains("listening"));
+    assert!(relay.line().expect("a line is printed").contains("listening"));
     relay
 }
 
@@ -96,7 +96,7 @@ impl Agents {
             .args(["members", "--json", "--socket", "./7711.sock"])
             .current_dir(&self.folder.0)
             .output()
-            .expect("it runs");
+            .expect("spinglass runs");
         let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         let members = said.as_array().cloned().unwrap_or_default();
         let addresses = members.iter().filter_map(|member| member["address"].as_str());

@@ -39,7 +39,8 @@ impl Network {
             &wall.interface("out").address(WALL_OUTSIDE),
         );
         inside.ip(&format!("route add default via {WALL_INSIDE}"));
-        wall.enter(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1")).expect("it can forward");
+        wall.enter(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1"))
+            .expect("forwarding is enabled");
         Some(Self { inside, wall, outside })
     }
 
@@ -71,30 +72,30 @@ impl Folder {
     pub(crate) fn new(test: &str) -> Self {
         let name = format!("spinglass-{}-{test}", std::process::id());
         let folder = Self(std::env::temp_dir().join(name));
-        fs::create_dir_all(&folder.0).expect("a folder can be made");
+        fs::create_dir_all(&folder.0).expect("mkdir succeeds");
         let CertifiedKey { cert, signing_key } =
-            generate_simple_self_signed([OUTSIDE.to_owned()]).expect("a certificate");
+            generate_simple_self_signed([OUTSIDE.to_owned()]).expect("signing succeeds");
         folder.write("tls.crt", &cert.pem());
         folder.write("tls.key", &signing_key.serialize_pem());
         folder.write("line", "hello\n");
         let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
         let keygen = keygen.args(["keygen", "--group", "group.key"]).current_dir(&folder.0);
-        assert!(keygen.output().expect("it runs").status.success());
+        assert!(keygen.output().expect("keygen runs").status.success());
         let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
         keygen.args(["keygen", "--relay", "relay.key", "--of", "group.key"]);
-        assert!(keygen.current_dir(&folder.0).output().expect("it runs").status.success());
+        assert!(keygen.current_dir(&folder.0).output().expect("keygen runs").status.success());
         folder
     }
 
     fn write(&self, name: &str, text: &str) {
-        fs::write(self.0.join(name), text).expect("it can be written");
+        fs::write(self.0.join(name), text).expect("the file is written");
     }
 
     /// Our command in a namespace, with the line to send on its standard input.
     fn ours(&self, namespace: &Namespace, arguments: &str) -> Command {
         let mut command = namespace.command(env!("CARGO_BIN_EXE_spinglass"));
         command.arg("--json").args(arguments.split_whitespace()).current_dir(&self.0);
-        command.stdin(fs::File::open(self.0.join("line")).expect("it was written"));
+        command.stdin(fs::File::open(self.0.join("line")).expect("the input file opens"));
         command
     }
 
@@ -112,11 +113,11 @@ impl Folder {
     pub(crate) fn try_send(&self, namespace: &Namespace, options: &str) -> Result<u64, String> {
         let seeds = format!("--seeds {OUTSIDE}:7710 --group-key group.key");
         let output = self.ours(namespace, &format!("send logs {seeds} {options}")).output();
-        let output = output.expect("it runs");
+        let output = output.expect("spinglass runs");
         if !output.status.success() {
             return Err(String::from_utf8_lossy(&output.stderr).into_owned());
         }
-        let sent: Value = serde_json::from_slice(&output.stdout).expect("JSON");
-        Ok(sent["members"].as_u64().expect("a number"))
+        let sent: Value = serde_json::from_slice(&output.stdout).expect("valid JSON");
+        Ok(sent["members"].as_u64().expect("a JSON integer"))
     }
 }

@@ -18,7 +18,8 @@ fn start(folder: &Folder, machine: &Namespace, name: &str, options: &str) -> Age
     let mut command = machine.command(env!("CARGO_BIN_EXE_spinglass"));
     command.args(["agent", "--json", "--group-key", "group.key", "--seeds", OUTSIDE]);
     command.args(["--name", name, "--socket"]).arg(folder.0.join(format!("{name}.sock")));
-    command.stderr(File::create(folder.0.join(format!("{name}.log"))).expect("it can be made"));
+    command
+        .stderr(File::create(folder.0.join(format!("{name}.log"))).expect("the file is created"));
     Agent::start(command.args(options.split_whitespace()).current_dir(&folder.0))
 }
 
@@ -36,9 +37,9 @@ fn assert_reaches(folder: &Folder, from: &Agent, to: &Agent) {
     let mut receive = to.command(&["recv", &topic, "--count", "1"]);
     let mut receiver = Process::spawn(receive.stdout(Stdio::null()));
     wait(&format!("{:?} reaches {:?}", from.socket, to.socket), || {
-        let line = File::open(folder.0.join("line")).expect("it was written");
-        from.command(&["send", &topic]).stdin(line).output().expect("it runs");
-        receiver.try_wait().expect("it was started").is_some_and(|status| status.success())
+        let line = File::open(folder.0.join("line")).expect("the input file opens");
+        from.command(&["send", &topic]).stdin(line).output().expect("send runs");
+        receiver.try_wait().expect("try_wait succeeds").is_some_and(|status| status.success())
     });
 }
 
@@ -57,8 +58,10 @@ impl Site {
         let outer = router.interface("out").address(&format!("192.0.2.{}", 100 + number));
         connect(&outer, &outside.interface(&format!("site{number}")).port_of("internet"));
         machine.ip("route add default via 10.2.0.1");
-        router.enter(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1")).expect("it can forward");
-        assert!(router.command("nft").arg(MASQUERADE).status().expect("it runs").success());
+        router
+            .enter(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1"))
+            .expect("forwarding is enabled");
+        assert!(router.command("nft").arg(MASQUERADE).status().expect("nft runs").success());
         let agents = [7710, 7711].map(|port| {
             let options = format!("--region /site{number} --bind 0.0.0.0:{port} {options}");
             start(folder, &machine, &format!("s{number}-{port}"), &options)
@@ -112,7 +115,7 @@ fn neighbours_with_a_relay_need_it_only_for_a_site_with_the_same_addresses() {
         assert_reaches(&folder, &sites[1].agents[from], &sites[0].agents[to]);
     }
     for log in ["s1-7710.log", "s1-7711.log"] {
-        let log = || fs::read_to_string(folder.0.join(log)).expect("it was made");
+        let log = || fs::read_to_string(folder.0.join(log)).expect("the file is read");
         wait("a local route", || log().contains("reaching a member by its local address"));
     }
     sites[0].router.ip("link set out down");

@@ -71,7 +71,7 @@ fn ip_multicast_moves_with_its_interface() {
     interface(&fleet, 2, "addr add 10.88.0.22/24 dev eth0");
     wait_for_addresses(&fleet, 1, &[&address(1), "10.88.0.22"]);
     let mut netstat = fleet.run_at(2, "ip");
-    let groups = netstat.args(["maddress", "show", "dev", "eth0"]).output().expect("it runs");
+    let groups = netstat.args(["maddress", "show", "dev", "eth0"]).output().expect("ip runs");
     let groups = String::from_utf8_lossy(&groups.stdout).into_owned();
     assert!(groups.contains("239.192.77.10"), "{groups}");
 }

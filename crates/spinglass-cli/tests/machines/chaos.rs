@@ -69,7 +69,7 @@ fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicB
             sleep(Duration::from_millis(50));
             continue;
         };
-        open.get_ref().set_read_timeout(Some(PATIENCE)).expect("a time above zero");
+        open.get_ref().set_read_timeout(Some(PATIENCE)).expect("the timeout is set");
         let key = (client + number) % KEYS;
         let name = format!("key{key}");
         let is_write = (client + number / KEYS).is_multiple_of(2);
@@ -189,7 +189,8 @@ struct Chaos<'a> {
 impl Chaos<'_> {
     /// Starts an agent with all others as its seeds. So the first has none, and founds the store.
     fn start(&self, machine: usize, serial: usize) -> Process {
-        std::fs::create_dir_all(self.fleet.folder.join(format!("s{serial}"))).expect("a folder");
+        std::fs::create_dir_all(self.fleet.folder.join(format!("s{serial}")))
+            .expect("mkdir succeeds");
         let mut options = format!("--name a{serial} --state s{serial} --keep-identity");
         let others = self.agents.iter().filter(|agent| agent.machine != machine);
         let seeds: Vec<String> = others.map(|agent| address(agent.machine)).collect();
@@ -235,7 +236,7 @@ impl Chaos<'_> {
     /// Sends a signal that ends an agent, and starts it again after a time.
     fn restart(&mut self, index: usize, ending: Signal, time: Duration) {
         self.agents[index].process.signal(ending);
-        self.agents[index].process.wait().expect("it ends");
+        self.agents[index].process.wait().expect("the process exits");
         sleep(time);
         let Member { machine, serial, .. } = self.agents[index];
         self.agents[index].process = self.start(machine, serial);
@@ -262,7 +263,10 @@ impl Chaos<'_> {
         // At least one agent is on each side.
         let sides = 1 + self.dice.below((1 << count) - 2);
         let some: Vec<usize> = (0..count).filter(|index| sides >> index & 1 == 1).collect();
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a date").as_secs();
+        let now = SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .expect("the clock is after 1970")
+            .as_secs();
         let (minute, second, machine) = (now / 60 % 60, now % 60, self.agents[index].machine);
         eprintln!("{minute:02}:{second:02} {step:?} among {count} agents; drew machine {machine}");
         match step {

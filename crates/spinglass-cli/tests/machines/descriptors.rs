@@ -18,7 +18,7 @@ fn an_agent_without_free_files_goes_on_when_there_are_some() {
     let socket = fleet.folder.join("1.sock");
     wait_for("it listens", 40, || UnixStream::connect(&socket).is_ok());
     let silent: Vec<UnixStream> =
-        (0..FILES).map(|_| UnixStream::connect(&socket).expect("the system queues it")).collect();
+        (0..FILES).map(|_| UnixStream::connect(&socket).expect("connect succeeds")).collect();
     let says = "no free file descriptor";
     wait_for("the log says so", 40, || fleet.log(1).contains(says));
     drop(silent);

@@ -14,28 +14,30 @@ struct Disk(PathBuf);
 impl Disk {
     fn new(fleet: &Fleet, name: &str) -> Self {
         let path = fleet.folder.join(name);
-        fs::create_dir(&path).expect("a small disk");
+        fs::create_dir(&path).expect("mkdir succeeds");
         let disk = Self(path);
         assert!(disk.run("mount", &["-t", "tmpfs", "-o", "size=64k", "tmpfs"]));
         disk
     }
 
     fn run(&self, program: &str, words: &[&str]) -> bool {
-        Command::new(program).args(words).arg(&self.0).status().expect("a small disk").success()
+        Command::new(program).args(words).arg(&self.0).status().expect("the program runs").success()
     }
 
     /// Fills the disk to the last byte, with a file that is cut off.
     fn fill(&self) {
-        let ballast =
-            self.0.join(format!("ballast{}", fs::read_dir(&self.0).expect("a small disk").count()));
+        let ballast = self.0.join(format!(
+            "ballast{}",
+            fs::read_dir(&self.0).expect("the folder is listed").count()
+        ));
         assert!(fs::write(ballast, vec![1; 65 << 10]).is_err());
     }
 
     fn make_room(&self) {
-        for entry in fs::read_dir(&self.0).expect("a small disk") {
-            let path = entry.expect("a small disk").path();
+        for entry in fs::read_dir(&self.0).expect("the folder is listed") {
+            let path = entry.expect("the entry is readable").path();
             if path.to_string_lossy().contains("ballast") {
-                fs::remove_file(path).expect("a small disk");
+                fs::remove_file(path).expect("the file is removed");
             }
         }
     }

@@ -32,7 +32,7 @@ impl Fleet {
             return None;
         }
         let folder = env::temp_dir().join(format!("spinglass-sg{}-{test}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder can be made");
+        fs::create_dir_all(&folder).expect("mkdir succeeds");
         let namespaces = (0..=machines).map(|_| Namespace::create()).collect();
         let fleet = Self { namespaces, folder };
         fleet.namespace(0).add_switch("br0");
@@ -48,7 +48,7 @@ impl Fleet {
     pub(crate) fn keygen(&self, file: &str) {
         let mut keygen = Command::new(BUILT);
         let keygen = keygen.args(["keygen", "--group", file]).current_dir(&self.folder);
-        assert!(keygen.output().expect("it runs").status.success());
+        assert!(keygen.output().expect("keygen runs").status.success());
     }
 
     /// The network namespace of a machine, counted from 1; 0 is the switch.
@@ -73,7 +73,8 @@ impl Fleet {
 
     /// Runs a `spinglass` command. Returns its standard output and standard error.
     pub(crate) fn says(&self, machine: usize, words: &str) -> String {
-        let Output { stdout, stderr, .. } = self.ours(machine, words).output().expect("it runs");
+        let Output { stdout, stderr, .. } =
+            self.ours(machine, words).output().expect("spinglass runs");
         String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned()
     }
 
@@ -114,7 +115,7 @@ impl Fleet {
 
     /// The addresses of all members that a machine's agent knows.
     pub(crate) fn members(&self, machine: usize) -> Vec<String> {
-        let output = self.ours(machine, "members --json").output().expect("it runs");
+        let output = self.ours(machine, "members --json").output().expect("spinglass runs");
         let said: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         let members = said.as_array().cloned().unwrap_or_default();
         members.iter().filter_map(|member| Some(member["address"].as_str()?.to_owned())).collect()
@@ -133,7 +134,7 @@ impl Fleet {
         curl.args(["-s", "-m", "5", "-w", "\n%{http_code}", &url]);
         let said = curl.output().expect("curl is installed").stdout;
         let said = String::from_utf8_lossy(&said).into_owned();
-        let (body, code) = said.rsplit_once('\n').expect("a code");
+        let (body, code) = said.rsplit_once('\n').expect("an HTTP status code");
         (code.parse().unwrap_or(0), body.to_owned())
     }
 }

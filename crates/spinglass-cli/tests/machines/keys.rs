@@ -19,7 +19,7 @@ fn agent(fleet: &Fleet, machine: usize, key: &str) -> Process {
 }
 
 fn copy(fleet: &Fleet, from: &str, to: &str) {
-    fs::copy(fleet.folder.join(from), fleet.folder.join(to)).expect("it can be copied");
+    fs::copy(fleet.folder.join(from), fleet.folder.join(to)).expect("the file is copied");
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn a_group_changes_its_key_while_messages_flow() {
         sender.stdin(Stdio::piped());
         sender
     });
-    let mut input = sender.stdin.take().expect("it is piped");
+    let mut input = sender.stdin.take().expect("stdin is piped");
     let lines = std::thread::spawn(move || {
         let mut sent = 0_usize;
         // Sends until the test ends the sender, often enough that messages flow during every step.
@@ -87,7 +87,7 @@ fn a_group_changes_its_key_while_messages_flow() {
     let heard = fleet.log(5).lines().count();
     wait_for("messages still flow", 30, || fleet.log(5).lines().count() > heard + 10);
     drop(sender);
-    lines.join().expect("it ends with its reader");
+    lines.join().expect("the thread does not panic");
     let log = fleet.log(5);
     let numbers = log.lines().filter_map(|line| line.strip_prefix("line ")?.parse::<usize>().ok());
     let numbers: Vec<usize> = numbers.collect();

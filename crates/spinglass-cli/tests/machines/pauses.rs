@@ -43,7 +43,7 @@ struct Writer(BufReader<UnixStream>);
 impl Writer {
     fn at(fleet: &Fleet, machine: usize) -> Self {
         let socket = fleet.folder.join(format!("{machine}.sock"));
-        let socket = UnixStream::connect(socket).expect("the agent is there");
+        let socket = UnixStream::connect(socket).expect("connect succeeds");
         let mut writer = Self(BufReader::new(socket));
         writer.write("beat", "00");
         writer
@@ -118,11 +118,12 @@ fn the_store_goes_on_soon_after_any_agent_dies() {
             let keepers = group(&fleet, watcher)["keepers"].as_array().map_or(0, Vec::len);
             keepers == MACHINES && sequencer(&fleet, watcher).is_some()
         });
-        let orders = sequencer(&fleet, watcher).expect("there is one");
+        let orders = sequencer(&fleet, watcher).expect("a sequencer is elected");
         let others = |machine: &usize| *machine != orders;
         let is_other = death % 2;
         let killed = if is_other == 0 { orders } else { (1..=MACHINES).find(others).unwrap() };
-        let writer = (1..=MACHINES).rfind(|it| *it != killed && others(it)).expect("five machines");
+        let writer =
+            (1..=MACHINES).rfind(|it| *it != killed && others(it)).expect("another machine exists");
         pauses[is_other].push(longest_pause(&mut [Writer::at(&fleet, writer)], || {
             agents[killed - 1].signal(Signal::KILL);
             sleep(WATCH);

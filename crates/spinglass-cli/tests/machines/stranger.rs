@@ -12,7 +12,8 @@ use super::fleet::{Fleet, wait_for};
 fn block(holding: &str) -> Vec<String> {
     let text = include_str!("../../../../README.md");
     let blocks = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
-    let block = blocks.into_iter().find(|block| block.contains(holding)).expect("it is printed");
+    let block =
+        blocks.into_iter().find(|block| block.contains(holding)).expect("the README has the block");
     let commands = block.lines().filter(|line| !line.is_empty());
     // The test's machines have other addresses.
     commands.map(|line| line.replace("10.0.0.", "10.88.0.")).collect()
@@ -21,11 +22,11 @@ fn block(holding: &str) -> Vec<String> {
 /// A shell on a machine that runs one command, as if typed.
 fn terminal(fleet: &Fleet, machine: usize, typed: &str) -> Command {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_spinglass"));
-    let folder = program.parent().expect("it is in a folder").display();
+    let folder = program.parent().expect("the path has a parent").display();
     let mut shell = fleet.run_at(machine, "bash");
     let path = std::env::var("PATH").unwrap_or_default();
     let home = fleet.folder.join(format!("home{machine}"));
-    std::fs::create_dir_all(&home).expect("a folder can be made");
+    std::fs::create_dir_all(&home).expect("mkdir succeeds");
     shell.args(["-c", typed]).env("PATH", format!("{folder}:{path}"));
     shell.env("XDG_RUNTIME_DIR", &home).env("HOME", home).env_remove("SPINGLASS_SOCKET");
     shell

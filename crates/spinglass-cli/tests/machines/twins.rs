@@ -18,8 +18,8 @@ fn two_of_one_name_are_told_of_each_other_and_commands_ask_which() {
     }
     assert!(fleet.log(1).contains("same name") && fleet.log(2).contains("same name"));
     let asks = fleet.says(1, "table get role --of n1");
-    let (id, _) = asks.split_once(" at 10.88.0.2:7710").expect("it lists ids and addresses");
-    let id = id.rsplit(' ').next().expect("an id");
+    let (id, _) = asks.split_once(" at 10.88.0.2:7710").expect("the error lists addresses");
+    let id = id.rsplit(' ').next().expect("an id precedes the address");
     assert_eq!(fleet.says(1, &format!("table get role --of {id}")).trim(), "db");
     drop(second);
     wait_for("the alarm is over", 90, || !fleet.http(1, "/v1/alarms").1.contains("same name"));
@@ -30,13 +30,18 @@ fn both_copies_of_a_cloned_disk_are_told() {
     let Some(fleet) = Fleet::new("clones", 3) else { return };
     let _first = fleet.agent(1, "");
     let identity = "--identity 2/identity --state 2/state";
-    fs::create_dir(fleet.folder.join("2")).expect("a folder");
+    fs::create_dir(fleet.folder.join("2")).expect("mkdir succeeds");
     assert!(
-        fleet.ours(2, "keygen --identity 2/identity").output().expect("it runs").status.success()
+        fleet
+            .ours(2, "keygen --identity 2/identity")
+            .output()
+            .expect("keygen runs")
+            .status
+            .success()
     );
     let _original = fleet.agent(2, identity);
     fleet.wait_for_members(1, 2);
-    fs::create_dir(fleet.folder.join("3")).expect("a folder");
+    fs::create_dir(fleet.folder.join("3")).expect("mkdir succeeds");
     for file in ["identity", "state"] {
         fs::copy(fleet.folder.join("2").join(file), fleet.folder.join("3").join(file))
             .expect("the disk is copied");

@@ -15,7 +15,7 @@ fn names_of_others_stay_text() {
     wait_for("the row is here", 20, || fleet.says(1, "table").contains("green"));
     let query = ["query", "SELECT id, note FROM hosts"];
     let asked = fleet.run_at(1, env!("CARGO_BIN_EXE_spinglass")).args(query).output();
-    let asked = String::from_utf8_lossy(&asked.expect("it runs").stdout).into_owned();
+    let asked = String::from_utf8_lossy(&asked.expect("spinglass runs").stdout).into_owned();
     let texts = [fleet.says(1, "table"), fleet.says(1, "table --all"), asked];
     for text in &texts {
         assert!(text.contains("x\\nroot \\u{1b}[31m\\u{202e}red"), "{text}");

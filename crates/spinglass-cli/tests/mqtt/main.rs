@@ -13,7 +13,7 @@ use crate::machines::require::{Need, clients, require};
 /// Runs a script, which must succeed. Returns its standard output.
 fn python(script: &str, options: &[&str]) -> String {
     let script = format!("{}/tests/mqtt/{script}.py", env!("CARGO_MANIFEST_DIR"));
-    let mut python = Command::new(clients().expect("they are required").join("bin/python"));
+    let mut python = Command::new(clients().expect("clients are installed").join("bin/python"));
     python.args(["-B", &script, env!("CARGO_BIN_EXE_spinglass")]).args(options);
     let output = python.output().expect("Python starts");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();

@@ -29,7 +29,8 @@ fn check_page(name: &str, title: &str, body: &str) {
 
 /// The output of a command that needs no agent. Help shows the values of variables, so none is set.
 fn output(words: &str) -> String {
-    let output = spinglass().env_clear().args(words.split_whitespace()).output().expect("it runs");
+    let output =
+        spinglass().env_clear().args(words.split_whitespace()).output().expect("spinglass runs");
     assert!(output.status.success(), "{words}: {output:?}");
     let text = String::from_utf8_lossy(&output.stdout);
     text.lines().flat_map(|line| [line.trim_end(), "\n"]).collect()

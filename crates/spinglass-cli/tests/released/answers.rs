@@ -98,7 +98,8 @@ fn agents_answer_with_all_that_they_did() {
     for (method, path, body) in CHANGE {
         let (status, body) = first.http(method, path, body);
         assert!(status < 300, "{method} {path}: {status} {body}");
-        let place = format!("{method} {}", path.split('?').next().expect("a path"));
+        let place =
+            format!("{method} {}", path.split('?').next().expect("a split has a first part"));
         found.insert(format!("{place} {status}"));
         if let Ok(json) = serde_json::from_str(&body) {
             shape(&place, &json, &mut found);
@@ -128,11 +129,11 @@ fn agents_answer_with_all_that_they_did() {
             wait_for("hosts have the weight", || found_by(&first).contains("weight"));
         }
     }
-    std::fs::write(folder.0.join("policy.toml"), POLICY).expect("there is room");
+    std::fs::write(folder.0.join("policy.toml"), POLICY).expect("the file is written");
     for words in ALONE {
         let json = serde_json::from_str(&folder.run(&format!("{words} --json")));
         let name: Vec<&str> = words.split(' ').take(2).collect();
-        shape(&name.join(" "), &json.expect("JSON"), &mut found);
+        shape(&name.join(" "), &json.expect("valid JSON"), &mut found);
     }
     hold("json.txt", "Output of commands with --json: the names and types of values.", &found);
 }
@@ -140,10 +141,10 @@ fn agents_answer_with_all_that_they_did() {
 /// Reads every route.
 fn read(agent: &HttpAgent, other: &HttpAgent, found: &mut BTreeSet<String>) {
     for path in READ {
-        let route = path.split('?').next().expect("a path");
+        let route = path.split('?').next().expect("a split has a first part");
         let json = if path.contains("/news") || path.contains("/%23") {
             // The own messages of an agent are kept for others.
-            serde_json::from_str(&other.event(path)).expect("JSON")
+            serde_json::from_str(&other.event(path)).expect("valid JSON")
         } else {
             agent.json(path)
         };
@@ -154,9 +155,9 @@ fn read(agent: &HttpAgent, other: &HttpAgent, found: &mut BTreeSet<String>) {
         found.insert(format!("GET {path}"));
     }
     let problem = serde_json::from_str(&agent.http("GET", "/v1/zones/mars", "").1);
-    shape("problem", &problem.expect("JSON"), found);
+    shape("problem", &problem.expect("valid JSON"), found);
     let document = agent.json("/openapi.json");
-    let paths = document["paths"].as_object().expect("it describes paths");
+    let paths = document["paths"].as_object().expect("`paths` is an object");
     for (path, methods) in paths {
         for (method, about) in methods.as_object().into_iter().flatten() {
             let route = format!("{} {path}", method.to_uppercase());
@@ -199,9 +200,9 @@ fn exit_codes_stay() {
     let folder = Folder::new("codes");
     let code = |words: &str| {
         let output = spinglass().args(words.split(' ')).current_dir(&folder.0).output();
-        output.expect("it runs").status.code()
+        output.expect("spinglass runs").status.code()
     };
-    std::fs::write(folder.0.join("policy.toml"), POLICY).expect("there is room");
+    std::fs::write(folder.0.join("policy.toml"), POLICY).expect("the file is written");
     let check = "policy check --policy policy.toml --who spiffe://example.org/usa/n1 --action";
     assert_eq!(code(&format!("{check} rotate")), Some(1), "denied");
     assert_eq!(code("policy show --policy policy.toml"), Some(0), "done");

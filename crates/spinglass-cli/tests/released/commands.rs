@@ -10,7 +10,7 @@ const UNKNOWN: &str = "--no-such-option";
 #[test]
 fn all_commands_and_options_are_accepted() {
     for line in lines("commands.txt") {
-        let output = spinglass().args(words(&line)).arg(UNKNOWN).output().expect("it runs");
+        let output = spinglass().args(words(&line)).arg(UNKNOWN).output().expect("spinglass runs");
         let (said, code) = (said(&output), output.status.code());
         let complaint = said.lines().next().unwrap_or_default();
         assert!(code == Some(2) && complaint.contains(UNKNOWN), "{line}: {complaint}");
@@ -34,7 +34,7 @@ fn all_commands_explain_themselves() {
         let names =
             line.split(' ').take_while(|word| word.bytes().all(|it| it.is_ascii_lowercase()));
         let names: Vec<&str> = names.take(2).collect();
-        let output = spinglass().args(&names).arg("--help").output().expect("it runs");
+        let output = spinglass().args(&names).arg("--help").output().expect("spinglass runs");
         assert!(output.status.success(), "{names:?}: {}", said(&output));
     }
 }

@@ -41,13 +41,13 @@ fn files_for_deployment_stay() {
 
 /// Collects the files below a folder, as paths from `root`.
 fn list(folder: &Path, root: &Path, found: &mut BTreeSet<String>) {
-    for entry in fs::read_dir(folder).expect("it is a folder") {
-        let path = entry.expect("it can be read").path();
+    for entry in fs::read_dir(folder).expect("the folder is listed") {
+        let path = entry.expect("the entry is readable").path();
         if path.is_dir() {
             list(&path, root, found);
         } else {
-            let mode = fs::metadata(&path).expect("it is there").permissions().mode() & 0o777;
-            let name = path.strip_prefix(root).expect("it lies below");
+            let mode = fs::metadata(&path).expect("the file exists").permissions().mode() & 0o777;
+            let name = path.strip_prefix(root).expect("the path is below the root");
             found.insert(format!("{} {mode:o}", name.display()));
         }
     }

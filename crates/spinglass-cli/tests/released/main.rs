@@ -88,7 +88,7 @@ fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     if std::env::var_os(RECORDED).is_some() {
         let text: String = found.iter().map(|line| format!("{line}\n")).collect();
         let path = released(&format!("{LATEST}/{name}"));
-        fs::write(path, format!("# {about}\n{text}")).expect("it can be written");
+        fs::write(path, format!("# {about}\n{text}")).expect("the file is written");
     }
     compare(name, found);
 }
@@ -136,16 +136,16 @@ impl Folder {
     pub(crate) fn new(name: &str) -> Self {
         let name = format!("spinglass-released-{}-{name}", std::process::id());
         let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("the folder for such files is there");
+        fs::create_dir_all(&path).expect("mkdir succeeds");
         Self(path)
     }
 
     /// Copies a stored file of the release, with the permissions that its program gave it.
     fn copy(&self, name: &str) -> PathBuf {
         use std::os::unix::fs::PermissionsExt as _;
-        let to = self.0.join(Path::new(name).file_name().expect("it is a file"));
+        let to = self.0.join(Path::new(name).file_name().expect("the path has a file name"));
         fs::copy(released(name), &to).unwrap_or_else(|error| panic!("{name}: {error}"));
-        fs::set_permissions(&to, fs::Permissions::from_mode(0o600)).expect("it is ours");
+        fs::set_permissions(&to, fs::Permissions::from_mode(0o600)).expect("chmod succeeds");
         to
     }
 

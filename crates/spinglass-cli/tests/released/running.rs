@@ -49,10 +49,10 @@ impl HttpAgent {
     pub(crate) fn http(&self, method: &str, path: &str, body: &str) -> (u16, String) {
         let mut stream = self.request(method, path, body);
         let mut answer = String::new();
-        stream.read_to_string(&mut answer).expect("it answers");
+        stream.read_to_string(&mut answer).expect("the agent responds");
         let (head, body) = answer.split_once("\r\n\r\n").expect("an answer has a head");
         let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
-        (status.expect("it has a status"), body.to_owned())
+        (status.expect("an HTTP status code"), body.to_owned())
     }
 
     /// The first event of a stream.
@@ -68,8 +68,8 @@ impl HttpAgent {
 
     /// Sends a request, and returns the open connection.
     pub(crate) fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
-        let mut stream = TcpStream::connect(self.at("http")).expect("the door is open");
-        stream.set_read_timeout(Some(PATIENCE)).expect("it takes one");
+        let mut stream = TcpStream::connect(self.at("http")).expect("connect succeeds");
+        stream.set_read_timeout(Some(PATIENCE)).expect("the timeout is set");
         let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };
         let length = body.len();
         // HTTP 1.0 has the answer end with the connection.
@@ -78,7 +78,7 @@ impl HttpAgent {
             "{method} {path} HTTP/1.0\r\nHost: localhost\r\nContent-Type: {kind}\r\n\
              Spinglass-Headers: {{\"price\": 2}}\r\nContent-Length: {length}\r\n\r\n{body}"
         )
-        .expect("the door reads");
+        .expect("the request is sent");
         stream
     }
 

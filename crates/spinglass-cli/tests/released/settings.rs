@@ -15,10 +15,10 @@ fn all_settings_are_read_from_a_file() {
     let folder = Folder::new("settings");
     let file = folder.0.join("agent.toml");
     for group in groups().into_iter().chain([read_all("handlers.toml")]) {
-        fs::write(&file, &group).expect("there is room");
+        fs::write(&file, &group).expect("the file is written");
         let mut command = spinglass();
         let output = command.args(["agent", "--check-config", "--config"]).arg(&file).output();
-        let output = output.expect("it runs");
+        let output = output.expect("spinglass runs");
         assert!(output.status.success(), "{group}\n{}", said(&output));
     }
 }
@@ -27,7 +27,7 @@ fn all_settings_are_read_from_a_file() {
 #[test]
 fn all_settings_are_read_from_the_environment() {
     for group in groups() {
-        let table: toml::Table = group.parse().expect("TOML");
+        let table: toml::Table = group.parse().expect("valid TOML");
         let mut command = spinglass();
         command.args(["agent", "--check-config"]);
         for (name, value) in table.iter().filter(|(name, _)| *name != "attributes") {
@@ -42,7 +42,7 @@ fn all_settings_are_read_from_the_environment() {
             };
             command.env(format!("SPINGLASS_{}", name.to_uppercase()), value);
         }
-        let output = command.output().expect("it runs");
+        let output = command.output().expect("spinglass runs");
         assert!(output.status.success(), "{group}\n{}", said(&output));
     }
 }

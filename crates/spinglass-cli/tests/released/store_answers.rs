@@ -78,7 +78,11 @@ fn the_store_and_services_answer_with_all_that_they_did() {
     let mut found = BTreeSet::new();
     let mut lock = BufReader::new(first.request("POST", "/v1/locks/backup?wait=true", "")).lines();
     let grant = lock.find(|line| line.as_ref().is_ok_and(|line| line.starts_with('{')));
-    shape("lock granted", &json(&grant.expect("a grant").expect("text")), &mut found);
+    shape(
+        "lock granted",
+        &json(&grant.expect("the lock is granted").expect("a line is read")),
+        &mut found,
+    );
     shape("watch event", &json(&first.event("/v1/kv?watch=true&prefix=first")), &mut found);
     let is_added = |metric: &String| metric.contains("_ordered_") || metric.contains("_service_");
     found.extend(metrics(&first).into_iter().filter(is_added).map(|it| format!("metric {it}")));

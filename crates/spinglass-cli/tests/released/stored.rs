@@ -29,10 +29,10 @@ fn folder(name: &str) -> Folder {
         folder.copy(&format!("stored/{file}"));
     }
     for authority in ["ca", "usa"] {
-        fs::create_dir(folder.0.join(authority)).expect("there is room");
+        fs::create_dir(folder.0.join(authority)).expect("mkdir succeeds");
         for file in ["ca.crt", "ca.key"] {
             let copied = folder.copy(&format!("stored/{authority}/{file}"));
-            fs::rename(copied, folder.0.join(authority).join(file)).expect("it is the same disk");
+            fs::rename(copied, folder.0.join(authority).join(file)).expect("the file is renamed");
         }
     }
     folder.copy("stored/usa/revoked.crl");
@@ -40,7 +40,7 @@ fn folder(name: &str) -> Folder {
 }
 
 fn json(folder: &Folder, words: &str) -> Json {
-    serde_json::from_str(&folder.run(&format!("{words} --json"))).expect("JSON")
+    serde_json::from_str(&folder.run(&format!("{words} --json"))).expect("valid JSON")
 }
 
 /// Authorities, certificates and revocations go on: they are valid, and new ones can be issued.
@@ -53,7 +53,7 @@ fn certificates_and_authorities_open() {
     }
     let revoked = "ca verify n5.crt --root ca/ca.crt --revoked revoked.crl";
     let output = spinglass().args(revoked.split(' ')).current_dir(&folder.0).output();
-    let output = output.expect("it runs");
+    let output = output.expect("spinglass runs");
     assert_eq!(output.status.code(), Some(1), "{}", said(&output));
     folder.run("ca issue /usa/new --ca usa --public-key n1.pub --out new");
     folder.run("ca verify new.crt --root ca/ca.crt");
@@ -67,8 +67,12 @@ fn an_agent_goes_on_with_its_files() {
     let folder = folder("agent");
     let path = |name: &str| folder.0.join(name).display().to_string();
     let life = || -> u64 {
-        let text = fs::read_to_string(folder.0.join("state")).expect("it is there");
-        text.trim_end().rsplit('=').next().and_then(|it| it.parse().ok()).expect("a number")
+        let text = fs::read_to_string(folder.0.join("state")).expect("the file is read");
+        text.trim_end()
+            .rsplit('=')
+            .next()
+            .and_then(|it| it.parse().ok())
+            .expect("a numeric incarnation")
     };
     let before = life();
     let files = [

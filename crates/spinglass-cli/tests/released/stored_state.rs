@@ -22,12 +22,12 @@ impl Stored {
     fn restore(release: &str, name: &str, test: &str) -> Self {
         let name = format!("{release}/stored/{name}");
         let expected = read(&format!("{name}/expected.json"));
-        let expected: Json = serde_json::from_str(&expected).expect("JSON");
+        let expected: Json = serde_json::from_str(&expected).expect("valid JSON");
         let mut folders = Vec::new();
-        for (agent, about) in expected["agents"].as_object().expect("it names agents") {
+        for (agent, about) in expected["agents"].as_object().expect("a JSON object") {
             let folder = Folder::new(&format!("{release}-{test}-{agent}"));
             folder.copy(&format!("{release}/stored/group.key"));
-            for (file, size) in about["files"].as_object().expect("it names files") {
+            for (file, size) in about["files"].as_object().expect("a JSON object") {
                 // The repository has a log without the zeros that are reserved at its end.
                 let stored = format!("{name}/{agent}/{file}");
                 if released(&stored).exists() {
@@ -37,8 +37,8 @@ impl Stored {
                     assert!(gzip.expect("gzip is installed").success());
                 }
                 let path = folder.0.join(file);
-                let file = File::options().write(true).open(path).expect("it is writable");
-                file.set_len(size.as_u64().expect("a size")).expect("there is room");
+                let file = File::options().write(true).open(path).expect("the file opens");
+                file.set_len(size.as_u64().expect("a JSON integer")).expect("the file is resized");
             }
             folders.push((agent.clone(), folder));
         }
@@ -79,7 +79,7 @@ impl Stored {
             let is_own = |it: &Json| it["key"].as_str().is_some_and(|key| key.starts_with('&'));
             entries.map(|it| if is_own(it) { it["key"].clone() } else { it.clone() }).collect()
         };
-        let found = comparable(&serde_json::from_str(&listing.1).expect("JSON"));
+        let found = comparable(&serde_json::from_str(&listing.1).expect("valid JSON"));
         assert_eq!(found, comparable(&self.expected["keys"]), "{}", self.name);
     }
 
@@ -89,12 +89,13 @@ impl Stored {
             [("first", "work", false), ("second", "work", false), ("first", "other", true)]
         {
             let words = ["lock", lock, "--once", work, "--", "echo", "RUNS"];
-            let output = agent.command(&words).output().expect("it runs");
+            let output = agent.command(&words).output().expect("spinglass runs");
             assert!(output.status.success(), "{words:?}: {}", said(&output));
             assert_eq!(said(&output).contains("RUNS"), runs, "{words:?}");
         }
         let written: Json =
-            serde_json::from_str(&agent.run(&["kv", "set", "today", "x", "--json"])).expect("JSON");
+            serde_json::from_str(&agent.run(&["kv", "set", "today", "x", "--json"]))
+                .expect("valid JSON");
         let keys = self.expected["keys"].as_array().expect("a list of keys");
         let last = keys.iter().filter_map(|entry| entry["revision"].as_u64()).max();
         assert!(written["revision"].as_u64() > last, "{written} after {last:?}");
@@ -136,7 +137,7 @@ fn open_lone_agent(release: &str) {
     });
     wait_for("the instance has its tag and weight", || {
         let service = serde_json::from_str(&agent.http("GET", "/v1/services/web", "").1);
-        let service: Json = service.expect("JSON");
+        let service: Json = service.expect("valid JSON");
         let instance = &service[0];
         instance["tags"][0] == "v2" && instance["weight"] == 50
     });
@@ -179,7 +180,7 @@ fn take_held_lock(release: &str) {
     let mut fence = None;
     wait_for("the lock is free", || {
         let words = ["lock", "held", "--try", "--", "printenv", "SPINGLASS_FENCE"];
-        let output = agents[0].command(&words).output().expect("it runs");
+        let output = agents[0].command(&words).output().expect("spinglass runs");
         fence = String::from_utf8_lossy(&output.stdout).trim().parse::<u64>().ok();
         fence.is_some()
     });
@@ -189,7 +190,8 @@ fn take_held_lock(release: &str) {
 #[test]
 fn service_declarations_are_accepted() {
     let folder = Folder::new("declarations");
-    fs::copy(released("13de4b8a/services.toml"), folder.0.join("all.toml")).expect("there is room");
+    fs::copy(released("13de4b8a/services.toml"), folder.0.join("all.toml"))
+        .expect("the file is copied");
     let checked = folder.run("service check all.toml");
     assert!(checked.contains("7 services"), "{checked}");
 }
@@ -199,7 +201,7 @@ fn an_export_is_imported() {
     let folder = Folder::new("export");
     let export = folder.copy("be049dba/stored/export.json");
     let agent = HttpAgent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
-    agent.run(&["kv", "import", export.to_str().expect("UTF-8")]);
+    agent.run(&["kv", "import", export.to_str().expect("a UTF-8 path")]);
     let contents = |entries: &Json| -> Vec<[Json; 4]> {
         let entries = entries.as_array().expect("a list of keys").iter();
         let entries =
@@ -207,7 +209,7 @@ fn an_export_is_imported() {
         entries.map(|it| ["key", "text", "hex", "ttl"].map(|name| it[name].clone())).collect()
     };
     let expected: Json =
-        serde_json::from_str(&read("be049dba/stored/lone/expected.json")).expect("JSON");
+        serde_json::from_str(&read("be049dba/stored/lone/expected.json")).expect("valid JSON");
     assert_eq!(contents(&agent.json("/v1/kv")), contents(&expected["keys"]));
 }
 
@@ -215,7 +217,7 @@ fn an_export_is_imported() {
 fn a_brokers_users_and_retained_messages_open() {
     let stored = Stored::restore("be049dba", "broker", "broker");
     let users = stored.folders[0].1.copy("be049dba/stored/mqtt-users.toml");
-    let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("UTF-8")];
+    let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("a UTF-8 path")];
     let expected = stored.expected["retained"].as_array().expect("a list of messages");
     // The second start opens the file as today's agent has left it.
     for _ in 0..2 {
@@ -229,11 +231,12 @@ fn a_brokers_users_and_retained_messages_open() {
         };
         let publish = |topic| client("mosquitto_pub").args(["-t", topic, "-m", "x"]).output();
         assert_eq!(said(&publish("ada/live").expect("mosquitto's clients are installed")), "");
-        assert!(said(&publish("bob/live").expect("it runs")).contains("Not authorized"));
-        let format = stored.expected["format"].as_str().expect("a format");
+        assert!(said(&publish("bob/live").expect("the client runs")).contains("Not authorized"));
+        let format = stored.expected["format"].as_str().expect("a JSON string");
         let received =
             client("mosquitto_sub").args(["-t", "ada/#", "-W", "3", "-F", format]).output();
-        let received = String::from_utf8(received.expect("it runs").stdout).expect("UTF-8");
+        let received =
+            String::from_utf8(received.expect("the client runs").stdout).expect("valid UTF-8");
         let mut received: Vec<&str> = received.lines().collect();
         received.sort_unstable();
         assert_eq!(*expected, received);

@@ -54,7 +54,7 @@ macro_rules! scenarios {
                 let mut lint = Command::new("shellcheck");
                 lint.args(["run.sh", "../../../../deploy/postgresql/pack"]).current_dir(FOLDER);
                 lint.args([$(concat!(stringify!($file), ".sh")),*]);
-                assert!(lint.status().expect("it runs").success());
+                assert!(lint.status().expect("shellcheck runs").success());
             }
         }
     };

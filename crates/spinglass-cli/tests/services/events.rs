@@ -22,7 +22,7 @@ fi
 fn handlers_get_what_serf_gives_them() {
     let folder = folder("events");
     let (script, log) = (format!("{folder}/handler"), format!("{folder}/log"));
-    fs::write(&script, SCRIPT).expect("room");
+    fs::write(&script, SCRIPT).expect("the file is written");
     let settings = format!(
         "[[on]]\nevent = [\"member-join\", \"member-leave\", \"member-failed\", \"user:deploy\"]\n\
          run = \"sh {script}\"\n\
@@ -30,7 +30,7 @@ fn handlers_get_what_serf_gives_them() {
          [attributes]\nrole = \"lb\"\nlog = \"{log}\"\n"
     );
     let file = format!("{folder}/agent.toml");
-    fs::write(&file, settings).expect("room");
+    fs::write(&file, settings).expect("the file is written");
     let first = start_agent_with("handles", "/", &["--seeds", "127.0.0.1:1", "--config", &file]);
     let second = ["--seeds", &first.address, "--config", &file, "--set", "log=/dev/null"];
     let second = start_agent_with("handles2", "/", &second);
@@ -45,21 +45,21 @@ fn handlers_get_what_serf_gives_them() {
     let mut on = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     on.args(["on", "member-leave", "--", "sh", "-c", "cut -f1"])
         .env("SPINGLASS_SOCKET", &second.socket);
-    let on = on.stdout(Stdio::piped()).spawn().expect("it runs");
+    let on = on.stdout(Stdio::piped()).spawn().expect("spinglass runs");
     let mut send = Command::new("sh");
     send.args(["-c", &format!("echo v2 | {} send deploy", env!("CARGO_BIN_EXE_spinglass"))]);
-    assert!(send.env("SPINGLASS_SOCKET", &second.socket).status().expect("it runs").success());
+    assert!(send.env("SPINGLASS_SOCKET", &second.socket).status().expect("send runs").success());
     wait_for("the message is told", 20, || has("deploy: v2"));
     assert!(third.ask(&["leave"]).status.success());
     wait_for("the good-bye is told", 20, || has("member-leave comes 127.0.0.1 db by handles"));
     let once = || fs::read_to_string(format!("{folder}/once")).unwrap_or_default();
     wait_for("one of both runs it", 30, || once() == "once\n");
     drop((first, second));
-    let output = on.wait_with_output().expect("it ends with the agent");
+    let output = on.wait_with_output().expect("the command exits");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "comes\n");
     assert_eq!(once(), "once\n");
     let mut on = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-    let output = on.args(["on", "member-faild", "--", "true"]).output().expect("it runs");
+    let output = on.args(["on", "member-faild", "--", "true"]).output().expect("spinglass runs");
     assert!(String::from_utf8_lossy(&output.stderr).contains("there are member-join"));
-    fs::remove_dir_all(folder).expect("it is there");
+    fs::remove_dir_all(folder).expect("the folder is removed");
 }

@@ -35,7 +35,7 @@ impl Journal {
         let mut journal = Self::default();
         for line in text.split_inclusive('\n').filter(|line| line.ends_with('\n')) {
             let words: Vec<&str> = line.split_whitespace().collect();
-            let machine: usize = words[2].parse().expect("a machine");
+            let machine: usize = words[2].parse().expect("a machine number");
             if words[1] == "once" {
                 assert_ne!(words[0], "overlap", "two runs of the handler overlap:\n{text}");
                 journal.runs.push(words[0].into());
@@ -46,7 +46,7 @@ impl Journal {
             if words[0] == "start" {
                 assert!(holders.is_empty(), "{holders:?} has not stopped before {line}in\n{text}");
                 holders.push(machine);
-                let term = words[3].parse().expect("a term");
+                let term = words[3].parse().expect("a numeric term");
                 let before = journal.terms.insert(words[1].into(), (machine, term));
                 let rises = before.is_none_or(|it| it.0 == machine || it.1 < term);
                 assert!(rises, "the term does not rise at {line}in\n{text}");
@@ -79,8 +79,8 @@ fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Process {
     if !fleet.folder.join(&file).exists() {
         fs::write(fleet.folder.join(&file), handler).expect("the folder is writable");
     }
-    fs::create_dir_all(fleet.folder.join(format!("services{machine}"))).expect("a folder");
-    fs::create_dir_all(fleet.folder.join(format!("state{machine}"))).expect("a folder");
+    fs::create_dir_all(fleet.folder.join(format!("services{machine}"))).expect("mkdir succeeds");
+    fs::create_dir_all(fleet.folder.join(format!("state{machine}"))).expect("mkdir succeeds");
     let seeds: Vec<String> = seeds.iter().map(|seed| address(*seed)).collect();
     let options = format!(
         "--config {file} --services-from services{machine} --state state{machine} --keep-identity \
@@ -104,7 +104,7 @@ fn declare(fleet: &Fleet, machine: usize, name: &str, settings: &str) {
     let path = fleet.folder.join(format!("services{machine}/{name}"));
     let text = format!("[service.{name}]\ncheck = 'none'\n{settings}\n");
     fs::write(&path, text).expect("the folder is writable");
-    fs::rename(&path, path.with_extension("toml")).expect("it exists");
+    fs::rename(&path, path.with_extension("toml")).expect("the file is renamed");
 }
 
 /// Declares both services on these machines, and waits until they run. The first is the primary.
@@ -145,7 +145,7 @@ fn start_handler(fleet: &Fleet) {
         let mut send = fleet.run_at(VICTIM, "sh");
         let program = env!("CARGO_BIN_EXE_spinglass");
         send.args(["-c", r#"echo event | "$0" send work"#, program]);
-        assert!(send.output().expect("it runs").status.success());
+        assert!(send.output().expect("send runs").status.success());
         wait_for("the handler runs", 60, || Journal::read(fleet).runs.len() > before);
         Journal::read(fleet).count("hung") == 1
     });
@@ -172,7 +172,7 @@ fn wait_until_handled(fleet: &Fleet) {
 
 /// Waits until the victim serves partitions again, and checks that the event was handled once.
 fn wait_until_back(fleet: &Fleet) {
-    fs::remove_file(fleet.folder.join("slow")).expect("it exists");
+    fs::remove_file(fleet.folder.join("slow")).expect("the file is removed");
     wait_for("the victim serves partitions again", 120, || {
         let journal = Journal::read(fleet);
         journal.served_by(&[VICTIM]) > 1 && journal.served_by(&[1, 2, 3]) == PARTITIONS + 1
@@ -198,7 +198,7 @@ fn fail_over(
 }
 
 fn restart(fleet: &Fleet, victim: &mut Process) {
-    victim.wait().expect("it has ended");
+    victim.wait().expect("the process exits");
     *victim = agent(fleet, VICTIM, &[1, 2, 3]);
 }
 
@@ -234,7 +234,7 @@ fn a_holder_receives_nothing() {
     }
     let queue = |fleet: &Fleet, words: &str| {
         let status = fleet.run_at(0, "tc").args(words.split(' ')).status();
-        assert!(status.expect("it runs").success());
+        assert!(status.expect("tc runs").success());
     };
     fail_over(
         "deaf",
@@ -306,7 +306,7 @@ fn the_keys_vanish_or_go_back_to_a_backup() {
     let _teardown = Teardown(&fleet, 3);
     let _agents = start(&fleet);
     let change = |words: &[&str]| {
-        let output = fleet.ours(1, "kv").args(words).output().expect("it runs");
+        let output = fleet.ours(1, "kv").args(words).output().expect("spinglass runs");
         assert!(output.status.success(), "{output:?}");
     };
     let (before, backup) = (Journal::read(&fleet), fleet.says(1, "kv get &partitions/orders"));
@@ -314,7 +314,7 @@ fn the_keys_vanish_or_go_back_to_a_backup() {
     change(&["delete", "&partitions/orders"]);
     wait_for_new_terms(&fleet, &before, &[1, 2, 3]);
 
-    fs::remove_file(fleet.folder.join("slow")).expect("it exists");
+    fs::remove_file(fleet.folder.join("slow")).expect("the file is removed");
     assert!(fleet.says(VICTIM, "service drain orders").contains("drained"));
     wait_for("the others serve all partitions", 120, || {
         let journal = Journal::read(&fleet);
@@ -339,7 +339,8 @@ fn the_store_is_replaced() {
     small.iter().for_each(|machine| plug(&fleet, *machine, 1));
     // The others have no handler: while there are two stores, each would grant its lock.
     for machine in [1, 2, 5] {
-        fs::write(fleet.folder.join(format!("agent{machine}.toml")), "").expect("it is writable");
+        fs::write(fleet.folder.join(format!("agent{machine}.toml")), "")
+            .expect("the file is written");
     }
     let _agents: Vec<Process> = (1..=5).map(|it| agent(&fleet, it, &[1, 2, 3, 4, 5])).collect();
     wait_for_keepers(&fleet, 1, 3);
@@ -366,6 +367,6 @@ fn a_demotion_that_fails_raises_an_alarm_and_is_repeated() {
     fleet.says(1, "service drain ledger --no-wait");
     let has_alarm = || fleet.http(1, "/v1/alarms").1.contains("ledger may still be a primary");
     wait_for("the alarm is raised", 60, has_alarm);
-    fs::remove_file(stuck).expect("it exists");
+    fs::remove_file(stuck).expect("the file is removed");
     wait_for("it is demoted", 60, || Journal::read(&fleet).primary().is_none() && !has_alarm());
 }

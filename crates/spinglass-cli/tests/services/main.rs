@@ -23,7 +23,7 @@ use crate::machines::require::{Need, require};
 fn folder(name: &str) -> String {
     let folder =
         std::env::temp_dir().join(format!("spinglass-services-{}-{name}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a folder");
+    fs::create_dir_all(&folder).expect("mkdir succeeds");
     folder.display().to_string()
 }
 
@@ -41,7 +41,7 @@ fn commands_offer_services_that_all_machines_find() {
     let second = start_agent("finds", "/", &first.address);
     first.wait_for("/", "nmembers", "2");
     let web = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let port = web.local_addr().expect("it is bound").port().to_string();
+    let port = web.local_addr().expect("the socket is bound").port().to_string();
     let added =
         first.text(&["service", "add", "web", "--port", &port, "--tag", "v2", "--every", "100ms"]);
     assert_eq!(added, format!("web at port {port} is passing"));
@@ -71,7 +71,7 @@ fn commands_offer_services_that_all_machines_find() {
     assert!(first.ask(&["service", "remove", "web"]).status.success());
     assert_eq!(first.text(&["service", "list", "--own", "--json"]), "[]");
     drop(first);
-    fs::remove_dir_all(state).expect("it is there");
+    fs::remove_dir_all(state).expect("the folder is removed");
 }
 
 #[test]
@@ -81,25 +81,25 @@ fn files_declare_services_and_mistakes_change_nothing() {
         start_agent_with("files", "/", &["--seeds", "127.0.0.1:1", "--services-from", &files]);
     let web = format!("{files}/web.toml");
     let states = || agent.text(&["service", "list", "--own"]);
-    fs::write(&web, "[service.web]\nport = 81\ncheck = \"none\"\n").expect("room");
+    fs::write(&web, "[service.web]\nport = 81\ncheck = \"none\"\n").expect("the file is written");
     wait_for("the file is read", 10, || states().contains("web"));
     assert!(refusal(&agent, &["service", "remove", "web"]).contains("web.toml declares it"));
-    fs::write(&web, "[service.web]\nport = 81\nprot = 81\n").expect("room");
+    fs::write(&web, "[service.web]\nport = 81\nprot = 81\n").expect("the file is written");
     let alarm = r#"web.toml: line 3: there is no setting "prot"; do you mean "port"?"#;
     wait_for("the mistake is told", 10, || agent.text(&["doctor"]).contains(alarm));
     assert!(states().contains("passing"), "{}", states());
     let mut check = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-    let checked = check.args(["service", "check", &web]).output().expect("it runs");
+    let checked = check.args(["service", "check", &web]).output().expect("spinglass runs");
     assert!(!checked.status.success());
     assert!(String::from_utf8_lossy(&checked.stdout).contains("line 3: there is no setting"));
-    fs::write(&web, "[service.web]\nport = 81\ncheck = \"ttl:1s\"\n").expect("room");
+    fs::write(&web, "[service.web]\nport = 81\ncheck = \"ttl:1s\"\n").expect("the file is written");
     wait_for("the file is read again", 10, || states().contains("no report yet"));
     assert!(agent.ask(&["service", "report", "web", "warn", "low disk"]).status.success());
     wait_for("the report is told", 10, || states().contains("low disk"));
     wait_for("the report is too old", 10, || states().contains("no report for 1s"));
-    fs::remove_file(&web).expect("it is there");
+    fs::remove_file(&web).expect("the file is removed");
     wait_for("the service is gone", 10, || !states().contains("web"));
-    fs::remove_dir_all(files).expect("it is there");
+    fs::remove_dir_all(files).expect("the folder is removed");
 }
 
 /// The lines that `dig` prints.

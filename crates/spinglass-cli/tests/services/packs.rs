@@ -33,7 +33,10 @@ fn programs() -> Option<PathBuf> {
 /// The manual's block that begins with these words.
 fn documented(start: &str) -> &'static str {
     let manual = include_str!("../../../../docs/guides/postgres-failover.md");
-    manual[manual.find(start).expect("it is documented")..].split("```").next().expect("a block")
+    manual[manual.find(start).expect("the manual has the block")..]
+        .split("```")
+        .next()
+        .expect("a split has a first part")
 }
 
 fn data(fleet: &Fleet, machine: usize) -> String {
@@ -41,20 +44,20 @@ fn data(fleet: &Fleet, machine: usize) -> String {
 }
 
 fn path(programs: &Path) -> String {
-    let ours = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("a folder");
+    let ours = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("the path has a parent");
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/postgresql");
     format!(
         "{script}:{}:{}:{}",
         ours.display(),
         programs.display(),
-        std::env::var("PATH").expect("a path")
+        std::env::var("PATH").expect("PATH is set")
     )
 }
 
 fn as_postgres(fleet: &Fleet, machine: usize, programs: &Path, words: &[&str]) {
     let mut command = fleet.run_at(machine, "setpriv");
     command.args(["--reuid", "postgres", "--regid", "postgres", "--init-groups"]).args(words);
-    let output = command.env("PATH", path(programs)).output().expect("it runs");
+    let output = command.env("PATH", path(programs)).output().expect("the program runs");
     assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
@@ -66,9 +69,9 @@ fn sockets(fleet: &Fleet) -> String {
 /// Makes the first server, and an empty folder for the other one.
 fn make(fleet: &Fleet, programs: &Path) {
     for folder in [data(fleet, 2), data(fleet, 3), sockets(fleet)] {
-        fs::create_dir_all(&folder).expect("room");
+        fs::create_dir_all(&folder).expect("mkdir succeeds");
         let owned = Command::new("chown").args(["postgres:postgres", &folder]).status();
-        assert!(owned.expect("it runs").success());
+        assert!(owned.expect("chown runs").success());
     }
     let folder = data(fleet, 2);
     as_postgres(
@@ -83,24 +86,24 @@ fn make(fleet: &Fleet, programs: &Path) {
         sockets(fleet)
     );
     let file = format!("{folder}/postgresql.conf");
-    let old = fs::read_to_string(&file).expect("it is there");
-    fs::write(&file, old + &settings).expect("room");
+    let old = fs::read_to_string(&file).expect("the file is read");
+    fs::write(&file, old + &settings).expect("the file is written");
     let hosts = format!("{folder}/pg_hba.conf");
-    let old = fs::read_to_string(&hosts).expect("it is there");
+    let old = fs::read_to_string(&hosts).expect("the file is read");
     fs::write(
         &hosts,
         old + "host all all 10.88.0.0/24 trust\nhost replication all 10.88.0.0/24 trust\n",
     )
-    .expect("room");
+    .expect("the file is written");
 }
 
 fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Process {
     let port = port(machine);
     let services = fleet.folder.join(format!("services{machine}"));
-    fs::create_dir_all(&services).expect("room");
+    fs::create_dir_all(&services).expect("mkdir succeeds");
     let declared = documented("[service.ledger]").replace("5432", &port.to_string());
     if machine != VOTER {
-        fs::write(services.join("ledger.toml"), declared).expect("room");
+        fs::write(services.join("ledger.toml"), declared).expect("the file is written");
     }
     let words = format!(
         "agent --bind {0}:7710 --group-key key --name n{machine} --seeds {1} --services-from {2}",
@@ -122,7 +125,8 @@ const fn port(machine: usize) -> u16 {
 
 /// The machine whose server is the primary, as the voter sees it.
 fn primary(fleet: &Fleet) -> Option<usize> {
-    let shown = fleet.ours(VOTER, "service show ledger --json").output().expect("it runs").stdout;
+    let shown =
+        fleet.ours(VOTER, "service show ledger --json").output().expect("spinglass runs").stdout;
     let shown: Value = serde_json::from_slice(&shown).ok()?;
     let is_it = |it: &&Value| it["used"] == true && it["tags"] == json!(["primary"]);
     let agent = shown.as_array()?.iter().find(is_it)?["agent"].as_str()?.to_owned();
@@ -167,7 +171,7 @@ fn signal_server(fleet: &Fleet, machine: usize, signal: &str) {
     let Some(pid) = file.lines().next() else { return };
     let children = read(format!("/proc/{pid}/task/{pid}/children"));
     let mut kill = Command::new("kill");
-    kill.args([signal, pid]).args(children.split_whitespace()).output().expect("it runs");
+    kill.args([signal, pid]).args(children.split_whitespace()).output().expect("kill runs");
 }
 
 #[test]
@@ -177,10 +181,10 @@ fn another_primary_has_every_acknowledged_row() {
     if !require(&needs) {
         return;
     }
-    let programs = programs.expect("it is installed");
+    let programs = programs.expect("PostgreSQL is installed");
     let Some(fleet) = Fleet::new("packs", MACHINES) else { return };
     let open = Command::new("chmod").args(["a+rx"]).arg(&fleet.folder).status();
-    assert!(open.expect("it runs").success());
+    assert!(open.expect("chmod runs").success());
     let _teardown = Teardown(&fleet, MACHINES);
     make(&fleet, &programs);
     let folder = data(&fleet, 2);
@@ -200,7 +204,9 @@ fn another_primary_has_every_acknowledged_row() {
     as_postgres(&fleet, 2, &programs, &start);
     let mut agents: Vec<Process> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
-    assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("it runs").success());
+    assert!(
+        fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("spinglass runs").success()
+    );
     wait_for("there is a primary", 60, || primary(&fleet).is_some());
     let ready = |machine: usize| {
         let both = fleet.says(VOTER, "kv get postgres/ledger");
@@ -230,7 +236,7 @@ fn another_primary_has_every_acknowledged_row() {
         for failure in 0..failures {
             // A machine that was cut off rejoins its region later than the store.
             (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
-            let old = primary(fleet).expect("there is one");
+            let old = primary(fleet).expect("a primary is elected");
             let (new, begun) = (5 - old, Instant::now());
             let link = |state| fleet.namespace(0).ip(&format!("link set p{old} {state}"));
             match failure % 4 {
@@ -257,9 +263,9 @@ fn another_primary_has_every_acknowledged_row() {
             refusals.push((old, taken..Instant::now()));
         }
         drop(ending);
-        writers.map(|writer| writer.join().expect("it writes")).concat()
+        writers.map(|writer| writer.join().expect("the thread does not panic")).concat()
     });
-    let last = primary(&fleet).expect("there is one");
+    let last = primary(&fleet).expect("a primary is elected");
     let mut rows = None;
     wait_for("the primary answers", 60, || {
         rows = sql(&fleet, last, "SELECT number FROM rows");

@@ -17,7 +17,8 @@ fn declare(fleet: &Fleet, machine: usize, partitions: usize) {
          partitions = {partitions}\n{}",
         ["copy", "own", "release", "drop"].map(hook).concat()
     );
-    fs::write(fleet.folder.join(address(machine)).join("orders.toml"), text).expect("room");
+    fs::write(fleet.folder.join(address(machine)).join("orders.toml"), text)
+        .expect("the file is written");
 }
 
 /// The roles and addresses of each partition's servers, as the first machine sees them.
@@ -26,7 +27,7 @@ fn roles(fleet: &Fleet) -> Vec<Vec<(String, String)>> {
         .unwrap_or_default();
     let all: Vec<Vec<Value>> =
         serde_json::from_value(plan["partitions"].clone()).unwrap_or_default();
-    let text = |value: &Value| value.as_str().expect("a text").replace(":9000", "");
+    let text = |value: &Value| value.as_str().expect("a JSON string").replace(":9000", "");
     let part = |it: &Value| (text(&it["role"]), text(&it["address"]));
     all.iter().map(|parts| parts.iter().map(part).collect()).collect()
 }
@@ -47,16 +48,16 @@ fn owners(fleet: &Fleet, machines: &[usize]) -> Vec<String> {
 fn settle(fleet: &Fleet) {
     wait_for("nothing moves", 60, || {
         let mut trial = fleet.ours(1, "service policy try orders");
-        let tried = trial.arg("SELECT * FROM instances").output().expect("it runs").stdout;
+        let tried = trial.arg("SELECT * FROM instances").output().expect("spinglass runs").stdout;
         String::from_utf8_lossy(&tried).contains("\n0 partitions get another owner")
             && roles(fleet).iter().all(|it| it.iter().map(|it| &it.0).eq(["owner", "copy"]))
     });
 }
 
 fn all_doors_tell(fleet: &Fleet, owners: &[String]) {
-    let route: Value =
-        serde_json::from_str(&fleet.http(1, "/v1/services/orders/route?key=ada").1).expect("JSON");
-    let partition = route["partition"].as_u64().expect("a number");
+    let route: Value = serde_json::from_str(&fleet.http(1, "/v1/services/orders/route?key=ada").1)
+        .expect("valid JSON");
+    let partition = route["partition"].as_u64().expect("a JSON integer");
     let owner = &owners[partition as usize];
     assert_eq!(route["owner"]["address"], format!("{owner}:9000"));
     assert_eq!(fleet.says(3, "service route orders ada").trim(), format!("{owner}:9000"));
@@ -73,7 +74,7 @@ fn all_doors_tell(fleet: &Fleet, owners: &[String]) {
                 .args(words.split(' '))
                 .arg(last)
                 .output()
-                .expect("it runs");
+                .expect("the program runs");
             assert_eq!(String::from_utf8_lossy(&said.stdout).trim(), owner, "{said:?}");
         }
     }
@@ -83,7 +84,7 @@ fn all_doors_tell(fleet: &Fleet, owners: &[String]) {
 fn data_moves_with_its_partitions() {
     let Some(fleet) = Fleet::new("partitions", 3) else { return };
     for folder in [address(1), address(2), address(3), "serving".into()] {
-        fs::create_dir(fleet.folder.join(folder)).expect("room");
+        fs::create_dir(fleet.folder.join(folder)).expect("mkdir succeeds");
     }
     let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--services-from {}", address(it))));
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));

@@ -12,7 +12,8 @@ use crate::machines::fleet::wait_for;
 /// The weights of the instances that an agent's clients use; 0 for the others.
 fn weights(agent: &Agent) -> Vec<u64> {
     let shown: Vec<Value> =
-        serde_json::from_str(&agent.text(&["service", "show", "web", "--json"])).expect("JSON");
+        serde_json::from_str(&agent.text(&["service", "show", "web", "--json"]))
+            .expect("valid JSON");
     shown
         .iter()
         .map(|it| it["weight"].as_u64().filter(|_| it["used"] == true).unwrap_or(0))
@@ -63,7 +64,7 @@ fn a_query_is_tried_and_then_holds_everywhere() {
 fn the_last_answer_of_a_program_holds_while_it_fails() {
     let files = folder("program");
     let (answer, program) = (format!("{files}/answer"), format!("cat {files}/answer"));
-    fs::write(&answer, r#"{"weights": [1, 9]}"#).expect("room");
+    fs::write(&answer, r#"{"weights": [1, 9]}"#).expect("the file is written");
     let words = ["--seeds", "127.0.0.1:1", "--service-policy", &format!("web={program}")];
     let agent = start_agent_with("program", "/", &words);
     offer(&agent, "81");
@@ -71,10 +72,10 @@ fn the_last_answer_of_a_program_holds_while_it_fails() {
     wait_for("its answer holds", 10, || weights(&agent) == [1, 9]);
     let trial = ["service", "policy", "try", "web", "--run", &program];
     assert!(agent.text(&trial).contains("90.0 %  90.0 %"));
-    fs::write(&answer, "nonsense").expect("room");
+    fs::write(&answer, "nonsense").expect("the file is written");
     assert!(refusal(&agent, &trial).contains("it must print"));
     assert!(agent.ask(&["table", "set", "rack", "1"]).status.success());
     wait_for("an alarm is raised", 10, || agent.text(&["doctor"]).contains("policy program"));
     assert_eq!(weights(&agent), [1, 9]);
-    fs::remove_dir_all(files).expect("it is there");
+    fs::remove_dir_all(files).expect("the folder is removed");
 }

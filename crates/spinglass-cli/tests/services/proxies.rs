@@ -29,13 +29,13 @@ fn documented(language: &str, words: &str) -> String {
     );
     let begin = format!("```{language}\n");
     let mut blocks = document.split(&begin).skip(1).filter_map(|block| block.split("```").next());
-    blocks.find(|block| block.contains(words)).expect("it is documented").to_owned()
+    blocks.find(|block| block.contains(words)).expect("the manual has the block").to_owned()
 }
 
 /// Starts a web server that answers with its machine's name.
 fn server(fleet: &Fleet, machine: usize) -> Process {
     let folder = fleet.folder.join(format!("www{machine}"));
-    fs::create_dir_all(&folder).expect("a folder");
+    fs::create_dir_all(&folder).expect("mkdir succeeds");
     let at = folder.display();
     // A process without workers: none outlives it. It ends what is under way before it stops.
     let settings = format!(
@@ -43,7 +43,7 @@ fn server(fleet: &Fleet, machine: usize) -> Process {
          events {{}}\nhttp {{\naccess_log off;\nserver {{ listen 8080; location / {{ return 200 \
          'n{machine}\\n'; }} }}\n}}\n"
     );
-    fs::write(folder.join("nginx.conf"), settings).expect("room");
+    fs::write(folder.join("nginx.conf"), settings).expect("the file is written");
     let mut nginx = fleet.run_at(machine, "nginx");
     nginx.args(["-c", &format!("{at}/nginx.conf"), "-p", &at.to_string()]);
     fleet.start(machine, nginx)
@@ -54,7 +54,7 @@ pub(crate) fn envoy() -> Option<PathBuf> {
     if !require(&[Need::Clients]) {
         return None;
     }
-    let libraries = clients().expect("they are required").join("lib");
+    let libraries = clients().expect("clients are installed").join("lib");
     let libraries = fs::read_dir(libraries).expect("the clients have libraries");
     let mut found = libraries.filter_map(|entry| {
         let envoy = entry.ok()?.path().join("site-packages/envoy/_bin/envoy");
@@ -69,7 +69,7 @@ pub(super) fn haproxy(fleet: &Fleet) -> Vec<Process> {
     let socket = fleet.folder.join("haproxy.sock").display().to_string();
     let settings =
         documented("haproxy", "server-template").replace("/run/haproxy/admin.sock", &socket);
-    fs::write(fleet.folder.join("haproxy.cfg"), settings).expect("room");
+    fs::write(fleet.folder.join("haproxy.cfg"), settings).expect("the file is written");
     let mut proxy = fleet.run_at(PROXY, "haproxy");
     proxy.args(["-f", "haproxy.cfg", "-db"]);
     let proxy = fleet.start(PROXY, proxy);
@@ -80,7 +80,7 @@ pub(super) fn haproxy(fleet: &Fleet) -> Vec<Process> {
 /// Starts Envoy with the documented configuration.
 pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Process> {
     let settings = documented("yaml", "type: EDS");
-    fs::write(fleet.folder.join("envoy.yaml"), settings).expect("room");
+    fs::write(fleet.folder.join("envoy.yaml"), settings).expect("the file is written");
     let mut proxy = fleet.run_at(PROXY, program);
     proxy.args(["-c", "envoy.yaml", "--concurrency", "1", "--log-level", "warn"]);
     proxy.args(["--disable-hot-restart"]);
@@ -93,15 +93,15 @@ pub(super) fn under_load(fleet: &Fleet, rate: u64, seconds: u64, happens: impl F
     load.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/load.py"));
     load.args([PORT.to_string(), rate.to_string(), seconds.to_string()]);
     let mut load = load.stdout(Stdio::piped()).spawn().expect("python3 is installed");
-    load.stdout.as_mut().expect("it is piped").read_exact(&mut [0]).expect("it begins");
+    load.stdout.as_mut().expect("stdout is piped").read_exact(&mut [0]).expect("the load starts");
     sleep(Duration::from_secs(1));
     happens();
-    let output = load.wait_with_output().expect("it runs");
-    serde_json::from_slice(&output.stdout).expect("a report")
+    let output = load.wait_with_output().expect("the load generator exits");
+    serde_json::from_slice(&output.stdout).expect("the report is JSON")
 }
 
 fn now() -> f64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs_f64()
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is after 1970").as_secs_f64()
 }
 
 fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
@@ -139,10 +139,11 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
         died = now();
         servers[0].signal(Signal::KILL);
     });
-    let last = death["last"]["n2"].as_f64().expect("it had requests");
+    let last = death["last"]["n2"].as_f64().expect("n2 served requests");
     servers[0] = server(&fleet, 2);
     let used = || {
-        let shown = fleet.ours(PROXY, "service show web --json").output().expect("it runs").stdout;
+        let shown =
+            fleet.ours(PROXY, "service show web --json").output().expect("spinglass runs").stdout;
         let shown: Value = serde_json::from_slice(&shown).unwrap_or_default();
         shown.as_array().map_or(0, |all| all.iter().filter(|it| it["used"] == true).count())
     };
@@ -153,7 +154,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
             assert!(fleet.says(machine, "service drain web").contains("drained"));
             let old = &mut servers[machine - 2];
             old.signal(Signal::QUIT);
-            old.wait().expect("it ends");
+            old.wait().expect("the server exits");
             *old = server(&fleet, machine);
             wait_for("it works again", 10, || {
                 fleet.says(machine, "service undrain web").contains("may come")
@@ -208,6 +209,6 @@ fn envoy_loses_no_request() {
         return;
     }
     let Some(program) = envoy() else { return };
-    assert!(Command::new(&program).arg("--version").output().expect("it runs").status.success());
+    assert!(Command::new(&program).arg("--version").output().expect("Envoy runs").status.success());
     nothing_is_lost("envoy", |fleet| through_envoy(fleet, &program.display().to_string()));
 }

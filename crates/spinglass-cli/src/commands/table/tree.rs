@@ -174,7 +174,7 @@ mod tests {
             attributes:
                 json!({ "id": name, "load": load, "depth": i64::from(!name.starts_with('n')) })
                     .as_object()
-                    .expect("one")
+                    .expect("a JSON object")
                     .clone(),
         };
         let rows = rows.iter().map(row).collect();
@@ -202,7 +202,7 @@ mod tests {
         let mut usa = zone("/", &[("n1", true, 1), ("n2", false, 200)]);
         let more =
             json!({ "&topics": "x'4c'", "arch": "x86_64", "note": "a\n\x1b[32m", "up": true });
-        let more = more.as_object().expect("one").clone();
+        let more = more.as_object().expect("a JSON object").clone();
         usa.rows.iter_mut().for_each(|row| row.attributes.extend(more.clone()));
         usa.rows[1].name = "n2\x1b[31m".into();
         let at = |columns| tree(std::slice::from_ref(&usa), View { columns, all: false });

@@ -28,7 +28,7 @@ const TOPIC: &str = "measured";
 /// current machine can do, so the commands set the rate, or the receivers.
 const PACE: (u64, usize) = (2 << 30, 4 << 20);
 /// A usual sender follows one in this many of its packets.
-const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("it is not 0");
+const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("16 is non-zero");
 /// Maximum number of events that wait while the process is stopped or not scheduled: seconds of the
 /// fastest streams, so that the benchmark measures the network and not this queue.
 const WAITING_EVENTS_MAX: usize = 1 << 20;

@@ -132,7 +132,7 @@ mod tests {
     fn fabricated_datagrams_look_like_real_ones() {
         let datagrams = datagrams(1);
         let headers = datagrams.iter().map(|bytes| Header::parse(bytes).map(|(header, _)| header));
-        let headers: Vec<Header> = headers.collect::<Result<_, _>>().expect("they parse");
+        let headers: Vec<Header> = headers.collect::<Result<_, _>>().expect("headers parse");
         let long = headers.iter().filter(|it| matches!(it.boot, HeaderBoot::Long(_))).count();
         assert_eq!((long, headers.len()), (KINDS / 2, KINDS));
     }
