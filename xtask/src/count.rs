@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn closing_lines_are_read() {
+    fn the_summary_lines_of_test_runners_are_parsed() {
         let read = |line| closing_line(line).map(|c| (c.passed, c.failed, c.skipped));
         let nextest =
             "     Summary [   1.20s] 12 tests run: 10 passed (1 slow), 2 failed, 3 skipped";

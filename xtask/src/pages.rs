@@ -103,14 +103,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_are_files() {
+    fn local_links_are_split_into_file_and_anchor() {
         let text = "[a](a.md) [b](../b.md#part) [c](#part) [d](https://example.org/d)";
         let found: Vec<_> = links(text).collect();
         assert_eq!(found, [("a.md", ""), ("../b.md", "part"), ("", "part")]);
     }
 
     #[test]
-    fn headings_are_found_as_links_name_them() {
+    fn headings_are_converted_to_link_anchors() {
         let text = "# The `sql` door, and more\n```sh\n# a comment\n```\n## Limits\n";
         assert_eq!(headings(text).collect::<Vec<_>>(), ["the-sql-door-and-more", "limits"]);
     }

@@ -417,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn every_test_is_there() {
+    fn the_test_of_every_threat_exists() {
         for threat in &THREATS {
             let source = threat.test.source();
             let function = threat.test.name.rsplit("::").next().unwrap_or_default();

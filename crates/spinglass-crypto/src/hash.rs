@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn many_equals_one_by_one_for_every_length() {
+    fn batch_hashes_equal_single_hashes_for_every_length() {
         let bytes: Vec<u8> = (0..3000_u32).map(|at| (at * 7 + at / 251) as u8).collect();
         let messages: Vec<&[u8]> = (0..3000).map(|length| &bytes[..length]).collect();
         let mut hashes = Vec::new();
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn no_zeros_can_be_added_or_cut() {
+    fn zero_filled_messages_of_different_lengths_have_different_hashes() {
         let zeros = [0; 200];
         let mut seen: Vec<Hash> = (0..200).map(|n| hash(Domain::Leaf, &zeros[..n])).collect();
         seen.sort_unstable();
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn domains_differ() {
+    fn the_same_message_hashes_differently_in_different_domains() {
         assert_ne!(hash(Domain::Leaf, b"x"), hash(Domain::Node, b"x"));
     }
 

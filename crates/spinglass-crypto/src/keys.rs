@@ -452,7 +452,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_come_back_and_nothing_is_overwritten() {
+    fn stored_keys_load_unchanged_and_are_not_overwritten() {
         let (path, group) = (file("identity"), file("group"));
         let key = SigningKey::generate();
         key.store(&path, false).unwrap();
@@ -486,7 +486,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_line_is_named() {
+    fn a_key_file_error_names_the_invalid_line() {
         let path = file("bad");
         write_private(&path, "# ours\nspinglass-group-key v1 epoch=0 12\n", true).unwrap();
         let error = GroupKeys::load(&path).unwrap_err().to_string();

@@ -358,7 +358,7 @@ mod tests {
 
     /// Agents of 0.1.0 seal with aws-lc-rs.
     #[test]
-    fn seals_are_those_of_the_other_library() {
+    fn ciphertexts_match_those_of_an_independent_library() {
         use aws_lc_rs::aead as other;
 
         let mut crypto = crypto(1, 1);
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forgotten_handle_opens_nothing_and_is_used_again() {
+    fn a_forgotten_key_handle_decrypts_nothing_and_is_reused() {
         let mut crypto = crypto(1, 1);
         let (id, salt) = (MemberId([9; 16]), Salt([8; 16]));
         let key = crypto.link_key(Epoch(0), &id, &salt, 0).unwrap();

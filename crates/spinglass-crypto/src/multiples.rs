@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn products_are_those_of_the_library() {
+    fn precomputed_scalar_multiplication_matches_the_curve_library() {
         let point = ED25519_BASEPOINT_POINT * Scalar::from(7_u8);
         let mut multiples = Multiples::of(point);
         for _ in 0..DIGITS * DIGIT_MAX / STEP {

@@ -75,7 +75,7 @@ mod tests {
     use crate::GroupKeys;
 
     #[test]
-    fn they_prove_the_group_and_are_not_its_keys() {
+    fn relay_keys_verify_group_macs_but_are_not_group_keys() {
         let group = GroupKeys::from_key([1; 32]);
         let (keys, others) = (group.relay_keys(), GroupKeys::from_key([2; 32]).relay_keys());
         let mac = keys.mac(Epoch(0), b"message").expect("there is a key");

@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_goes_from_key_to_key_and_keeps_its_comments() {
+    fn key_rotation_updates_the_key_file_and_keeps_its_comments() {
         let path = std::env::temp_dir().join(format!("spinglass-next-{}", std::process::id()));
         let old = GroupKeys::from_key([7; 32]);
         write_private(&path, &format!("# ours\n{}", *old.text()), true).unwrap();
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn after_255_comes_0() {
+    fn key_epochs_wrap_around_from_255_to_0() {
         let mut keys = GroupKeys::of_epoch(Epoch(0), [1; 32]);
         keys.insert(Epoch(255), Zeroizing::new([2; 32]));
         assert_eq!(keys.epochs(), [Epoch(255), Epoch(0)]);

@@ -199,7 +199,7 @@ mod tests {
         /// Table and library agree on genuine signatures, on those with a flipped bit, of another
         /// message, and with the group's order added to the scalar.
         #[test]
-        fn a_table_accepts_what_the_library_accepts(
+        fn precomputed_verification_accepts_the_same_signatures_as_the_library(
             seed: [u8; 32],
             message in proptest::collection::vec(any::<u8>(), 0..100),
             bit in 0..512_usize,
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_more_than_one_form_get_no_table() {
+    fn small_order_and_non_canonical_keys_get_no_precomputed_table() {
         // A point of order 8, and y = 1 written as 1 + p.
         let of_order_8 = [
             0xc7, 0x17, 0x6a, 0x70, 0x3d, 0x4d, 0xd8, 0x4f, 0xba, 0x3c, 0x0b, 0x76, 0x0d, 0x10,
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn only_busy_signers_have_tables_and_few_do() {
+    fn precomputed_tables_are_limited_to_a_few_busy_signers() {
         let mut signers = Signers::default();
         let keys: Vec<_> = (0..20).map(|seed| SigningKey::from_seed([seed; 32])).collect();
         let signatures: Vec<_> =

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mark_is_left_out_and_other_encodings_are_named() {
+    fn a_byte_order_mark_is_stripped_and_other_encodings_are_rejected() {
         let text = |bytes: &[u8]| text_of(bytes.to_vec()).map_err(|error| error.to_string());
         assert_eq!(text(b"\xef\xbb\xbfa = 1\r\n").as_deref(), Ok("a = 1\r\n"));
         assert_eq!(text("é".as_bytes()).as_deref(), Ok("é"));

@@ -63,7 +63,7 @@ fn verify(verifier: &Verifier, chain: &[Certificate], at: u64) -> Result<Certifi
 }
 
 #[test]
-fn a_member_is_who_its_chain_says() {
+fn a_verified_chain_yields_the_name_key_and_scope_of_its_member() {
     let root = root(1);
     let usa = certifier(&root, "/usa", 2);
     let ithaca = certifier(&usa, "/usa/ithaca", 3);
@@ -86,7 +86,7 @@ fn a_member_is_who_its_chain_says() {
 }
 
 #[test]
-fn a_certifier_names_only_what_lies_below_its_zone() {
+fn a_certifier_issues_certificates_only_within_its_zone() {
     let root = root(1);
     let usa = certifier(&root, "/usa", 2);
     let outside = usa.issue(&name("/asia/n1"), &key(3).public_key(), days(7));
@@ -163,7 +163,7 @@ fn two_roots_are_trusted_while_one_replaces_the_other() {
 }
 
 #[test]
-fn what_was_revoked_is_refused_with_all_below_it() {
+fn revocation_rejects_a_certificate_and_all_certificates_issued_under_it() {
     let root = root(1);
     let (usa, asia) = (certifier(&root, "/usa", 2), certifier(&root, "/asia", 3));
     let (n1, n2) = (member(&usa, "/usa/n1", 4), member(&usa, "/usa/n2", 5));
@@ -181,7 +181,7 @@ fn what_was_revoked_is_refused_with_all_below_it() {
 }
 
 #[test]
-fn lists_grow_and_forged_ones_count_for_nothing() {
+fn revocation_lists_accumulate_and_forged_ones_are_ignored() {
     let (root, rogue) = (root(1), root(2));
     let (n1, n2) = (member(&root, "/n1", 4), member(&root, "/n2", 5));
     let first = root.revoke(None, &[n1[0].serial()], NOW).unwrap();
@@ -203,7 +203,7 @@ fn lists_grow_and_forged_ones_count_for_nothing() {
 }
 
 #[test]
-fn no_list_gives_way_and_none_outgrows_its_bound() {
+fn revocation_lists_beyond_the_count_or_size_limit_are_refused() {
     let root = root(1);
     let mut verifier = verifier(&[&root]);
     let list = || root.revoke(None, &[], NOW).unwrap();
@@ -219,7 +219,7 @@ fn no_list_gives_way_and_none_outgrows_its_bound() {
 }
 
 #[test]
-fn certificates_may_outlast_the_years_of_two_digits() {
+fn certificates_can_be_valid_for_a_hundred_years() {
     let root = Authority::root(&domain(), key(1), days(36_500)).unwrap();
     assert_eq!(root.certificate().not_after(), NOW + 36_500 * DAY);
     let member = root.issue(&name("/n1"), &key(2).public_key(), days(36_500)).unwrap();
@@ -227,7 +227,7 @@ fn certificates_may_outlast_the_years_of_two_digits() {
 }
 
 #[test]
-fn no_bent_chain_is_accepted() {
+fn a_corrupted_or_truncated_chain_is_rejected() {
     let root = root(1);
     let usa = certifier(&root, "/usa", 2);
     let chain = chain_of(&member(&usa, "/usa/n1", 3)).unwrap();

@@ -352,7 +352,7 @@ fn vector(name: &str) -> Vec<u8> {
 }
 
 #[test]
-fn the_sources_make_the_documents_vectors() {
+fn the_encoders_produce_the_documented_vectors() {
     let vectors = made();
     if std::env::var_os("SPINGLASS_BLESS").is_some() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(DOCUMENT);
@@ -366,7 +366,7 @@ fn the_sources_make_the_documents_vectors() {
 }
 
 #[test]
-fn another_member_opens_the_documents_datagrams() {
+fn another_member_decrypts_the_documented_datagrams() {
     let mut crypto = member(2);
     let sender = SigningKey::from_seed([2; 32]).member_id();
     let own = Boot { sender, ..boot() };
@@ -384,7 +384,7 @@ fn another_member_opens_the_documents_datagrams() {
 }
 
 #[test]
-fn anybody_verifies_the_documents_record_and_packets() {
+fn the_documented_record_and_packets_have_valid_signatures() {
     let mut crypto = member(2);
     let record = vector("record");
     let mut reader = Reader::new(&record);
@@ -411,7 +411,7 @@ fn anybody_verifies_the_documents_record_and_packets() {
 }
 
 #[test]
-fn anybody_verifies_the_documents_piece() {
+fn the_documented_object_piece_verifies_unless_it_is_altered() {
     let text = String::from_utf8(vector("object-name")).unwrap();
     let name = ObjectName::parse(&text).unwrap();
     assert_eq!((name.bytes(), name.pieces()), (1000, 2));
@@ -427,7 +427,7 @@ fn anybody_verifies_the_documents_piece() {
 }
 
 #[test]
-fn the_documents_gossip_says_what_the_document_says() {
+fn the_documented_gossip_vectors_parse_to_the_expected_values() {
     assert_eq!(Digest::parse(&vector("digest")), Ok(digest()));
     assert_eq!(Solicit::parse(&vector("solicit")), Ok(solicit()));
     assert_eq!(Message::parse(20, &vector("ask")), Ok(Message::Ask(ask().into())));
@@ -451,7 +451,7 @@ fn the_frame(name: &str, check: impl FnOnce(Frame<'_>)) {
 }
 
 #[test]
-fn anybody_verifies_the_documents_rows() {
+fn the_documented_rows_verify_and_have_the_expected_content() {
     let key = PublicKey(vector("member-a-public-key").try_into().unwrap());
     let verified = |row: UnverifiedRow<'_>| {
         let key = row.key(&mut member(2));
@@ -472,7 +472,7 @@ fn anybody_verifies_the_documents_rows() {
 }
 
 #[test]
-fn the_documents_table_says_what_the_document_says() {
+fn the_documented_table_vectors_parse_to_the_expected_values() {
     let agent = RowKey(u64::from_le_bytes(*vector("member-a-name").first_chunk().unwrap()));
     the_frame("frame-table-digest", |frame| {
         let Frame::TableDigest(digest) = frame else { panic!("no table digest") };
@@ -502,7 +502,7 @@ fn answer() -> PathAnswer {
 }
 
 #[test]
-fn the_documents_question_about_a_way_and_its_answer_are_read() {
+fn the_documented_path_question_and_answer_frames_parse() {
     the_frame("frame-path-question", |frame| {
         assert!(matches!(frame, Frame::PathQuestion(it) if it == question()));
     });
@@ -512,7 +512,7 @@ fn the_documents_question_about_a_way_and_its_answer_are_read() {
 }
 
 #[test]
-fn the_documents_question_about_the_pace_and_its_answer_are_read() {
+fn the_documented_pace_question_and_answer_frames_parse() {
     the_frame("frame-pace-ask", |frame| {
         assert!(matches!(frame, Frame::PaceAsk(ask) if ask == PACE_ASK));
     });
@@ -522,7 +522,7 @@ fn the_documents_question_about_the_pace_and_its_answer_are_read() {
 }
 
 #[test]
-fn the_documents_accusation_is_a_word_of_a() {
+fn the_documented_detector_frames_parse_and_the_accusation_verifies() {
     the_frame("frame-probe", |frame| assert!(matches!(frame, Frame::Probe(NUMBER))));
     the_frame("frame-answer", |frame| assert!(matches!(frame, Frame::Answer(NUMBER))));
     the_frame("frame-time", |frame| {

@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_has_all_of_it_and_needs_nothing_else() {
+    fn the_html_report_is_complete_and_self_contained() {
         let page = report().page("name", "how").unwrap();
         for part in ["T &amp; T", "<svg", "note", "does not hold", "how"] {
             assert!(page.contains(part), "{part}");
@@ -387,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn markdown_names_the_drawings_that_there_are() {
+    fn the_markdown_report_links_all_plots_and_shows_the_verdicts() {
         let text = report().markdown("name", "how");
         let drawings = report().drawings("name").unwrap();
         assert!(drawings.iter().all(|(file, _)| text.contains(file.as_str())));
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn logarithmic_axes_show_values_and_leave_out_what_has_none() {
+    fn logarithmic_axes_have_value_labels_and_omit_zero_points() {
         let point = |x, mean| Point { x, mean, range: (0.0, mean), seeds: 2 };
         let mut plot = Plot::new("log", "x", "y").logarithmic(true, true);
         plot.series.push(Series::new("one", vec![point(10.0, 1e-4), point(1e4, 0.0)]));
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn a_figure_without_anything_is_drawn() {
+    fn an_empty_plot_renders_as_svg() {
         assert!(Plot::new("empty", "x", "y").svg().unwrap().contains("<svg"));
     }
 }

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_that_are_done_are_not_done_again() {
+    fn a_resumed_experiment_skips_completed_runs() {
         let mut file = HEADER.as_bytes().to_vec();
         let first =
             run(&Doubles, Results::default(), 2, |job, measured| write(&mut file, job, measured));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_kept_ends_it() {
+    fn a_failure_to_save_a_result_fails_the_experiment() {
         let full = run(&Doubles, Results::default(), 2, |_, _| Err(io::Error::other("full")));
         assert!(full.is_err());
     }

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn those_that_are_built_in_can_be_read() {
+    fn all_built_in_scenarios_parse_and_have_jobs() {
         for (name, text) in built_in() {
             for extent in [Extent::Full, Extent::Small] {
                 let experiment = parse(text, extent).unwrap_or_else(|it| panic!("{name}: {it}"));
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_scenario_is_refused_and_says_why() {
+    fn an_invalid_scenario_is_rejected_with_the_reason() {
         let bad = |text: &str| parse(text, Extent::Full).err().map(|error| error.to_string());
         assert!(bad("experiment = 'figure9'").unwrap().contains("figure9"));
         let text = BUILT_IN[0].1;

@@ -521,7 +521,7 @@ mod tests {
     }
 
     #[test]
-    fn processors_take_time_and_do_one_thing_after_the_other() {
+    fn a_simulated_processor_handles_inputs_one_at_a_time() {
         let costs = Costs { datagram: Duration::from_micros(100), ..Costs::default() };
         let (mut stage, mut heard) = (stage(costs), Heard::default());
         assert!(stage.publish(0, 100, &mut heard));
@@ -534,7 +534,7 @@ mod tests {
     }
 
     #[test]
-    fn sleepers_keep_what_their_sockets_hold_and_timers_wait() {
+    fn a_sleeping_member_gets_buffered_datagrams_and_due_timers_on_waking() {
         let (mut stage, mut heard) = (stage(Costs::default()), Heard::default());
         stage.set_sleep(2, 1_000_000);
         for _ in 0..100 {
@@ -551,7 +551,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_of_slots_is_slept_through() {
+    fn a_member_sleeps_through_the_configured_share_of_slots() {
         let mut stage = stage(Costs::default());
         stage.set_sleep(0, 300_000);
         let mut asleep = 0;

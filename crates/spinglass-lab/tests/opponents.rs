@@ -41,7 +41,7 @@ fn stream(stage: &mut Stage<VirtualSynchrony>, count: u64, heard: &mut impl Audi
 }
 
 #[test]
-fn a_group_delivers_everything_in_order_through_loss() {
+fn virtual_synchrony_delivers_all_messages_in_order_under_loss() {
     for seed in 0..5 {
         let mut stage = virtually_synchronous(16, Settings::ensemble(), seed);
         stage.rewire(flat(50_000));
@@ -56,7 +56,7 @@ fn a_group_delivers_everything_in_order_through_loss() {
 }
 
 #[test]
-fn a_sender_waits_for_whoever_has_not_acknowledged() {
+fn a_sender_blocks_when_one_member_leaves_its_window_unacknowledged() {
     let mut stage = virtually_synchronous(8, Settings::ensemble(), 1);
     stage.set_sleep(3, 1_000_000);
     let mut heard = Heard::default();
@@ -67,7 +67,7 @@ fn a_sender_waits_for_whoever_has_not_acknowledged() {
 }
 
 #[test]
-fn who_is_silent_is_left_out_and_comes_back() {
+fn a_silent_member_is_removed_from_the_view_and_rejoins() {
     for seed in 0..5 {
         let mut stage = virtually_synchronous(8, Settings::ensemble(), seed);
         let mut heard = Heard::default();
@@ -93,7 +93,7 @@ fn who_is_silent_is_left_out_and_comes_back() {
 }
 
 #[test]
-fn hasty_suspicion_brings_views_that_others_pay_for() {
+fn a_short_suspicion_timeout_causes_view_changes_and_lowers_throughput() {
     let views = |suspect_after, ping_every| {
         let settings = Settings { suspect_after, ping_every, ..Settings::ensemble() };
         let mut stage = virtually_synchronous(16, settings, 2);
@@ -151,7 +151,7 @@ fn srm_is_silent_where_nothing_is_lost() {
 }
 
 #[test]
-fn one_loss_near_the_source_is_asked_for_by_some_and_answered_by_few() {
+fn srm_suppresses_duplicate_requests_and_repairs_for_a_shared_loss() {
     // All members lose the same packet, at the same distance from the source. Those send a request
     // whose timers expire before they hear another one (ToN 1997, section 4).
 

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_two_groups_exactly_one_yields() {
+    fn exactly_one_of_two_rival_generations_yields() {
         let generation = |number, incarnation| {
             let member = MemberId([number as u8; 16]);
             let founder = Life { member, incarnation: Incarnation(incarnation) };

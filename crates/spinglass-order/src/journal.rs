@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_count_once_they_are_on_disk() {
+    fn entries_count_as_held_only_once_they_are_on_disk() {
         let (mut journal, _) = written();
         assert_eq!(journal.held(), Index(3));
         journal.on_stored(9);

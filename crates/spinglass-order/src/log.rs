@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn slices_join_where_the_entry_before_them_is_the_same() {
+    fn a_slice_fits_the_log_only_if_its_preceding_entry_matches() {
         let log = log(&[1, 1, 2, 2], 2);
         let joined = |keep, new| Fit::Joined { keep: Index(keep), new };
         assert_eq!(log.fit(&slice(2, 4, &[3])), joined(4, 0));
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_dropped_here_are_known_to_be_the_same() {
+    fn compacted_entries_count_as_matching_when_a_slice_is_fitted() {
         let mut log = log(&[1, 1, 2, 2], 3);
         assert_eq!((log.drop_first(), log.drop_first()), (Some(entry(1)), Some(entry(1))));
         let joined = |keep, new| Fit::Joined { keep: Index(keep), new };
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn only_settled_entries_are_dropped() {
+    fn only_committed_entries_are_compacted() {
         let mut log = log(&[1, 2], 1);
         assert!(log.drop_first().is_some());
         assert_eq!(log.drop_first(), None);

@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn new_keepers_run_elsewhere_if_possible() {
+    fn new_keepers_are_chosen_from_other_failure_domains_if_possible() {
         let elsewhere = Eligible { place: 1, ..SPARE };
         assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
         let witness = Eligible { is_lent: true, ..elsewhere };
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn movable_keepers_give_way_to_disks_and_to_other_places() {
+    fn movable_keepers_are_replaced_to_gain_a_disk_or_a_failure_domain() {
         let (keeper, spare) =
             (Eligible { is_movable: true, ..ABLE }, Eligible { is_movable: true, ..SPARE });
         assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);

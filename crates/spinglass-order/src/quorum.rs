@@ -27,7 +27,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_counts_once_most_hold_it() {
+    fn the_quorum_index_is_the_highest_that_a_majority_holds() {
         let held = |indices: &[u64]| quorum_index(indices.iter().copied().map(Index)).0;
         assert_eq!(held(&[]), 0);
         assert_eq!(held(&[7]), 7);

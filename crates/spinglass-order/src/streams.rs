@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn many_gaps_become_a_wide_one() {
+    fn too_many_gaps_are_merged_into_one_wide_gap() {
         let has = |streams: &Streams, packet| {
             streams.missing(SENDER, packets(packet, packet + 1)).is_none()
         };

@@ -159,14 +159,14 @@ fn message() -> impl Strategy<Value = Message> {
 
 proptest! {
     #[test]
-    fn messages_come_back(from in life(), message in message()) {
+    fn messages_round_trip_and_truncated_ones_are_rejected(from in life(), message in message()) {
         let bytes = encode(from, &message);
         prop_assert!(parse(from.member, &bytes[..bytes.len() - 1]).is_err());
         prop_assert_eq!(parse(from.member, &bytes), Ok((from, message)));
     }
 
     #[test]
-    fn changed_bytes_have_one_form(
+    fn a_mutated_message_that_parses_encodes_to_the_same_bytes(
         from in life(), message in message(), place: prop::sample::Index, byte: u8,
     ) {
         let mut bytes = encode(from, &message);
@@ -178,14 +178,14 @@ proptest! {
     }
 
     #[test]
-    fn any_bytes_are_read_or_refused(bytes in vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_rejected_or_encode_back_unchanged(bytes in vec(any::<u8>(), 0..200)) {
         if let Ok((from, message)) = parse(MemberId([1; 16]), &bytes) {
             prop_assert_eq!(encode(from, &message), bytes);
         }
     }
 
     #[test]
-    fn signed_texts_tell_messages_lives_and_topics_apart(
+    fn signed_texts_differ_by_message_sender_and_topic(
         one in message(), other in message(), from in life(), by in life(),
     ) {
         let text = signed_text([1; 8], from, &one);
@@ -197,7 +197,7 @@ proptest! {
 
 /// A grant must verify by what the warrant alone says of it.
 #[test]
-fn a_warrant_tells_what_its_granters_signed() {
+fn an_election_certificate_yields_the_text_and_signature_of_each_vote() {
     let life = |number| Life { member: MemberId([number; 16]), incarnation: Incarnation(1) };
     let generation = Generation { number: 1, founder: life(1) };
     let (epoch, view, claimer, intent) = (Term(7), 3, life(1), Intent::Lead);

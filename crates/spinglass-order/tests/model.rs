@@ -337,7 +337,7 @@ fn check(model: Group) {
 
 /// Three keepers, of which any may claim; a packet that each of them gets at some time.
 #[test]
-fn sequencers_follow_each_other_without_a_fork() {
+fn successive_sequencers_never_fork_the_log() {
     let packets = [0, 1, 2].map(|place| (place, Happening::Packets(1, 1)));
     let model = Founding::new(3, 3).model(4, &packets);
     check(model.property(Expectation::Always, SUCCESSION, |_, moment| {
@@ -349,13 +349,13 @@ fn sequencers_follow_each_other_without_a_fork() {
 
 /// A keeper is given up while others may claim.
 #[test]
-fn a_keeper_goes_during_elections() {
+fn removing_a_keeper_during_elections_is_safe() {
     check_change(Founding::new(4, 3));
 }
 
 /// The same group without that keeper: it gets another one while others may claim.
 #[test]
-fn a_keeper_comes_during_elections() {
+fn adding_a_keeper_during_elections_is_safe() {
     let mut group = Founding::new(4, 3);
     group.give(0, Input::Down(life(2)));
     group.give(0, Input::Timer(Timer::View));

@@ -54,7 +54,7 @@ fn time_to_order(world: &mut World, sender: usize) -> Duration {
 }
 
 #[test]
-fn founders_and_joiners_agree() {
+fn founders_and_later_members_agree_on_the_order() {
     for (nodes, founders) in [(1, 1), (2, 2), (3, 3), (7, 3)] {
         let mut world = group(nodes, founders);
         settle(&mut world);
@@ -64,7 +64,7 @@ fn founders_and_joiners_agree() {
 }
 
 #[test]
-fn a_message_takes_two_hops_and_an_answer() {
+fn a_message_is_ordered_within_15_ms_in_a_healthy_group() {
     let mut world = group(5, 3);
     settle(&mut world);
     let time = time_to_order(&mut world, 4);
@@ -127,7 +127,7 @@ fn a_mute_sequencer_is_replaced_and_returns() {
 
 /// A keeper with an entry of an epoch in between could still replace it: Raft, figure 8.
 #[test]
-fn an_entry_of_an_earlier_epoch_settles_only_with_one_of_this_epoch() {
+fn an_entry_of_an_earlier_term_commits_only_with_one_of_the_current_term() {
     let mut world = group(3, 3);
     settle(&mut world);
     let first = sequencer(&world);
@@ -157,7 +157,7 @@ fn an_entry_of_an_earlier_epoch_settles_only_with_one_of_this_epoch() {
 }
 
 #[test]
-fn a_minority_pauses_and_says_so() {
+fn a_partitioned_minority_reports_that_it_is_paused() {
     let mut world = group(5, 5);
     world.network.parts = vec![0, 0, 1, 1, 1];
     world.run(6_000 * MS);
@@ -171,7 +171,7 @@ fn a_minority_pauses_and_says_so() {
 }
 
 #[test]
-fn a_member_that_sleeps_long_gets_the_state() {
+fn a_member_that_sleeps_long_catches_up_by_state_transfer() {
     let mut world = World::new(3, 5, 3, Settings { log_entries_max: 20, ..Settings::lan() });
     world.run(4_000 * MS);
     world.chatter = 50;
@@ -199,7 +199,7 @@ fn members_leave_in_order() {
 }
 
 #[test]
-fn one_of_three_leaves_just_after_another_one_died() {
+fn ordering_continues_if_one_of_three_leaves_just_after_another_crashed() {
     for (dead, leaves) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
         let mut world = group(3, 3);
         world.crash(dead);
@@ -215,7 +215,7 @@ fn one_of_three_leaves_just_after_another_one_died() {
 }
 
 #[test]
-fn one_of_three_is_barred_just_after_another_one_died() {
+fn ordering_continues_if_one_of_three_is_barred_just_after_another_crashed() {
     for (dead, barred) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
         let mut world = group(3, 3);
         world.crash(dead);
@@ -226,7 +226,7 @@ fn one_of_three_is_barred_just_after_another_one_died() {
 }
 
 #[test]
-fn one_of_two_dies_before_its_leave_is_settled() {
+fn ordering_continues_if_one_of_two_crashes_before_its_leave_commits() {
     let mut world = group(2, 2);
     let stays = sequencer(&world);
     world.input(1 - stays, Input::Leave);
@@ -238,7 +238,7 @@ fn one_of_two_dies_before_its_leave_is_settled() {
 }
 
 #[test]
-fn five_go_on_down_to_two() {
+fn a_group_of_five_survives_successive_crashes_down_to_two_members() {
     let mut world = group(5, 5);
     for left in (2..5).rev() {
         let dead = (0..5).rfind(|node| world.nodes[*node].is_up).expect("two are left");
@@ -251,7 +251,7 @@ fn five_go_on_down_to_two() {
 }
 
 #[test]
-fn survivors_of_most_keepers_found_the_group_anew() {
+fn survivors_of_a_lost_quorum_recover_the_group_in_a_new_generation() {
     let mut world = group(3, 3);
     world.crash(0);
     world.crash(1);
@@ -277,7 +277,7 @@ fn survivors_of_most_keepers_found_the_group_anew() {
 
 /// A group of two can't change its keepers by majority once one is lost: a person decides.
 #[test]
-fn a_pair_that_loses_one_goes_on_by_recovery_and_loses_nothing() {
+fn the_survivor_of_a_pair_recovers_the_group_without_loss() {
     let mut world = group(2, 2);
     assert_eq!(world.nodes[1].member.protocol().spare_keepers(), 0);
     world.crash(0);
@@ -298,7 +298,7 @@ fn a_pair_that_loses_one_goes_on_by_recovery_and_loses_nothing() {
 }
 
 #[test]
-fn a_pair_that_was_only_cut_apart_is_one_again_after_a_recovery() {
+fn a_partitioned_pair_merges_again_after_one_side_recovered_the_group() {
     let mut world = group(2, 2);
     world.network.parts = vec![0, 1];
     world.run(8_000 * MS);
@@ -314,7 +314,7 @@ fn a_pair_that_was_only_cut_apart_is_one_again_after_a_recovery() {
 }
 
 #[test]
-fn a_pair_with_a_lent_keeper_loses_one_and_goes_on() {
+fn a_pair_with_a_witness_survives_the_loss_of_one_member() {
     let mut world = World::new(4, 3, 2, Settings::lan());
     world.nodes[2].is_lent = true;
     // It joins again as what it is.
@@ -341,7 +341,7 @@ fn keepers(world: &World) -> Vec<usize> {
 }
 
 #[test]
-fn keepers_follow_the_rules_and_nothing_is_lost() {
+fn barred_keepers_are_replaced_without_expelling_any_member() {
     let mut world = group(8, 3);
     for allowed in [5..8, 0..1, 2..7] {
         (0..8).for_each(|node| world.bar(node, !allowed.contains(&node)));
@@ -358,7 +358,7 @@ fn keepers_follow_the_rules_and_nothing_is_lost() {
 }
 
 #[test]
-fn a_keeper_that_an_unsettled_view_drops_may_still_claim() {
+fn a_keeper_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
     let mut world = group(3, 3);
     let old = sequencer(&world);
     let [dies, dropped] = [(old + 1) % 3, (old + 2) % 3];
@@ -377,7 +377,7 @@ fn a_keeper_that_an_unsettled_view_drops_may_still_claim() {
 }
 
 #[test]
-fn a_barred_member_founds_no_group_that_others_hear() {
+fn a_barred_member_cannot_found_a_group_with_others() {
     let mut world = World::new(1, 2, 0, Settings::lan());
     let (first, now) = (world.nodes[0].life, world.now);
     // Only the second one heeds the rules.
@@ -425,7 +425,7 @@ fn founders_that_restart_found_one_group() {
 
 /// They promised nothing that could tell them whether the others are still there.
 #[test]
-fn founders_that_all_lost_their_group_found_no_other_one() {
+fn founders_that_all_lost_their_state_do_not_found_a_second_group() {
     let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
     let mut world = World::new(3, 3, 3, settings);
     world.run(5_000 * MS);
@@ -438,7 +438,7 @@ fn founders_that_all_lost_their_group_found_no_other_one() {
 }
 
 #[test]
-fn a_late_request_to_join_brings_nobody_back() {
+fn a_delayed_join_request_does_not_readmit_a_former_member() {
     let mut world = group(4, 3);
     settle(&mut world);
     let leaver = (0..4).rfind(|node| *node != sequencer(&world)).unwrap();
@@ -459,7 +459,7 @@ fn a_late_request_to_join_brings_nobody_back() {
 }
 
 #[test]
-fn no_group_is_founded_by_a_wrong_number() {
+fn no_group_is_founded_if_the_founder_count_is_wrong() {
     let mut world = World::new(5, 3, 0, Settings::lan());
     for node in 0..3 {
         world.input(node, Input::Join(Join { founders: 2, ..Join::default() }));
@@ -512,7 +512,7 @@ fn a_member_ignores_itself_and_other_groups() {
 }
 
 #[test]
-fn a_crowd_that_waits_to_join_asks_seldom() {
+fn many_waiting_members_slow_down_their_join_requests() {
     let life = |it: usize| Life { member: MemberId([it as u8; 16]), incarnation: Incarnation(1) };
     let mut all: Vec<_> =
         (0..100).map(|it| Member::new(life(it), Settings::lan(), it as u64)).collect();
@@ -533,7 +533,7 @@ fn a_crowd_that_waits_to_join_asks_seldom() {
 }
 
 #[test]
-fn a_crowd_of_followers_gets_everything_and_few_states_are_made() {
+fn many_learners_catch_up_from_a_few_shared_snapshots() {
     let mut world = group(5, 3);
     settle(&mut world);
     let (view, states) = (world.nodes[0].app.view, world.states_made());
@@ -549,7 +549,7 @@ fn a_crowd_of_followers_gets_everything_and_few_states_are_made() {
 }
 
 #[test]
-fn a_follower_takes_a_seat_without_another_state() {
+fn a_learner_becomes_a_member_without_another_state_transfer() {
     let mut world = group(3, 3);
     let follower = world.add_follower();
     settle(&mut world);

@@ -341,7 +341,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_signer_signs_and_every_bit_counts() {
+    fn a_simulated_signature_verifies_only_with_its_key_and_message() {
         let oracle = Oracle::new(1);
         let (mut a, mut b) = (SimCrypto::new(&oracle, 1, 0), SimCrypto::new(&oracle, 2, 0));
         let signature = a.sign(b"message");

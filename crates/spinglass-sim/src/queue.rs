@@ -149,7 +149,7 @@ mod tests {
     use spinglass_core::Prng;
 
     #[test]
-    fn things_come_in_order() {
+    fn events_pop_in_time_order_and_ties_in_insertion_order() {
         let (mut queue, mut rng) = (Queue::default(), Prng::new(1));
         let (mut now, mut last, mut left) = (0, (0, 0), 5000_u64);
         for number in 0..1000 {
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_comes_too_early() {
+    fn an_event_is_not_popped_before_its_time() {
         let mut queue = Queue::default();
         queue.push(1_000_000_000, ());
         assert_eq!(queue.pop_before(1_000_000_000), None);

@@ -582,7 +582,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_dead_are_found_and_the_living_left_alone() {
+    fn swim_detects_a_failed_agent_and_accuses_no_healthy_one() {
         for lifeguard in [false, true] {
             let settings = Settings { agents: 64, alpha: 5, lifeguard, seed: 1 };
             let mut swim = Swim::new(settings);

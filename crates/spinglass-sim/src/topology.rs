@@ -148,7 +148,7 @@ mod tests {
     const LINK: Link = Link { delay: Duration::from_millis(3), loss_ppm: 0 };
 
     #[test]
-    fn all_leaves_of_a_tree_are_as_far_away() {
+    fn all_leaves_of_a_tree_are_equally_far_from_the_root() {
         for members in [2, 6, 12, 24, 48, 96, 128] {
             let tree = Topology::tree(members, 4, LINK);
             assert_eq!((tree.levels(), tree.places.len()), (4, members));
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_multicast_reaches_everybody_once_as_soon_as_it_can() {
+    fn a_multicast_reaches_each_member_once_after_its_path_delay() {
         let tree = Topology::tree(40, 4, LINK);
         for from in [0, 7, 39] {
             let mut reached = vec![0; 40];
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn members_behind_a_link_lose_together() {
+    fn members_behind_a_shared_link_have_correlated_losses() {
         let tree = Topology::tree(40, 4, Link { loss_ppm: 50_000, ..LINK });
         let mut rng = Prng::new(1);
         let mut reached = 0;

@@ -48,7 +48,7 @@ fn messages_cross_a_lossy_convoy_whole_and_in_order() {
 }
 
 #[test]
-fn moving_members_get_what_any_path_allowed() {
+fn moving_members_receive_nearly_all_messages_that_could_reach_them() {
     for seed in 0..6 {
         let outcome = Trial { times: [5, 65, 95], ..Trial::new(40, 50.0, 10.0, seed) }.run();
         assert!(
@@ -74,14 +74,14 @@ fn the_tree_reaches_all_members_of_a_still_network_with_few_frames() {
 }
 
 #[test]
-fn a_traveller_brings_everything_to_another_island() {
+fn a_moving_node_carries_messages_between_disconnected_networks() {
     for seed in 0..3 {
         assert!(islands(&Config::default(), seed) <= 10.0, "seed {seed}");
     }
 }
 
 #[test]
-fn what_is_no_longer_kept_is_a_gap_in_its_place() {
+fn messages_that_are_no_longer_buffered_are_reported_as_a_gap_in_order() {
     let mut swarm = convoy(3, &Config { keep: SECOND * 20, ..Config::default() }, 0.0, 1);
     for (text, is_off, seconds) in
         [("a", false, 1), ("b", true, 1), ("c", true, 30), ("d", true, 5), ("e", false, 4)]
@@ -137,7 +137,7 @@ fn a_slow_modem_carries_short_messages() {
 }
 
 #[test]
-fn all_nodes_send_at_once() {
+fn all_messages_arrive_when_all_nodes_publish_concurrently() {
     let mut swarm = Swarm::new(Trial::new(40, 65.0, 5.0, 1).field(), &Config::default(), 0.02, 1);
     (0..4).for_each(|node| swarm.subscribe(node, "t"));
     for turn in 0..800 {

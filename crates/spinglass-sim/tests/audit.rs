@@ -73,7 +73,7 @@ fn a_liar_is_told_of_within_three_quiet_rounds() {
 
 /// Loss, members that join, leave and change their rows, and halves cut apart and joined again.
 #[test]
-fn nobody_honest_is_told_of() {
+fn the_audit_reports_no_honest_member() {
     for seed in 0..9 {
         let loss_ppm = [0, 20_000, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });

@@ -85,7 +85,7 @@ impl Group {
 }
 
 #[test]
-fn a_member_that_naps_misses_nothing() {
+fn a_member_that_pauses_briefly_misses_no_message() {
     for seed in spinglass_testbed::seeds(0..4) {
         let mut group = Group::new(seed, 32 << 20);
         group.nap(8);
@@ -97,7 +97,7 @@ fn a_member_that_naps_misses_nothing() {
 }
 
 #[test]
-fn buffers_that_were_lowered_do_not_grow_for_a_sleeper() {
+fn a_lowered_buffer_limit_holds_while_a_member_is_paused() {
     let mut group = Group::new(1, 2 << 20);
     group.nap(4);
     group.world.block(SLEEPER, Duration::from_secs(3));

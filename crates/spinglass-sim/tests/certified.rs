@@ -154,7 +154,7 @@ fn whoever_has_no_certificate_that_holds_is_never_heard() {
 }
 
 #[test]
-fn a_member_whose_certificate_ends_is_heard_until_then() {
+fn a_member_is_accepted_only_until_its_certificate_expires() {
     for seed in 0..3 {
         let mut world = world(seed, 50_000, &[(4, Odd::EndsAt(30))], None);
         let topic = world.topic("news");
@@ -285,7 +285,7 @@ fn shown(world: &mut World, asker: usize, of: usize) -> (Vec<String>, bool) {
 }
 
 #[test]
-fn rows_of_strangers_are_shown_by_certificates_that_come_with_them() {
+fn remote_rows_are_verified_by_the_certificates_sent_with_them() {
     for seed in 0..4 {
         let bad = "spiffe://sim.example/*/*/n0000016";
         let all = "spiffe://sim.example/**";

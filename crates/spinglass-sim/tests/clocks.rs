@@ -53,7 +53,7 @@ fn minority_wrong(agents: usize, rng: &mut Prng) -> Vec<i64> {
 }
 
 #[test]
-fn a_minority_with_wrong_clocks_is_seen_by_all_and_moves_nobody_else() {
+fn a_minority_with_wrong_clocks_is_corrected_and_stays_in_the_group() {
     for seed in 0..12 {
         let mut rng = Prng::new(seed).fork("clocks");
         let agents = [3, 4, 5, 8][rng.index(4)];
@@ -73,7 +73,7 @@ fn a_minority_with_wrong_clocks_is_seen_by_all_and_moves_nobody_else() {
 }
 
 #[test]
-fn a_majority_with_wrong_clocks_takes_the_others_along_and_nobody_is_missing() {
+fn all_members_follow_a_majority_with_wrong_clocks_and_none_is_removed() {
     for seed in 0..4 {
         let ahead_ms = if seed % 2 == 0 { 7 * MINUTE_MS } else { -7 * MINUTE_MS };
         let off = [0, ahead_ms, ahead_ms, 0, ahead_ms];
@@ -87,7 +87,7 @@ fn a_majority_with_wrong_clocks_takes_the_others_along_and_nobody_is_missing() {
 }
 
 #[test]
-fn of_two_the_one_ahead_moves_within_seconds() {
+fn the_clock_that_is_ahead_in_a_pair_is_corrected_within_seconds() {
     for seed in 0..10 {
         let off = if seed % 2 == 0 { [0, 5 * MINUTE_MS] } else { [5 * MINUTE_MS, 0] };
         let mut world = region(&off, false, seed);
@@ -98,7 +98,7 @@ fn of_two_the_one_ahead_moves_within_seconds() {
 }
 
 #[test]
-fn clocks_that_drift_or_are_set_while_they_run_lose_nobody() {
+fn drifting_or_stepped_clocks_remove_no_member() {
     for seed in 0..3 {
         let mut rng = Prng::new(seed).fork("steps");
         let mut world = region(&[0; 4], true, seed);

@@ -75,7 +75,7 @@ fn run(seed: u64, broken: &[(usize, Way)]) -> Run {
 }
 
 #[test]
-fn what_breaks_inside_a_member_stays_there() {
+fn data_corruption_inside_one_member_does_not_spread_to_others() {
     let each = MESSAGES * (MEMBERS as u64 - 1);
     for seed in 0..4 {
         let whole = run(seed, &[]);

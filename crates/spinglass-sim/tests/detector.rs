@@ -70,7 +70,7 @@ fn a_verdict_reaches_all_without_waiting_for_gossip() {
 }
 
 #[test]
-fn loss_that_strikes_all_removes_nobody() {
+fn uniform_packet_loss_removes_no_member() {
     for (seed, loss_ppm) in [(0, 50_000), (1, 200_000), (2, 300_000)] {
         let mut world = region(64, seed, Network { loss_ppm, ..Network::default() });
         run(&mut world, 300);
@@ -80,7 +80,7 @@ fn loss_that_strikes_all_removes_nobody() {
 
 /// Services leave out machines that are removed, or silent. `DETECTOR_SECONDS=3600` runs an hour.
 #[test]
-fn loss_takes_no_machine_out_of_use() {
+fn packet_loss_marks_no_member_as_silent() {
     let mut world = region(64, 1, Network { loss_ppm: 50_000, ..Network::default() });
     for _ in 0..2 * std::env::var("DETECTOR_SECONDS").map_or(120, |it| it.parse().unwrap()) {
         world.run(Duration::from_millis(500), &mut Blind);
@@ -90,7 +90,7 @@ fn loss_takes_no_machine_out_of_use() {
 }
 
 #[test]
-fn whoever_is_cut_off_accuses_nobody_when_it_is_back() {
+fn an_isolated_member_accuses_no_healthy_one_after_it_returns() {
     for seed in 0..8 {
         let mut world = region(64, seed, Network::default());
         for _ in 0..6 {
@@ -114,7 +114,7 @@ fn a_path_that_carries_nothing_removes_nobody() {
 }
 
 #[test]
-fn one_that_hears_nobody_half_the_time_goes_and_stays_away() {
+fn a_flapping_member_is_removed_and_stays_out_until_it_is_stable() {
     for seed in 0..4 {
         let mut world = region(64, seed, Network::default());
         let mut returns = 0;
@@ -134,7 +134,7 @@ fn one_that_hears_nobody_half_the_time_goes_and_stays_away() {
 }
 
 #[test]
-fn one_that_loses_most_is_removed() {
+fn a_member_that_loses_most_of_its_datagrams_is_removed() {
     for seed in 0..4 {
         for lossy in [Lossy { in_ppm: 800_000, out_ppm: 0 }, Lossy { in_ppm: 0, out_ppm: 800_000 }]
         {

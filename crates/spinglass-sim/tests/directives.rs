@@ -192,7 +192,7 @@ fn a_ban_holds_until_it_is_lifted_or_lapses() {
 }
 
 #[test]
-fn directives_count_only_from_those_who_may_give_them() {
+fn directives_are_accepted_only_from_authorized_members() {
     for seed in 0..4 {
         let policy = Policy::new(vec![
             rule(Effect::Deny, "spiffe://sim.example/*/*/n0000005", &["rotate", "respond"]),
@@ -291,7 +291,7 @@ fn rules_by_directive_hold_everywhere_until_they_are_lifted() {
 }
 
 #[test]
-fn a_member_that_ignores_rules_by_directive_is_not_heard() {
+fn messages_of_a_member_that_ignores_rules_by_directive_are_dropped() {
     for seed in 0..4 {
         let mut setup = setup(seed);
         // Its own rules allow it everything, and it ignores directives.
@@ -316,7 +316,7 @@ fn a_member_that_ignores_rules_by_directive_is_not_heard() {
 }
 
 #[test]
-fn rules_by_directive_need_rules_that_say_who_may_give_them() {
+fn a_rules_directive_is_refused_in_a_group_without_configured_rules() {
     let (mut world, _) = listening(0, 0);
     let given = world.give_directive(0, NewDirective::Rules(Some(one_governs())), &mut Blind);
     assert_eq!(given, Err(DirectiveError::NoRules));
@@ -334,7 +334,7 @@ fn functions(world: &World, agent: usize) -> usize {
 }
 
 #[test]
-fn what_was_signed_before_a_clearing_is_gone_and_does_not_come_back() {
+fn rows_signed_before_a_clear_directive_are_removed_permanently() {
     for seed in 0..6 {
         let (mut world, _) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let odd = "SELECT MAX(odd) AS odd FROM zone";
@@ -369,7 +369,7 @@ fn what_was_signed_before_a_clearing_is_gone_and_does_not_come_back() {
 }
 
 #[test]
-fn whoever_was_away_over_rotations_comes_back_by_its_certificate_alone() {
+fn a_member_that_missed_key_rotations_rejoins_with_its_certificate_alone() {
     for seed in 0..6 {
         let (mut world, topic) = listening(seed, 100_000);
         // One member is cut off for a while; another one crashes, and forgets everything.
@@ -398,7 +398,7 @@ fn whoever_was_away_over_rotations_comes_back_by_its_certificate_alone() {
 }
 
 #[test]
-fn members_without_any_key_find_one() {
+fn members_that_start_without_a_group_key_agree_on_one() {
     for seed in 0..6 {
         let mut setup = setup(seed);
         setup.acquainted = false;
@@ -420,7 +420,7 @@ fn members_without_any_key_find_one() {
 
 /// No member needs the right to rotate: members that were alone adopt the key that others share.
 #[test]
-fn members_without_any_key_or_right_find_one() {
+fn members_without_a_group_key_or_the_right_to_rotate_agree_on_a_key() {
     for seed in 0..24 {
         let mut setup = Setup::new(32, Config::lan(), seed);
         setup.acquainted = false;
@@ -446,7 +446,7 @@ fn no_rotation() -> Policy {
 }
 
 #[test]
-fn halves_that_moved_on_to_keys_of_their_own_become_one_again() {
+fn partitions_that_rotated_to_different_keys_merge_again() {
     for seed in 0..6 {
         let mut world = world(seed, 20_000);
         world.run(Duration::from_secs(20), &mut Blind);
@@ -503,7 +503,7 @@ fn a_certificate_is_renewed_before_it_ends() {
 }
 
 #[test]
-fn a_key_that_nobody_was_given_is_overtaken_by_the_next() {
+fn a_rotation_whose_key_was_lost_is_superseded_by_the_next() {
     for seed in 0..4 {
         let mut world = world(seed, 50_000);
         world.run(Duration::from_secs(20), &mut Blind);
@@ -539,7 +539,7 @@ impl Observer for Leaks {
 }
 
 #[test]
-fn applications_hear_nothing_of_the_directives_topic() {
+fn applications_get_no_events_from_the_directives_topic() {
     for seed in 0..4 {
         let (mut world, _) = listening(seed, 200_000);
         let mut leaks = Leaks { topic: world.topic(DIRECTIVES_TOPIC), events: 0 };

@@ -39,7 +39,7 @@ fn counts(world: &World) -> Vec<i64> {
 }
 
 #[test]
-fn two_halves_with_no_common_seed_become_one() {
+fn two_groups_without_a_common_seed_merge_through_announcements() {
     seeds::each(0..20, |seed| {
         // The boundary between the halves runs through a zone and a region.
         let mut world = islands(46, 23, seed, true);
@@ -54,14 +54,14 @@ fn two_halves_with_no_common_seed_become_one() {
 }
 
 #[test]
-fn without_announcements_they_never_hear_of_each_other() {
+fn groups_without_a_common_seed_stay_apart_without_announcements() {
     let mut world = islands(46, 23, 1, false);
     run(&mut world, 150);
     assert_eq!(counts(&world), [23; 46]);
 }
 
 #[test]
-fn agents_that_know_nobody_at_all_become_one() {
+fn agents_without_seeds_form_one_group_through_announcements() {
     for seed in 0..10 {
         let mut world = islands(45, 1, seed, true);
         run(&mut world, 120);
@@ -70,7 +70,7 @@ fn agents_that_know_nobody_at_all_become_one() {
 }
 
 #[test]
-fn the_first_announces_itself_within_seconds() {
+fn two_new_agents_discover_each_other_within_seconds() {
     for seed in 0..20 {
         let mut world = islands(2, 1, seed, true);
         run(&mut world, 10);

@@ -136,7 +136,7 @@ fn two_packets_of_one_number_have_their_sender_ignored() {
 }
 
 #[test]
-fn two_rows_of_one_version_do_too() {
+fn two_rows_of_one_version_have_their_signer_ignored() {
     for seed in 0..4 {
         let is_certified = seed % 2 == 1;
         let mut world = world(32, seed, is_certified, 0);
@@ -158,7 +158,7 @@ fn two_rows_of_one_version_do_too() {
 }
 
 #[test]
-fn newcomers_are_shown_the_proof() {
+fn new_members_receive_the_proof_of_an_equivocation() {
     for seed in 0..3 {
         let mut world = world(24, seed, seed % 2 == 1, 0);
         let mut heard = Heard::default();

@@ -36,7 +36,7 @@ fn a_flood_costs_a_round_and_a_larger_one_no_more() {
 }
 
 #[test]
-fn gossip_alone_is_bounded_too() {
+fn the_delay_of_pure_gossip_stays_bounded_as_a_flood_grows() {
     seeds::each(SEEDS, |seed| {
         // Rounds begun, as in the bar: a tenth of one more is no growth.
         let [some, many] =
@@ -46,7 +46,7 @@ fn gossip_alone_is_bounded_too() {
 }
 
 #[test]
-fn whoever_goes_without_one_of_the_three_measures_fails() {
+fn a_flood_slows_delivery_if_any_of_the_three_defences_is_missing() {
     for variant in [Variant::PushOnly, Variant::PullOnly, Variant::FixedPort] {
         for seed in SEEDS {
             let [none, many] = [0, 512].map(|fabricated| flooded(variant, fabricated, seed).rounds);
@@ -58,7 +58,7 @@ fn whoever_goes_without_one_of_the_three_measures_fails() {
 }
 
 #[test]
-fn nothing_that_must_hold_breaks_where_answers_go_elsewhere() {
+fn invariants_hold_under_a_flood_with_separate_reply_ports() {
     for seed in SEEDS {
         let mut setup = Setup::new(24, Config::lan(), seed);
         // With every second seed the members are certified.

@@ -12,7 +12,7 @@ const ROUND: Duration = Duration::from_secs(1);
 const SECONDS_MAX: u64 = 20;
 
 #[test]
-fn a_flat_region_of_newcomers_is_soon_whole_though_all_have_one_seed() {
+fn members_that_join_through_one_seed_soon_form_a_complete_region() {
     let mut config = Config::lan();
     // No member publishes, so multicast rounds are rare.
     config.multicast.round = Duration::from_secs(3600);

@@ -85,7 +85,7 @@ impl Fleet {
 }
 
 #[test]
-fn who_subscribed_before_gets_what_is_sent_before_anybody_knew() {
+fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
     for (seed, loss_ppm) in (0..20).map(|seed| (seed, if seed < 10 { 0 } else { 200_000 })) {
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         // One next to the sender, the others in other regions, near and far.
@@ -136,7 +136,7 @@ fn nobody_misses_the_first_or_last_message_of_a_slow_stream() {
 }
 
 #[test]
-fn who_comes_later_gets_the_last_messages_and_only_if_it_asks_for_them() {
+fn a_late_subscriber_gets_retained_messages_only_on_request() {
     for (seed, bytes) in [(1, 40), (2, 40), (3, 900), (4, 3_000), (5, 900)] {
         let loss_ppm = if seed % 2 == 0 { 100_000 } else { 0 };
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
@@ -166,7 +166,7 @@ fn who_comes_later_gets_the_last_messages_and_only_if_it_asks_for_them() {
 /// A subscriber that asks again for retained messages gets them once more, also if it still holds
 /// them, and also while new messages arrive.
 #[test]
-fn what_is_kept_is_told_once_more_to_whoever_asks_again() {
+fn retained_messages_are_delivered_again_on_a_repeated_request() {
     for (seed, bytes) in [(1, 40), (2, 900), (3, 3_000), (4, 900)] {
         let loss_ppm = if seed % 2 == 0 { 100_000 } else { 0 };
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
@@ -200,7 +200,7 @@ fn what_is_kept_is_told_once_more_to_whoever_asks_again() {
 
 /// A member that ended its subscription, and subscribes anew as live, gets no retained ones.
 #[test]
-fn who_has_ended_says_anew_from_where_on() {
+fn a_new_subscription_after_unsubscribing_uses_its_own_start_position() {
     let mut fleet = Fleet::new(Config::lan(), 0, 1);
     fleet.subscribe(9, Start::Live);
     fleet.world.keep(SENDER, fleet.topic, Keep::Last(20));
@@ -219,7 +219,7 @@ fn who_has_ended_says_anew_from_where_on() {
 }
 
 #[test]
-fn what_is_kept_outlives_some_of_those_who_keep_it() {
+fn retained_messages_survive_the_crash_of_some_of_their_holders() {
     for seed in 0..6 {
         let mut fleet = Fleet::new(Config::lan(), 0, seed);
         (0..16).for_each(|member| fleet.subscribe(member, Start::Live));
@@ -274,7 +274,7 @@ fn quiet_topics_fill_no_more_than_half_of_the_buffers() {
 /// With heavy loss, the end of a stream is announced again: if only a few members take the stream,
 /// one may have missed all first announcements.
 #[test]
-fn who_heard_nobody_at_first_hears_of_a_streams_end_where_much_is_lost() {
+fn a_subscriber_that_missed_the_first_announcements_gets_the_last_message() {
     for seed in 0..10 {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let deaf = 17;
@@ -387,7 +387,7 @@ fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
 
 /// A restarted sender is unheard until the others have accepted its new life.
 #[test]
-fn the_unheard_start_of_a_stream_is_fetched() {
+fn the_lost_start_of_a_stream_is_fetched() {
     for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {
         let fleet = start_unheard(Config::lan(), unheard, seed);
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "seed {seed}");
@@ -398,7 +398,7 @@ fn the_unheard_start_of_a_stream_is_fetched() {
 }
 
 #[test]
-fn the_unheard_start_of_a_stream_is_a_gap_once_it_is_released() {
+fn the_lost_start_of_a_stream_is_a_gap_once_it_is_released() {
     // A sender that notices the loss holds its packets for up to this many rounds.
     for (seed, rounds) in (0..3).flat_map(|seed| [(seed, 20), (seed, 100)]) {
         let mut config = Config::lan();

@@ -123,7 +123,7 @@ fn petition(issuer: &Authority, trusted: &Authority) -> (Driver, Driver, Vec<u8>
 }
 
 #[test]
-fn a_certified_stranger_is_given_the_key_by_no_more_bytes_than_it_sent() {
+fn a_certified_joiner_gets_the_key_in_a_reply_no_larger_than_its_request() {
     let root = authority(9);
     let (mut first, mut stranger, petition) = petition(&root, &root);
     let [welcome] = &give(&mut first, address(2), &petition, 1000)[..] else { panic!("one") };
@@ -170,7 +170,7 @@ fn a_petition_counts_only_as_it_was_made_and_from_where_its_cookie_went() {
 }
 
 #[test]
-fn a_stranger_of_another_authority_gets_nothing() {
+fn a_joiner_certified_by_another_authority_gets_no_reply() {
     let (mut first, _, petition) = petition(&authority(8), &authority(9));
     assert_eq!(give(&mut first, address(2), &petition, 1000), Vec::<Vec<u8>>::new());
     assert_eq!(first.node().stats().strangers_welcomed, 0);

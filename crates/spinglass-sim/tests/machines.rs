@@ -43,7 +43,7 @@ fn second(world: &mut World, topic: TopicId, per_tick: u64, heard: &mut Heard) {
 }
 
 #[test]
-fn members_share_what_their_processor_can_do() {
+fn members_on_one_machine_share_its_processor_fairly() {
     let (mut world, topic) = group(Network::default());
     // Each millisecond brings three messages and a quarter of a signature. The processor of seven
     // members does about a third of that work.
@@ -73,7 +73,7 @@ fn a_full_socket_loses_datagrams() {
 }
 
 #[test]
-fn a_member_that_sleeps_or_restarts_goes_on_at_its_machine() {
+fn a_member_on_a_simulated_machine_receives_again_after_a_sleep_or_restart() {
     let (mut world, topic) = group(Network::default());
     world.share_machine(0..MEMBERS, Machine::new(2));
     world.set_sleep(3, 500_000);

@@ -14,7 +14,7 @@ fn assert_good(report: &Report) {
 }
 
 #[test]
-fn halves_become_one_within_half_a_minute_along_regions_and_through_them() {
+fn partitions_between_and_within_regions_heal_within_half_a_minute() {
     let mut cuts = Vec::new();
     for seed in 1..=4 {
         let report = run(AGENTS, seed, false);
@@ -26,7 +26,7 @@ fn halves_become_one_within_half_a_minute_along_regions_and_through_them() {
 
 /// Here an agent is alone in its half of a region for the whole ten minutes.
 #[test]
-fn who_was_alone_of_its_region_is_back_as_soon_as_all_others() {
+fn an_agent_cut_off_from_its_whole_region_rejoins_as_fast_as_the_others() {
     for seed in [14, 16] {
         assert_good(&run(AGENTS, seed, false));
     }
@@ -35,7 +35,7 @@ fn who_was_alone_of_its_region_is_back_as_soon_as_all_others() {
 /// The last other agent of its half leaves (29); or an agent that is alone in its half removes
 /// another one, which nobody else removes (133, 498, 717).
 #[test]
-fn whom_one_alone_removed_is_back_as_soon_as_all_others() {
+fn an_agent_removed_by_a_single_observer_rejoins_as_fast_as_the_others() {
     for seed in [29, 133, 498, 717] {
         assert_good(&run(AGENTS, seed, false));
     }
@@ -44,13 +44,13 @@ fn whom_one_alone_removed_is_back_as_soon_as_all_others() {
 /// The cut runs through every region, so that no zone falls silent: the halves can only call on the
 /// agents that each part of a region lost.
 #[test]
-fn halves_find_each_other_though_their_only_seed_is_gone() {
+fn partitions_merge_although_their_only_seed_is_gone() {
     for seed in [93, 109] {
         assert_good(&run(AGENTS, seed, true));
     }
 }
 
 #[test]
-fn a_seed_is_a_run() {
+fn the_same_seed_gives_the_same_partition_trace() {
     assert_eq!(run(AGENTS, 3, false).trace, run(AGENTS, 3, false).trace);
 }

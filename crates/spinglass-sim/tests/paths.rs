@@ -49,7 +49,7 @@ fn ask(world: &mut World, task: Task) -> Option<SocketAddr> {
 }
 
 #[test]
-fn a_member_finds_out_how_it_is_seen_and_whether_strangers_get_through() {
+fn a_member_discovers_its_external_address_and_whether_it_is_reachable() {
     for seed in 0..10 {
         for (lets_in, seen, reached) in [
             (LetsIn::Everybody, true, true),
@@ -68,7 +68,7 @@ fn a_member_finds_out_how_it_is_seen_and_whether_strangers_get_through() {
 }
 
 #[test]
-fn nobody_is_made_to_send_more_than_it_was_sent() {
+fn path_questions_cannot_be_used_for_traffic_amplification() {
     let mut world = world(1, LetsIn::Everybody);
     let (whom, own) = (at(&world, 0, 7710), at(&world, INSIDE, SEEN));
     struct Count {

@@ -112,7 +112,7 @@ fn expected(pattern: &str, messages: u64) -> Vec<u64> {
 }
 
 #[test]
-fn each_gets_what_its_pattern_matches_and_nothing_else() {
+fn each_subscriber_gets_exactly_the_topics_that_match_its_pattern() {
     for (seed, loss_ppm) in (0..12).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [
@@ -138,7 +138,7 @@ fn each_gets_what_its_pattern_matches_and_nothing_else() {
 }
 
 #[test]
-fn where_nothing_matches_nothing_is_sent_once_texts_are_known() {
+fn a_region_without_a_matching_pattern_gets_no_packets_once_topic_names_are_known() {
     let mut fleet = Fleet::new(0, 1);
     fleet.take(10, "market/#", Start::Live, 1.0);
     fleet.take(18, "weather/#", Start::Live, 1.0);
@@ -155,7 +155,7 @@ fn where_nothing_matches_nothing_is_sent_once_texts_are_known() {
 }
 
 #[test]
-fn a_pattern_takes_a_share_and_ends_and_begins_with_what_is_kept() {
+fn pattern_subscriptions_support_shares_unsubscribing_and_retained_messages() {
     (0..4).for_each(shared_ended_and_kept);
 }
 
@@ -191,7 +191,7 @@ fn shared_ended_and_kept(seed: u64) {
 
 /// Holds in every region, as soon as members know that the pattern matches.
 #[test]
-fn what_is_for_all_comes_to_whoever_takes_a_share_by_a_pattern() {
+fn messages_for_all_reach_pattern_subscribers_of_any_share() {
     for (seed, loss_ppm) in (0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [(9, "grid/#", 0.2), (25, "#", 0.01), (41, "market/+", 0.5)];
@@ -222,7 +222,7 @@ fn what_is_for_all_comes_to_whoever_takes_a_share_by_a_pattern() {
 /// A member that carries a topic for its region holds retained messages, but gets them delivered
 /// only if it asks for them.
 #[test]
-fn a_live_pattern_begins_with_what_comes_also_where_the_topic_was_carried() {
+fn a_live_pattern_gets_no_old_messages_even_on_a_member_that_forwarded_them() {
     const CARRIERS: [usize; 3] = [8, 9, 10];
     let mut fleet = Fleet::new(0, 1);
     let topic = fleet.world.topic(TOPICS[0]);

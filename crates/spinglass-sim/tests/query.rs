@@ -91,7 +91,7 @@ fn draw(rng: &mut Prng) -> (String, Vec<i64>) {
 }
 
 #[test]
-fn answers_are_whole_when_everybody_can_be_reached() {
+fn query_answers_are_complete_when_all_agents_are_reachable() {
     for seed in 0..50 {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
         let mut rng = Prng::new(seed).fork("questions");
@@ -123,7 +123,7 @@ fn every_zone_can_be_read_from_everywhere() {
 }
 
 #[test]
-fn summaries_keep_questions_from_where_nothing_is() {
+fn summaries_prune_zones_that_cannot_match_a_query() {
     let mut world = fabric(1, Network::default());
     let taken = |world: &World| -> u64 {
         (0..AGENTS).map(|agent| world.stats(agent).questions_taken).sum()
@@ -146,7 +146,7 @@ fn summaries_keep_questions_from_where_nothing_is() {
 }
 
 #[test]
-fn what_a_zone_computes_otherwise_proves_nothing() {
+fn a_zone_that_redefines_a_summary_is_not_pruned_by_it() {
     let mut world = fabric(2, Network::default());
     // In this zone, the attribute for the least load holds the greatest one.
     let zone = world.setup().region(20).ancestor(1);
@@ -160,7 +160,7 @@ fn what_a_zone_computes_otherwise_proves_nothing() {
 }
 
 #[test]
-fn the_dead_and_the_cut_off_are_told_of_and_nothing_is_made_up() {
+fn answers_report_unreachable_agents_and_contain_no_invented_rows() {
     let (mut whole, mut partial) = (0, 0);
     for seed in 0..50 {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
@@ -193,7 +193,7 @@ fn the_dead_and_the_cut_off_are_told_of_and_nothing_is_made_up() {
 }
 
 #[test]
-fn long_answers_come_in_pieces_and_the_longest_are_cut() {
+fn long_answers_are_fragmented_and_oversized_ones_are_truncated() {
     let mut world = fabric(3, Network { loss_ppm: 100_000, ..Network::default() });
     for agent in 0..AGENTS {
         world.set_attribute(agent, "text", Value::text(&"x".repeat(600))).unwrap();
@@ -217,7 +217,7 @@ fn copies(count: usize) -> String {
 }
 
 #[test]
-fn nothing_forged_is_shown() {
+fn answers_contain_no_forged_rows() {
     let (mut shown, mut refused) = (0, 0);
     for seed in 0..20 {
         let mut world = tampered(seed);
@@ -243,7 +243,7 @@ fn tampered(seed: u64) -> World {
 }
 
 #[test]
-fn no_such_zone_is_said_by_whoever_knows() {
+fn a_query_for_an_unknown_zone_names_the_first_missing_zone() {
     let mut world = fabric(4, Network::default());
     let zones = ["/nowhere", "/z002/nowhere", "/z002/z001/n0000000", "/z000/z000/deeper"];
     let firsts = ["/nowhere", "/z002/nowhere", "/z002/z001/n0000000", "/z000/z000/deeper"];

@@ -90,7 +90,7 @@ fn variation(numbers: &[u32]) -> f64 {
 }
 
 #[test]
-fn everybody_gets_its_share_evenly_whatever_is_lost() {
+fn each_subscriber_gets_its_share_evenly_despite_loss() {
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for loss_ppm in [0, 50_000, 200_000] {
             let mut group = Group::new(dissemination, loss_ppm, 1);
@@ -119,7 +119,7 @@ fn everybody_gets_its_share_evenly_whatever_is_lost() {
 }
 
 #[test]
-fn who_takes_less_gets_a_part_of_what_one_gets_who_takes_more() {
+fn a_smaller_share_is_a_subset_of_a_larger_share() {
     let mut group = Group::new(Dissemination::Trees, 50_000, 2);
     group.send(1_000, |_| 40);
     group.settle();
@@ -132,7 +132,7 @@ fn who_takes_less_gets_a_part_of_what_one_gets_who_takes_more() {
 }
 
 #[test]
-fn long_messages_are_taken_whole_and_as_often_as_short_ones() {
+fn shares_include_long_messages_whole_and_as_often_as_short_ones() {
     // Every third message spans several packets.
     let long = |number: u32| number.is_multiple_of(3);
     let mut group = Group::new(Dissemination::Trees, 100_000, 3);
@@ -157,7 +157,7 @@ const ONE_FOR_ALL_IN: u32 = 10;
 /// Members that take any share get all messages for all, members that take nothing get none; and
 /// the shares of other messages stay the same.
 #[test]
-fn what_is_for_all_comes_to_all_who_take_anything() {
+fn messages_for_all_reach_every_subscriber_with_a_nonzero_share() {
     let is_for_all = |number: &u32| number.is_multiple_of(ONE_FOR_ALL_IN);
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for (seed, loss_ppm) in [(5, 0), (6, 50_000), (7, 200_000)] {
@@ -190,7 +190,7 @@ fn what_is_for_all_comes_to_all_who_take_anything() {
 
 /// A sender picks one of thirty busy topics at random each time, but messages for all go first.
 #[test]
-fn what_is_for_all_leaves_before_what_waits() {
+fn messages_for_all_overtake_queued_messages() {
     (0..6).for_each(next_in_turn);
 }
 
@@ -232,7 +232,7 @@ fn a_small_message_overtakes_the_backlog_of_another_topic() {
 
 /// Messages of a busy sender wait for others to share their signature; those for all do not.
 #[test]
-fn what_is_for_all_waits_for_no_signature() {
+fn messages_for_all_bypass_the_signature_rate_limit() {
     let mut group = Group::new(Dissemination::Trees, 0, 3);
     group.world.run(Duration::from_secs(2), &mut group.got);
     let leaves_at_once = |group: &mut Group, topic| {
@@ -253,7 +253,7 @@ fn what_is_for_all_waits_for_no_signature() {
 }
 
 #[test]
-fn what_is_taken_changes_while_it_runs() {
+fn a_share_can_be_changed_during_a_stream() {
     let mut group = Group::new(Dissemination::Trees, 50_000, 4);
     let (member, sent) = (7, 500);
     let mut got = Vec::new();
@@ -306,7 +306,7 @@ impl Few {
 }
 
 #[test]
-fn who_takes_nothing_of_a_topic_is_sent_nothing_of_it() {
+fn a_member_without_a_subscription_is_sent_no_packets_of_the_topic() {
     let takers = [3, 5, 11, 17];
     for dissemination in [Dissemination::Trees, Dissemination::Multicast, Dissemination::Both] {
         for loss_ppm in [0, 200_000] {
@@ -329,7 +329,7 @@ fn who_takes_nothing_of_a_topic_is_sent_nothing_of_it() {
 /// A zone's representatives carry the topics that any member there takes, and no other member does;
 /// zones without takers get nothing.
 #[test]
-fn a_topic_goes_to_the_zones_in_which_it_is_taken() {
+fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
     for (seed, loss_ppm) in [(0, 0), (1, 0), (2, 200_000), (3, 200_000)] {
         let mut setup = Setup::new(64, Config::lan(), seed);
         (setup.region_members, setup.zone_children) = (8, 2);
@@ -352,7 +352,7 @@ fn a_topic_goes_to_the_zones_in_which_it_is_taken() {
 
 /// With a rating of 1 %, a missed packet is far below the newest one when a digest reports it.
 #[test]
-fn who_takes_little_asks_for_what_lies_far_back() {
+fn a_subscriber_with_a_small_share_solicits_packets_far_behind_the_newest() {
     let mut config = Config::lan();
     // Quiet streams are not announced: only digests report them.
     config.multicast.tail_wait = Duration::ZERO;
@@ -379,7 +379,7 @@ fn who_takes_little_asks_for_what_lies_far_back() {
 }
 
 #[test]
-fn who_subscribes_later_gets_what_is_sent_from_then_on() {
+fn a_late_subscriber_gets_all_messages_sent_after_it_subscribed() {
     for seed in 0..8 {
         let mut few = Few::new(Setup::new(MEMBERS, Config::lan(), seed), &[1, 2], 50_000);
         few.send(0..200);
@@ -394,7 +394,7 @@ fn who_subscribes_later_gets_what_is_sent_from_then_on() {
 
 /// Each member asks for more topics than exist: it gets all but its own.
 #[test]
-fn shares_of_many_topics_are_taken_at_once() {
+fn members_get_their_shares_of_many_topics_at_once() {
     for (region_members, loss) in [(0, 0.0), (0, 0.1), (16, 0.1)] {
         let report = run(
             &Parameters {

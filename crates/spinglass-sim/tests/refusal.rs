@@ -131,7 +131,7 @@ fn sealed_forgery(number: u32, crypto: &mut RealCrypto) -> Vec<u8> {
 }
 
 #[test]
-fn whoever_sends_what_does_not_verify_is_checked_less_and_others_are_not() {
+fn signature_checks_are_throttled_only_for_a_sender_of_invalid_signatures() {
     let (mut victim, genuine) = victim();
     victim.handle_timeout(now(3000));
     let before = victim.node().stats();

@@ -35,7 +35,7 @@ fn multicast_repairs(members: usize, messages: u64) -> f64 {
 }
 
 #[test]
-fn repairs_by_multicast_stay_rare_however_many_may_ask_by_chance() {
+fn multicast_repairs_stay_rare_in_a_large_lossy_group() {
     // With 512 members and 20 % loss, three of them solicit one member by chance for 60 % of all
     // packets; each multicast repair would reach all members.
     let each = multicast_repairs(512, 200);
@@ -43,7 +43,7 @@ fn repairs_by_multicast_stay_rare_however_many_may_ask_by_chance() {
 }
 
 #[test]
-fn as_many_of_a_region_hold_a_packet_for_long_as_are_to() {
+fn a_region_has_the_configured_number_of_long_term_bufferers() {
     for seed in 0..20 {
         let (mut world, topic) = group(64, 0, seed);
         let sender = seed as usize;
@@ -108,7 +108,7 @@ fn late_far_away(seed: u64) -> (u64, u64) {
 }
 
 #[test]
-fn nobody_that_is_far_away_asks_too_late_again_and_again() {
+fn repair_requests_of_distant_members_are_seldom_too_late() {
     // A member that overestimates round trips misjudges others' rounds, so that they refuse its
     // solicits. In the first world this happens if the answer to a second solicit is measured, in
     // the other one if packets pushed after half a second count as answers.

@@ -17,7 +17,7 @@ fn measured(loss: f64, seed: u64) -> Report {
 }
 
 #[test]
-fn loss_makes_nobody_wait_for_more_than_half_as_many_rounds_again() {
+fn loss_increases_the_propagation_rounds_by_at_most_half() {
     for seed in 1..=3 {
         let clean = measured(0.0, seed);
         for loss in [0.05, 0.15] {

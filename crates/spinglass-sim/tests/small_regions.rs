@@ -76,7 +76,7 @@ fn a_death_is_known_to_all_whatever_the_size_of_its_region() {
 }
 
 #[test]
-fn so_are_the_deaths_of_all_but_one_and_of_a_whole_region() {
+fn the_crash_of_most_or_all_of_a_region_is_detected_in_time() {
     assert!(longest(3, 3, 0, &[3, 4]) <= KNOWN_SECONDS);
     assert!(longest(4, 3, 0, &[4, 5]) <= KNOWN_SECONDS);
     // The last agent of a zone speaks for it once it knows that the zone's three speakers are gone.
@@ -90,7 +90,7 @@ fn so_are_the_deaths_of_all_but_one_and_of_a_whole_region() {
 }
 
 #[test]
-fn loss_and_sleep_remove_nobody() {
+fn loss_and_pauses_remove_no_member_of_a_small_region() {
     for (of, loss_ppm) in [(1, 50_000), (1, 200_000), (2, 100_000), (2, 200_000), (3, 200_000)] {
         for seed in 1..3 {
             let mut world = regions(of, 3, seed, loss_ppm);
@@ -124,7 +124,7 @@ fn halves_merge_again_however_long_they_were_apart() {
 }
 
 #[test]
-fn who_hears_nobody_knows_it_and_who_is_alone_for_a_reason_does_not_say_so() {
+fn only_an_unexpectedly_isolated_agent_reports_that_it_is_cut_off() {
     for of in 1..=4 {
         let mut world = regions(of, 3, of as u64, 0);
         assert_eq!(cut_off(&world), [0; 0]);

@@ -28,7 +28,7 @@ fn storm(caps: Vec<u64>, ratings: Vec<f64>, loss: f64, seed: u64) -> Report {
 }
 
 #[test]
-fn a_storm_exceeds_no_cap_and_takes_nothing_from_who_has_room() {
+fn a_storm_exceeds_no_receive_cap_and_costs_members_below_their_cap_nothing() {
     for (loss, seed) in [(0.0, 1), (0.0, 2), (0.02, 3)] {
         let report = storm(vec![0, 150_000, 1_000_000], vec![0.2, 1.0], loss, seed);
         let [free, capped, roomy] = &report.caps[..] else { panic!("three caps") };
@@ -46,7 +46,7 @@ fn a_storm_exceeds_no_cap_and_takes_nothing_from_who_has_room() {
 
 /// Without caps a storm changes nothing.
 #[test]
-fn without_caps_all_is_delivered() {
+fn a_storm_is_delivered_in_full_without_receive_caps() {
     let report = storm(vec![0], vec![1.0], 0.0, 4);
     assert_eq!((report.uncapped_lost, report.caps[0].storm_share), (0, 1.0));
 }
@@ -54,7 +54,7 @@ fn without_caps_all_is_delivered() {
 /// A representative carries all topics taken in its zone: members with a cap do not become one as
 /// long as there are others.
 #[test]
-fn who_caps_what_it_receives_speaks_for_no_zone_while_others_can() {
+fn uncapped_members_are_preferred_as_zone_representatives() {
     let mut setup = Setup::new(64, Config::lan(), 1);
     setup.region_members = 16;
     // Three of each region's sixteen members have no cap.
@@ -73,7 +73,7 @@ fn who_caps_what_it_receives_speaks_for_no_zone_while_others_can() {
 
 /// A member that takes nothing does not send a digest ten times a second.
 #[test]
-fn who_takes_nothing_sends_a_digest_a_second() {
+fn a_member_without_subscriptions_sends_one_digest_per_second() {
     let mut world = World::new(Setup::new(8, Config::lan(), 1), Network::default());
     let topic = world.topic("readings");
     world.subscribe(1, topic, Start::Live);

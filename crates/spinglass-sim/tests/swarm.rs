@@ -34,7 +34,7 @@ fn every_invariant_holds_under_everything_at_once() {
 }
 
 #[test]
-fn a_seed_is_a_run() {
+fn the_same_seed_gives_the_same_swarm_trace() {
     for seed in [1, 2, 3] {
         assert_eq!(swarm(seed).trace, swarm(seed).trace);
     }

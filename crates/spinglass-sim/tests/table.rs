@@ -38,7 +38,7 @@ fn count(world: &World, agent: usize) -> i64 {
 }
 
 #[test]
-fn agents_that_join_by_one_seed_become_one_table() {
+fn agents_that_join_through_one_seed_converge_on_one_table() {
     let mut world = fabric(45, 1, Network::default());
     rounds(&mut world, 40);
     for agent in 0..45 {
@@ -84,7 +84,7 @@ fn representatives_that_die_are_replaced() {
 }
 
 #[test]
-fn halves_become_one_and_nothing_removed_comes_back() {
+fn partitions_merge_without_restoring_removed_entries() {
     seeds::each(0..8, |seed| {
         let mut world = fabric(45, seed, Network::default());
         rounds(&mut world, 60);
@@ -113,7 +113,7 @@ fn halves_become_one_and_nothing_removed_comes_back() {
 }
 
 #[test]
-fn who_leaves_is_gone_within_rounds() {
+fn an_agent_that_leaves_is_removed_from_all_tables_within_rounds() {
     let mut world = fabric(45, 4, Network::default());
     rounds(&mut world, 60);
     world.leave(44, &mut Blind);

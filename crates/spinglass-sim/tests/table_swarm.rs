@@ -32,7 +32,7 @@ fn the_tables_invariants_hold_under_everything_at_once() {
 }
 
 #[test]
-fn a_seed_is_a_run_of_the_table() {
+fn the_same_seed_gives_the_same_table_trace() {
     for seed in [1, 2] {
         assert_eq!(table_swarm(seed).trace, table_swarm(seed).trace);
     }

@@ -99,7 +99,7 @@ fn hops(seers: &Seers, world: &World, packet: &(StreamId, Sequence), member: usi
 }
 
 #[test]
-fn what_members_saw_of_a_message_leads_from_each_of_them_to_its_sender() {
+fn a_message_trace_leads_from_each_receiver_back_to_the_sender() {
     let (mut repaired, mut farthest) = (0, 0);
     for seed in 0..SEEDS {
         let way = [Dissemination::Trees, Dissemination::Both][(seed % 2) as usize];
@@ -130,7 +130,7 @@ fn what_members_saw_of_a_message_leads_from_each_of_them_to_its_sender() {
 }
 
 #[test]
-fn all_members_follow_the_same_messages() {
+fn all_members_trace_the_same_sample_of_messages() {
     let (_, all) = run(Dissemination::Trees, 50_000, 1, 1);
     let (_, few) = run(Dissemination::Trees, 50_000, 5, 1);
     let share = few.made.len() as f64 / all.made.len() as f64;
@@ -141,7 +141,7 @@ fn all_members_follow_the_same_messages() {
 }
 
 #[test]
-fn a_message_tells_how_long_it_waited_and_a_lost_one_that_it_is_lost() {
+fn traces_record_queueing_time_and_lost_messages() {
     let mut config = Config::lan();
     config.multicast.send_rate = 10_000;
     config.multicast.send_burst_bytes = 2_000;

@@ -47,7 +47,7 @@ fn waiting(dead: usize, spares: bool) -> Vec<usize> {
 }
 
 #[test]
-fn a_spare_head_stands_in_for_one_that_is_dead() {
+fn a_spare_head_forwards_to_its_region_when_the_head_has_crashed() {
     let second = || REGION..2 * REGION;
     assert_eq!(second().flat_map(|dead| waiting(dead, true)).count(), 0);
     // Without a spare, a dead head keeps its whole region waiting.
@@ -56,7 +56,7 @@ fn a_spare_head_stands_in_for_one_that_is_dead() {
 }
 
 #[test]
-fn what_is_multicast_over_links_stays_in_its_part_of_the_network() {
+fn a_multicast_over_links_does_not_cross_a_partition() {
     let mut config = Config::lan();
     config.multicast.dissemination = Dissemination::Multicast;
     let link = Link { delay: Duration::from_millis(1), loss_ppm: 0 };

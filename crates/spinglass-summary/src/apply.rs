@@ -290,7 +290,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_of_texts_are_sqlites() {
+    fn substr_matches_sqlite() {
         assert_eq!(substr("abcdef", 2, Some(3)), "bcd");
         assert_eq!(substr("abcdef", -2, Some(5)), "ef");
         assert_eq!(substr("abcdef", 0, Some(3)), "ab");
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn items_count_from_either_end() {
+    fn list_indices_count_from_either_end() {
         let list = Value::list([1, 2, 3].map(Value::Int));
         let item = |index| element(Cow::Borrowed(&list), &Value::Int(index)).unwrap().into_owned();
         assert_eq!(item(1), Value::Int(1));

@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_numbers_as_far_as_they_go() {
+    fn text_converts_to_the_number_in_its_prefix() {
         assert_eq!(int_at_start(" -12abc"), -12);
         assert_eq!(int_at_start("99999999999999999999"), i64::MAX);
         assert_eq!(float_at_start("1.5e2x"), 150.0);

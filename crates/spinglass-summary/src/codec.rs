@@ -275,7 +275,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn rows_come_back(
+        fn rows_round_trip_through_the_codec(
             values in proptest::collection::btree_map("[a-z_&.]{1,8}", any_value(), 0..8),
         ) {
             let row: Row = values
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn lists_do_not_nest_for_ever() {
+    fn lists_nested_beyond_the_depth_limit_are_rejected() {
         let mut bytes = Vec::new();
         for _ in 0..=LIST_DEPTH_MAX {
             bytes.extend_from_slice(&[LIST, 1]);

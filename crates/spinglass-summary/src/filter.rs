@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_is_what_stands_behind_where() {
+    fn a_filter_matches_rows_like_a_where_clause() {
         let filter = Filter::parse("price > 10 AND symbol LIKE 'I%'").unwrap();
         assert_eq!(filter.sql(), "price > 10 AND symbol LIKE 'I%'");
         assert!(filter.matches(&trade("IBM", 12.5)));

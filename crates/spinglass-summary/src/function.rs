@@ -410,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_null_and_counts_zero() {
+    fn aggregates_of_no_values_are_null_and_counts_are_zero() {
         for aggregate in [
             "MIN(x)",
             "SUM(x)",
@@ -433,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hostile_value_spoils_nobody_elses() {
+    fn aggregates_skip_values_that_they_cannot_use() {
         let values = [Value::Int(2), Value::text("x"), Value::float(f64::NAN), Value::Int(1)];
         assert_eq!(over("MIN(x)", &values), Value::Int(1));
         assert_eq!(over("SUM(x)", &values), Value::Int(3));
@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn an_output_that_fails_takes_no_other_with_it() {
+    fn a_failing_output_does_not_affect_other_outputs() {
         let sql = "SELECT MIN(x) AS a, FIRST(64, x || x || x) AS b, COUNT(*) AS c FROM zone";
         let long = row(&[("x", Value::text(&"y".repeat(1000)))]);
         let function = Function::parse(sql).unwrap();
@@ -494,7 +494,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_of_the_rows_costs_nothing() {
+    fn evaluation_within_a_budget_does_not_depend_on_row_order() {
         let rows = [1, 2, 3].map(|x| row(&[("x", Value::Int(x))]));
         let sorted: Vec<(&str, &Row)> = ["1", "2", "3"].into_iter().zip(&rows).collect();
         let reversed: Vec<(&str, &Row)> = sorted.iter().rev().copied().collect();
@@ -506,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_feed_on_themselves() {
+    fn only_outputs_that_aggregate_their_own_column_are_bounds() {
         let bounds = |sql: &str| -> Vec<String> {
             let function = Function::parse(sql).unwrap();
             let describe =

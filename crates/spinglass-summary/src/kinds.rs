@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn null_can_be_anything() {
+    fn null_is_compatible_with_every_kind() {
         assert!(Kinds::NONE.can_be(Kinds::TEXT));
         assert!(Kinds::NONE.compare_with(Kinds::TEXT) && Kinds::TEXT.compare_with(Kinds::NONE));
         assert!(!Kinds::TEXT.compare_with(Kinds::INT));
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn sets_are_described_in_words() {
+    fn sets_of_kinds_are_described_in_words() {
         assert_eq!(Kinds::NUMBER.names(), "number");
         assert_eq!(Kinds::LONG.names(), "text, bytes or list");
         assert_eq!(Kinds::TIME.names(), "time");

@@ -235,19 +235,19 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_pairs_of_digits() {
+    fn byte_literals_are_pairs_of_hex_digits() {
         assert_eq!(kinds("x'0aff'"), [TokenKind::Bytes([0x0a, 0xff].into()), TokenKind::End]);
         assert_eq!(tokens("x'0'").unwrap_err().kind, SqlErrorKind::Literal);
     }
 
     #[test]
-    fn comments_and_blanks_are_nothing() {
+    fn comments_and_whitespace_produce_no_tokens() {
         assert_eq!(kinds(" -- a\n/* b */ "), [TokenKind::End]);
         assert_eq!(tokens("/* b").unwrap_err().kind, SqlErrorKind::Character);
     }
 
     #[test]
-    fn errors_say_where_in_characters() {
+    fn error_positions_are_counted_in_characters() {
         let error = tokens("a\n 'é' #").unwrap_err();
         assert_eq!((error.line, error.column), (2, 6));
     }

@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_and_single_characters_match() {
+    fn like_wildcards_match_runs_and_single_characters() {
         assert!(like("Linux", "l%X"));
         assert!(like("", "%"));
         assert!(like("é", "_"));
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn an_escaped_wildcard_is_itself() {
+    fn an_escaped_wildcard_matches_literally() {
         assert!(like("50%", "50!%"));
         assert!(!like("500", "50!%"));
         assert!(!like("a", "a!"));

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_share_leaves_comes_back() {
+    fn an_exhausted_share_costs_the_meter_only_its_own_steps() {
         let mut meter = Meter::new(Budget { steps: 100, memory_bytes: 64, output_bytes: 0 });
         let share = meter.share(4);
         let mut left = share;

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_value_holds_and_null_is_none() {
+    fn the_last_value_of_a_column_wins_and_null_removes_it() {
         let row: Row = [("b", 1), ("a", 2), ("b", 3)]
             .map(|(text, number)| (name(text), Value::Int(number)))
             .into_iter()
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_small_letters() {
+    fn column_names_are_lowercased_and_validated() {
         assert_eq!(name("Load").as_str(), "load");
         assert_eq!(Name::new(""), None);
         assert_eq!(Name::new("a b"), None);

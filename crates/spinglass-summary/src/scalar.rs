@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn distances_are_counted_by_hand() {
+    fn edit_distances_match_known_values() {
         assert_eq!(distance("", "ABC"), 3);
         assert_eq!(distance("KITTEN", "SITTING"), 3);
         assert_eq!(distance("ABC", "ABC"), 0);

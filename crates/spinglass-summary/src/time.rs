@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_of_no_calendar_are_refused() {
+    fn impossible_dates_are_rejected() {
         for text in [
             "2026-02-29",
             "2026-13-01",
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn every_day_of_four_centuries_comes_back() {
+    fn every_day_of_four_centuries_round_trips() {
         for days in -150_000..150_000 {
             let (year, month, day) = civil_from_days(days);
             assert_eq!(days_from_civil(year, month, day), days);
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn buckets_begin_in_1970_and_go_down_before_it() {
+    fn time_buckets_align_to_the_unix_epoch_and_round_down() {
         assert_eq!(Time(61_000_000).bucket(&Value::Int(60)), Some(Time(60_000_000)));
         assert_eq!(Time(-1).bucket(&Value::Int(60)), Some(Time(-60_000_000)));
         assert_eq!(Time(5).bucket(&Value::Int(0)), None);

@@ -262,7 +262,7 @@ mod tests {
     use std::string::ToString;
 
     #[test]
-    fn floats_have_one_form() {
+    fn negative_zero_and_nan_are_normalized() {
         assert_eq!(Float::new(-0.0), Float::new(0.0));
         assert_eq!(Float::new(f64::NAN), Float::new(-f64::NAN));
         assert!(Float::new(f64::NAN) > Float::new(f64::INFINITY));
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn values_read_as_sql() {
+    fn values_are_displayed_as_sql_literals() {
         let list = Value::list([Value::Int(1), Value::text("it's"), Value::bytes(&[0xab])]);
         assert_eq!(list.to_string(), "[1, 'it''s', x'ab']");
         assert_eq!(list.depth(), 1);

@@ -73,7 +73,7 @@ fn comments<'a>(sql: &'a str, kind: &'a str) -> impl Iterator<Item = &'a str> {
 }
 
 #[test]
-fn statements_give_what_the_document_says() {
+fn documented_statements_give_the_documented_results() {
     let zones = zones();
     assert_eq!(zones.values().map(Vec::len).sum::<usize>(), 6);
     let (mut evaluated, mut refused) = (0, 0);
@@ -141,7 +141,7 @@ fn forms(section: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn every_form_in_the_tables_can_be_written_so() {
+fn every_documented_function_and_aggregate_evaluates_without_error() {
     let rows = [Row::empty(), [(name("x"), Value::Int(3))].into_iter().collect()];
     let keyed: Vec<(&str, &Row)> = ["1", "2"].into_iter().zip(&rows).collect();
     let (aggregates, functions) = (forms("## Aggregates"), forms("## Functions of one row"));

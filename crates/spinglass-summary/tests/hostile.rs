@@ -41,7 +41,7 @@ fn each_ends_with_an_error_that_names_the_cause() {
 }
 
 #[test]
-fn an_output_that_fails_takes_no_other_with_it() {
+fn a_failing_output_does_not_affect_other_outputs() {
     let rows = hostile::zone();
     let keys = keys(rows.len());
     let sql = "SELECT MAX(REPLACE(long, 'a', 'aaaaaaaaaaaaaaaa')) AS memory, \
@@ -56,7 +56,7 @@ fn an_output_that_fails_takes_no_other_with_it() {
 /// Deciding whether to skip a zone takes no more time than a query's row. The first condition once
 /// doubled the work at each level; the second matches long patterns with long texts.
 #[test]
-fn a_zone_is_weighed_in_little_time() {
+fn the_work_of_pruning_a_zone_is_bounded() {
     let function = Function::parse("SELECT UNION(os) AS os FROM zone").expect("a function");
     let nested = (0..26).fold("os = 'x'".to_owned(), |inner, _| format!("({inner} OR os = 'y')"));
     let pattern = format!("os LIKE '{}b'", "%a".repeat(15));

@@ -342,7 +342,7 @@ fn check_query(generator: &mut Generator, connection: &Connection, rows: &[Row])
 }
 
 #[test]
-fn random_sql_means_what_sqlite_means_by_it() {
+fn random_sql_gives_the_same_results_as_sqlite() {
     let wanted = std::env::var("SPINGLASS_QUERIES").ok().and_then(|count| count.parse().ok());
     let wanted: u64 = wanted.unwrap_or(10_000);
     let connection = Connection::open_in_memory().unwrap();

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_element_is_held_against_the_target() {
+    fn the_worst_array_element_is_compared_with_the_target() {
         let least = line("/points/*/p", Target::AtLeast(0.3));
         assert_eq!(least, "BAR core.y.x 0.2500 >=0.3 SHORT (n=3)");
         let most = line("/points/*/p", Target::AtMost(0.5));
@@ -197,13 +197,13 @@ mod tests {
     }
 
     #[test]
-    fn truths_and_other_pointers_count_too() {
+    fn a_figure_can_be_a_boolean_and_a_target_can_be_another_field() {
         assert_eq!(line("/whole", Target::AtLeast(1.0)), "BAR core.y.x 1 >=1 PASS (n=3)");
         assert_eq!(line("/n", Target::SameAs("/of")), "BAR core.y.x 3 =3 PASS (n=3)");
     }
 
     #[test]
-    fn figures_are_held_against_each_other() {
+    fn targets_can_compare_figures_by_ratio_spread_or_trend() {
         assert_eq!(
             line("/points/0/p", Target::AtMostTimes(2.0, "/points/1/p")),
             "BAR core.y.x 2 <=2 PASS (n=3)"
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_figure_that_is_not_there_falls_short() {
+    fn a_missing_figure_fails_its_target() {
         assert!(line("/nowhere", Target::Report).contains(" SHORT (the report has nothing"));
         assert!(line("/n", Target::SameAs("/nowhere")).contains(" SHORT "));
     }

@@ -63,7 +63,7 @@ fn only_genuine_packets_are_kept_and_delivered() {
 }
 
 #[test]
-fn no_flood_of_questions_gets_more_than_the_budget() {
+fn replies_to_a_request_flood_stay_within_the_send_budget() {
     let (mut node, frames, mut sent) = (node(Spread::Relays), frames(1), 0);
     node.handle_datagram(Instant::START, &mut sealed(0, &frames.concat())).unwrap();
     for counter in 1..=100 {
@@ -75,7 +75,7 @@ fn no_flood_of_questions_gets_more_than_the_budget() {
 }
 
 #[test]
-fn no_frame_is_too_odd() {
+fn malformed_frames_cause_no_panic() {
     let all = frames(1).concat();
     if std::env::var_os("SPINGLASS_BLESS").is_some() {
         std::fs::write(SEED, &all).unwrap();

@@ -20,7 +20,7 @@ fn corpus() -> PathBuf {
 
 /// Writes the corpus. Serial numbers are random, so that each run writes other bytes.
 #[test]
-fn the_corpus_is_there_or_is_written() {
+fn the_certificate_fuzz_corpus_exists_or_is_regenerated() {
     if std::env::var_os("SPINGLASS_BLESS").is_none() {
         assert!(corpus().join("seed-root.der").exists(), "run once with SPINGLASS_BLESS=1");
         return;
@@ -47,7 +47,7 @@ fn the_corpus_is_there_or_is_written() {
 }
 
 #[test]
-fn no_certificate_is_too_odd() {
+fn malformed_certificates_cause_no_panic() {
     let mut rng = Prng::new(2026);
     let mut files: Vec<PathBuf> = fs::read_dir(corpus())
         .expect("the target has a corpus")

@@ -13,7 +13,7 @@ use spinglass_crypto::{GroupKeys, SigningKey};
 const MUTATIONS: usize = 5000;
 
 #[test]
-fn no_key_file_is_too_odd() {
+fn malformed_key_files_cause_no_panic() {
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus/key_files");
     let mut rng = Prng::new(2026);
     let mut files = 0;
@@ -39,7 +39,7 @@ fn no_key_file_is_too_odd() {
 }
 
 #[test]
-fn each_error_names_the_line_and_the_cure() {
+fn key_file_errors_name_the_line_and_the_remedy() {
     let key = "00".repeat(32);
     let line = |rest: &str| format!("# ours\n\nspinglass-group-key v1 {rest}\n");
     let cases = [
@@ -63,7 +63,7 @@ fn each_error_names_the_line_and_the_cure() {
 }
 
 #[test]
-fn no_key_is_shown() {
+fn formatted_keys_do_not_reveal_their_secret_bytes() {
     let (own, group) = (SigningKey::from_seed([0xab; 32]), GroupKeys::from_key([0xcd; 32]));
     assert!(own.text().contains(&"ab".repeat(32)) && group.text().contains(&"cd".repeat(32)));
     let shown = format!("{own:?} {group:?}");

@@ -104,13 +104,13 @@ fn check(driver: &Driver, events: &[Event]) {
 }
 
 #[test]
-fn a_member_of_today_hears_a_group_of_the_release() {
+fn a_current_member_accepts_traffic_captured_from_the_release() {
     let (driver, events) = hear("plain.pcap", Config::lan(), member("n4"));
     check(&driver, &events);
 }
 
 #[test]
-fn a_certified_member_of_today_hears_a_group_of_the_release() {
+fn a_current_certified_member_accepts_traffic_captured_from_the_release() {
     let load = |name| load_chain(&released(name)).unwrap();
     let domain = TrustDomain::parse("example.org").unwrap();
     let verifier = Verifier::new(domain, load("stored/ca/ca.crt")).unwrap();

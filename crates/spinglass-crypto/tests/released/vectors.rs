@@ -15,7 +15,7 @@ fn vectors(text: &str) -> BTreeMap<&str, String> {
 }
 
 #[test]
-fn todays_encoders_make_the_bytes_of_the_release() {
+fn the_released_wire_vectors_are_unchanged() {
     let then = std::fs::read_to_string(released("vectors.md")).unwrap();
     let now = std::fs::read_to_string(released("../../docs/reference/wire.md")).unwrap();
     let (then, now) = (vectors(&then), vectors(&now));

@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn all_get_whole_blocks_for_as_many_parities_as_theory_says() {
+    fn receivers_complete_their_blocks_with_the_predicted_number_of_parities() {
         for members in [2, 40] {
             let stage = run(members, 0, 50_000, 1_000);
             let whole: Vec<u64> = (1..members).map(|at| stage.member(at).whole()).collect();
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_asks_where_enough_goes_ahead() {
+    fn enough_proactive_parities_make_repair_requests_rare() {
         let stage = run(10, 10, 20_000, 100);
         let asked: u64 = (1..10).map(|member| stage.sent(member).requests).sum();
         assert!(asked <= 2, "{asked}");

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn members_have_their_places() {
+    fn member_indices_map_to_levels_and_groups() {
         assert_eq!(SHAPE.members(), 1 + 3 + 9 + 27);
         let levels = [0, 1, 3, 4, 12, 13, 39].map(|member| SHAPE.level(member));
         assert_eq!(levels, [0, 1, 1, 2, 2, 3, 3]);
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_gets_everything_in_order_though_much_is_lost() {
+    fn all_members_deliver_all_messages_in_order_under_heavy_loss() {
         let (least, most) = (Duration::from_micros(50), Duration::from_micros(250));
         let wires = Wires::Flat { least, most, loss_ppm: 50_000 };
         let member = |own| Hierarchy::new(own, SHAPE, Settings::ensemble(), 1_000);

@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fanout_leaves_the_share_unreached_that_epidemics_leave() {
+    fn the_unreached_share_matches_the_epidemic_model_for_each_fanout() {
         // The share not reached is the solution of s = e^(-f (1 - s)): 6 % at 3, 2 % at 4.
         for (fanout, left) in [(3, 0.0595), (4, 0.0198)] {
             let (members, messages) = (1_000, 100);
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fanout_that_grows_with_the_logarithm_reaches_all_as_often_as_it_says() {
+    fn a_logarithmic_fanout_reaches_all_members_as_often_as_predicted() {
         let (members, c) = (200, 1.0_f64);
         let fanout = PushGossip::fanout(members, c, 0.0);
         let all = 200;

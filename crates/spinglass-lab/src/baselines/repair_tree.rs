@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_gets_everything_from_the_servers_above() {
+    fn repair_servers_recover_all_lost_messages_for_their_children() {
         let mut stage = stage(50_000);
         let sent = publish(&mut stage, 1_000);
         stage.run(Duration::from_secs(5), &mut Nobody);
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_hears_from_those_that_it_serves_alone() {
+    fn a_repair_server_receives_statuses_only_from_its_children() {
         let mut stage = stage(0);
         publish(&mut stage, 200);
         // Six statuses per 100 ms, for a second, and the sender's announcements.
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_is_gone_takes_those_below_with_it() {
+    fn a_failed_repair_server_stalls_only_its_own_subtree() {
         let mut stage = stage(50_000);
         stage.set_sleep(1, 1_000_000);
         publish(&mut stage, 1_000);

@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_has_its_slope() {
+    fn the_fitted_slope_of_collinear_points_is_exact() {
         assert!((slope(&[(1.0, 5.0), (2.0, 7.0), (4.0, 11.0)]) - 2.0).abs() < 1e-12);
         assert_eq!(slope(&[(1.0, 5.0)]), 0.0);
     }

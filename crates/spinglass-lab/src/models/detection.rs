@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_papers_exponents() {
+    fn broadcast_exponents_match_the_paper() {
         for (members, wanted) in [(10, 4.76), (100, 7.54), (1_000, 10.43), (10_000, 13.40)] {
             let a = broadcast_exponent(members);
             assert!((a - wanted).abs() < 0.006, "{members}: {a}");
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn the_papers_detection_times() {
+    fn detection_times_match_the_paper() {
         let seconds = |members, failed, mistake| {
             Gossip { members, failed, arrives: 1.0, mistake }.seconds(250.0)
         };
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn drawn_as_computed() {
+    fn sampled_detection_times_match_the_formulas() {
         let gossip = Gossip { members: 50, failed: 1, arrives: 0.95, mistake: 2.0 };
         // 49 times the probability is at most 2.
         let late = gossip.late_drawn(gossip.rounds(), 5_000, 3);

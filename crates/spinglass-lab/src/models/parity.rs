@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_receiver_needs_what_is_lost() {
+    fn the_parity_overhead_for_one_receiver_equals_its_expected_loss() {
         // Packets are lost with probability p until k arrived: k p / (1 - p) more on average.
         for loss in [0.01, 0.1, 0.3] {
             assert!((needed(1, 20, loss) - loss / (1.0 - loss)).abs() < 1e-9, "{loss}");
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn more_receivers_need_more_and_blocks_help() {
+    fn parity_overhead_grows_with_receivers_and_stays_below_retransmission() {
         let all: Vec<f64> = [1, 10, 100, 10_000].map(|n| needed(n, 20, 0.05)).to_vec();
         assert!(all.is_sorted() && all[3] < needed_again(10_000, 0.05));
         assert!(needed_ahead(10_000, 20, 0.05, 1.0 - 1e-6) > all[3]);

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn records_come_back_whole_or_not_at_all() {
+    fn records_round_trip_and_truncated_or_corrupt_ones_are_rejected() {
         let promise = HardState { term: Term(7), voted_for: Some((Life::default(), Intent::Lead)) };
         let bytes = write(3, 2, &Note::HardState(promise));
         let read_back = read(&bytes).unwrap();

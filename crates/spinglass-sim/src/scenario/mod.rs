@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn statistics_by_hand() {
+    fn summaries_and_quantiles_match_known_values() {
         let summary = Summary::of(&[2.0, 4.0, 4.0, 4.0, 5.0, 5.0, 7.0, 9.0]);
         assert_eq!((summary.mean, summary.min, summary.max), (5.0, 2.0, 9.0));
         assert!((summary.variation - 0.4).abs() < 1e-12);

@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flat_system_hears_sooner_than_the_model_says() {
+    fn an_update_spreads_through_a_flat_system_faster_than_the_model_predicts() {
         let parameters = Parameters {
             agents: 100,
             branching: 100,
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dead_are_gone_before_the_update_and_all_others_hear() {
+    fn crashed_agents_are_removed_and_an_update_reaches_all_others() {
         let parameters = Parameters {
             agents: 100,
             branching: 10,

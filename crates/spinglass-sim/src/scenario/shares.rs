@@ -326,7 +326,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_is_found_again() {
+    fn the_least_squares_fit_recovers_a_known_line() {
         let points = [0.0, 1.0, 2.0, 5.0].map(|x| (x, 7.0 + 3.0 * x));
         let found = load(points.into_iter());
         assert!((found.constant - 7.0).abs() < 1e-9 && (found.slope - 3.0).abs() < 1e-9);

@@ -190,7 +190,7 @@ fn each_excluded_region_has_a_failing_seed() {
 }
 
 #[test]
-fn a_seed_gives_one_trace() {
+fn the_same_seed_gives_the_same_fleet_trace() {
     let traces =
         for_each(seeds(0..4), |seed| [(); 2].map(|()| run::run(seed, Options::default()).trace));
     assert!(traces.iter().all(|[first, second]| first == second), "{traces:x?}");

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn merged_sketches_are_the_sketch_of_all() {
+    fn merged_sketches_equal_the_sketch_of_the_union() {
         let mut left = sketch(0..60);
         let right = sketch(40..100).value();
         left.merge(Sketch::registers(&right).unwrap());
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_sketch_are_none() {
+    fn malformed_sketch_bytes_are_rejected() {
         let mut bytes = vec![SKETCH_TAG; 257];
         assert!(Sketch::registers(&Value::bytes(&bytes)).is_none());
         bytes[1..].fill(57);

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cancels_leaves_the_rest_exactly() {
+    fn a_float_sum_stays_exact_when_large_terms_cancel() {
         assert_eq!(sum(&[1e100, 1.0, -1e100]), Value::float(1.0));
         assert_eq!(sum(&[f64::MAX, f64::MAX, -f64::MAX]), Value::float(f64::MAX));
         assert_eq!(sum(&[f64::MAX, f64::MAX]), Value::float(f64::INFINITY));
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn ties_go_to_even() {
+    fn a_float_sum_rounds_ties_to_even() {
         let two_to_53 = 9_007_199_254_740_992.0;
         assert_eq!(sum(&[two_to_53, 1.0]), Value::float(two_to_53));
         assert_eq!(sum(&[two_to_53, 1.0, 5e-324]), Value::float(two_to_53 + 2.0));

@@ -19,7 +19,7 @@ const PIECES: [&str; 12] =
     ["(", ")", ",", "'", "NOT ", "9", "e", " a ", "MAX(", "[", "\u{e9}", " AND "];
 
 #[test]
-fn no_statement_is_too_odd() {
+fn malformed_statements_cause_no_panic() {
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus/sql");
     let mut random = Random(2026);
     let mut seeds = 0;
@@ -52,7 +52,7 @@ fn no_statement_is_too_odd() {
 }
 
 #[test]
-fn the_grammar_writes_statements_that_can_be_read() {
+fn statements_generated_from_the_grammar_parse() {
     let mut random = Random(7);
     let (mut functions, mut queries) = (0, 0);
     for _ in 0..TEXTS {

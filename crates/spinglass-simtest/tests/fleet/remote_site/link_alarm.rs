@@ -34,6 +34,6 @@ fn alarms(loss: f64) -> (bool, bool) {
 }
 
 #[test]
-fn heavy_loss_raises_it_but_light_loss_and_an_outage_do_not() {
+fn heavy_loss_raises_the_link_alarm_but_light_loss_and_an_outage_do_not() {
     assert_eq!([0.05, 0.3].map(alarms), [(false, false), (true, false)]);
 }

@@ -45,7 +45,7 @@ fn the_default_timeout_suffices_for_a_first_request_over_a_long_path() {
 }
 
 #[test]
-fn a_named_timeout_is_not_extended() {
+fn an_explicit_request_timeout_is_not_extended() {
     let link = Link { round_trip: 1_100 * MS, ..Link::default() };
     let (result, took) = run(&link, async |_, echo| {
         let begun = time();
