@@ -82,7 +82,7 @@ fn seal(bencher: Bencher<'_, '_>, bytes: usize) {
 fn refuse(bencher: Bencher<'_, '_>, boot: HeaderBoot) {
     let mut crypto = crypto();
     let own = Boot { sender: MemberId([1; 16]), salt: Salt([2; 16]), generation: 0 };
-    let mut link = Link::new(Epoch(0), own, &mut crypto).expect("there is a key");
+    let mut link = Link::new(Epoch(0), own, &mut crypto).expect("epoch 0 has a key");
     let mut datagram = Vec::new();
     Header { epoch: Epoch(0), boot, counter: 1 }.encode(&mut datagram);
     datagram.resize(400, 9);

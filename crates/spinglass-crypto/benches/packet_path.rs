@@ -61,7 +61,7 @@ fn member(index: u8, datagram_bytes: usize) -> Driver {
         region: ZonePath::root(),
         name: String::new(),
     };
-    let config = config.check().expect("the defaults are good");
+    let config = config.check().expect("the defaults are valid");
     let node =
         Node::new(config, identity, Box::new(crypto), index.into(), Vec::new(), Now::default());
     Driver::new(node.expect("epoch 0 has a key"))
@@ -74,7 +74,7 @@ fn run(size: usize, datagram_bytes: usize) -> (Duration, Duration) {
     let row = receiver.node().table().own_row().map(Arc::clone);
     sender.node_mut().adopt_rows(Now::default(), row.as_slice());
     let topic = sender.node_mut().topic("bench");
-    receiver.subscribe(Now::default(), topic, Start::Live).expect("no rules");
+    receiver.subscribe(Now::default(), topic, Start::Live).expect("no rule denies it");
     let (mut outside, mut inside) = (Outside::default(), Outside::default());
     let (mut sending, mut receiving) = (Duration::ZERO, Duration::ZERO);
     let payload = Bytes::from(vec![7; size]);

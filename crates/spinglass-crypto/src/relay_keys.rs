@@ -78,20 +78,20 @@ mod tests {
     fn relay_keys_verify_group_macs_but_are_not_group_keys() {
         let group = GroupKeys::from_key([1; 32]);
         let (keys, others) = (group.relay_keys(), GroupKeys::from_key([2; 32]).relay_keys());
-        let mac = keys.mac(Epoch(0), b"message").expect("there is a key");
+        let mac = keys.mac(Epoch(0), b"message").expect("epoch 0 has a key");
         assert!(keys.proves(Epoch(0), b"message", &mac));
         assert!(!keys.proves(Epoch(0), b"messagf", &mac));
         assert!(!keys.proves(Epoch(1), b"message", &mac));
         assert!(!others.proves(Epoch(0), b"message", &mac));
         assert_ne!(blake3::keyed_hash(&[1; 32], b"message"), mac, "the group's own key");
         let path = std::env::temp_dir().join(format!("spinglass-relay-key-{}", std::process::id()));
-        keys.store(&path, true).expect("a file");
-        let loaded = RelayKeys::load(&path).expect("its own file");
+        keys.store(&path, true).expect("the file is writable");
+        let loaded = RelayKeys::load(&path).expect("the stored keys load");
         assert_eq!(loaded.mac(Epoch(0), b"message"), Some(mac));
         assert!(GroupKeys::load(&path).is_err(), "no group key");
-        group.store(&path, true).expect("a file");
+        group.store(&path, true).expect("the file is writable");
         let error = RelayKeys::load(&path).expect_err("a group key").to_string();
         assert!(error.contains("not a relay key"), "{error}");
-        std::fs::remove_file(&path).expect("it was there");
+        std::fs::remove_file(&path).expect("the key file exists");
     }
 }

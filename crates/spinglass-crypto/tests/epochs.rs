@@ -37,12 +37,12 @@ fn members_of_two_epochs_understand_each_other() {
         let (mut a, _, mut a_crypto) = member(1, ours);
         let (mut b, b_boot, mut b_crypto) = member(2, theirs);
         let said = (ZonePath::root(), None);
-        let address = "127.0.0.1:7710".parse().expect("an address");
+        let address = "127.0.0.1:7710".parse().expect("a valid address");
         let record = MemberRecord::sign(&b_boot, Incarnation(1), address, said, &mut b_crypto);
         let record = Arc::new(record);
         let mut open = |long| -> Opened {
             let mut datagram = sealed(&mut b, &mut b_crypto, long);
-            let opened = a.open(&mut datagram, |_| None, &mut a_crypto).expect("it opens");
+            let opened = a.open(&mut datagram, |_| None, &mut a_crypto).expect("a valid datagram");
             if let Sealer::Claimed(boot) = opened.sealer {
                 assert_eq!(boot, b_boot);
                 a.admit(&opened, &record, &mut a_crypto);

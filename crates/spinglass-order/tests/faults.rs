@@ -38,12 +38,12 @@ fn failures(seeds: Range<u64>) -> Vec<u64> {
         if let Err(cause) = catch_unwind(|| run(seed)) {
             let cause = cause.downcast_ref::<String>().map(String::as_str);
             eprintln!("seed {seed} fails: {}", cause.unwrap_or("see above"));
-            failed.lock().expect("no thread panics with it").push(seed);
+            failed.lock().expect("the lock is not poisoned").push(seed);
         }
     };
     let threads = available_parallelism().map_or(1, usize::from);
     scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
-    let mut failed = failed.into_inner().expect("no thread panics with it");
+    let mut failed = failed.into_inner().expect("the lock is not poisoned");
     failed.sort_unstable();
     failed
 }

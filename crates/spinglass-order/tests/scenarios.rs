@@ -25,8 +25,8 @@ fn group(nodes: usize, founders: u8) -> World {
 fn sequencer(world: &World) -> usize {
     let is_one = |node: &&crate::world::Node| node.is_up && node.member.protocol().is_sequencer();
     let epoch = |node: &&crate::world::Node| node.member.protocol().latest().opened.0;
-    let found = world.nodes.iter().filter(is_one).max_by_key(epoch).expect("a sequencer").life;
-    world.nodes.iter().position(|node| node.life == found).expect("found above")
+    let found = world.nodes.iter().filter(is_one).max_by_key(epoch).expect("a leader exists").life;
+    world.nodes.iter().position(|node| node.life == found).expect("the leader is a node")
 }
 
 fn settle(world: &mut World) {

@@ -18,7 +18,7 @@ impl World {
     pub fn settle(&mut self, functions: &[(&str, String)]) {
         let root = ZonePath::root();
         for (name, sql) in functions {
-            self.set_summary(0, &root, name, Some(sql)).expect("a scenario's functions are good");
+            self.set_summary(0, &root, name, Some(sql)).expect("the scenario's SQL is valid");
         }
         let first = self.node(0).expect("nobody has crashed").table();
         let functions: Vec<_> =

@@ -293,7 +293,7 @@ impl Swarm {
         let rating = rating.unwrap_or_default();
         if self.rng.chance_ppm(500_000) {
             let text = PATTERNS.get(self.rng.index(PATTERNS.len())).copied().unwrap_or("#");
-            let pattern = Pattern::new(text).expect("a pattern");
+            let pattern = Pattern::new(text).expect("a valid pattern");
             // These few patterns stay below the limit.
             let _ok = self.world.subscribe_pattern(agent, &pattern, Start::Live, rating);
             return;

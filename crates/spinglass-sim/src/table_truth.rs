@@ -90,7 +90,7 @@ impl Truth {
         let id = Name::new("id").expect("a legal name");
         let mut summary = BTreeMap::from([(id, Value::text(zone.last_name()))]);
         for sql in in_force.into_values() {
-            let function = Function::parse(sql).expect("only functions are taken in");
+            let function = Function::parse(sql).expect("installed functions parse");
             for (name, value) in function.evaluate(&rows, BUDGET).row.iter() {
                 summary.entry(name.clone()).or_insert_with(|| value.clone());
             }
@@ -200,7 +200,7 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
             *least = passed_over.min(*least);
         }
     }
-    let mut bytes = vec![b'L', ceiling, u8::try_from(patterns.len()).expect("they are few")];
+    let mut bytes = vec![b'L', ceiling, u8::try_from(patterns.len()).expect("under 256 patterns")];
     for (tag, passed_over) in patterns.into_iter().chain(topics) {
         bytes.put(&tag);
         bytes.put_varint(passed_over);

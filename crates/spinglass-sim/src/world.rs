@@ -180,7 +180,7 @@ impl World {
     /// If the settings are invalid, which is a bug of the scenario.
     #[must_use]
     pub fn new(setup: Setup, network: Network) -> Self {
-        let config = setup.config.clone().check().expect("a scenario's settings are good");
+        let config = setup.config.clone().check().expect("the settings are valid");
         let rng = Prng::new(setup.seed);
         let oracle = Oracle::new(mix(setup.seed, b"oracle"));
         let member = || Member {
@@ -268,7 +268,7 @@ impl World {
         let seed = mix(self.setup.seed, &(index as u64 ^ member.life << 32).to_le_bytes());
         let seeds = self.setup.seed_of(index).map(address).into_iter().collect();
         let node = Node::new(config, identity, crypto, seed, seeds, now);
-        let mut node = node.expect("a scenario's settings are good");
+        let mut node = node.expect("the settings are valid");
         node.share_rows(Box::new(self.rows.clone()));
         node.share_records(Box::new(self.records.clone()));
         node.follow_messages(self.setup.followed_one_in);

@@ -28,7 +28,7 @@ fn heard(swarm: &Swarm) -> Vec<String> {
         Event::Message(it) => String::from_utf8_lossy(&it.payload).into(),
         Event::Gap(it) => format!("{:?}", it.packets),
     };
-    swarm.stations.last().expect("a node").events.iter().map(text).collect()
+    swarm.stations.last().expect("the swarm has nodes").events.iter().map(text).collect()
 }
 
 #[test]

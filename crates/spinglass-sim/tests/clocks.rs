@@ -29,7 +29,7 @@ fn run(world: &mut World, seconds: u64) {
 
 /// How far an agent's corrected time is ahead of the true time, in milliseconds.
 fn error_ms(world: &World, agent: usize) -> i64 {
-    let node = world.node(agent).expect("it lives");
+    let node = world.node(agent).expect("the node is up");
     let dated = node.date(world.local_now(agent)).wall_ms;
     dated as i64 - world.now().wall_ms as i64 - 1_800_000_000_000
 }

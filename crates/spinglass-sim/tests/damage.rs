@@ -51,11 +51,11 @@ fn run(seed: u64, broken: &[(usize, Way)]) -> Run {
     };
     let (before, mut heard) = (sent(&world), Heard::default());
     for index in 0..MESSAGES {
-        let turn = usize::try_from(index).expect("a small number");
+        let turn = usize::try_from(index).expect("the index fits a usize");
         let (sender, nth) = (turn % 4, index / 4);
         world.publish(sender, topic, payload(sender, 1, nth, 700), &mut heard).expect("it fits");
-        let load = Value::Int(i64::try_from(index).expect("a small number"));
-        world.set_attribute(turn * 7 % MEMBERS, "load", load).expect("it fits");
+        let load = Value::Int(i64::try_from(index).expect("the index fits an i64"));
+        world.set_attribute(turn * 7 % MEMBERS, "load", load).expect("the attribute fits");
         world.run(Duration::from_millis(200), &mut heard);
     }
     world.run(Duration::from_secs(20), &mut heard);

@@ -22,7 +22,7 @@ fn run(world: &mut World, seconds: u64) {
 
 /// Whether `agent` holds a row of `other`.
 fn holds(world: &World, agent: usize, other: usize) -> bool {
-    let table = world.node(agent).expect("it lives").table();
+    let table = world.node(agent).expect("the node is up").table();
     table.row(table.region(), &format!("n{other:07}")).is_some()
 }
 

@@ -45,9 +45,9 @@ fn now(ms: u64) -> Now {
 }
 
 fn authority(seed: u8) -> Authority {
-    let domain = TrustDomain::parse("example.org").expect("a domain");
+    let domain = TrustDomain::parse("example.org").expect("a valid domain");
     let lifetime = Lifetime { now: WALL_S, seconds: 3600 };
-    Authority::root(&domain, SigningKey::from_seed([seed; 32]), lifetime).expect("a root")
+    Authority::root(&domain, SigningKey::from_seed([seed; 32]), lifetime).expect("a valid root")
 }
 
 /// A member certified by `issuer` that trusts `trusted` and starts with this key.
@@ -55,11 +55,11 @@ fn member(index: u8, issuer: &Authority, trusted: &Authority, key: [u8; 32]) -> 
     let own = SigningKey::from_seed([index; 32]);
     let name = SpiffeId::parse(&format!("spiffe://example.org/n{index}")).expect("a name");
     let lifetime = Lifetime { now: WALL_S, seconds: 3600 };
-    let issued = issuer.issue(&name, &own.public_key(), lifetime).expect("within");
-    let security = Security { chain: chain_of(&[issued]).expect("a chain"), policy: None };
+    let issued = issuer.issue(&name, &own.public_key(), lifetime).expect("name in scope");
+    let security = Security { chain: chain_of(&[issued]).expect("a valid chain"), policy: None };
     let verifier = Verifier::new(name.domain().clone(), vec![trusted.certificate().clone()]);
     let crypto = RealCrypto::new(own, GroupKeys::from_key(key));
-    let crypto = crypto.trusting(verifier.expect("a root"));
+    let crypto = crypto.trusting(verifier.expect("a valid root"));
     let identity = Identity {
         incarnation: Incarnation(7),
         salt: Salt([index; 16]),
@@ -69,10 +69,10 @@ fn member(index: u8, issuer: &Authority, trusted: &Authority, key: [u8; 32]) -> 
     };
     let mut config = Config { security: Some(Box::new(security)), ..Config::lan() };
     config.link.keyless = index > 1;
-    let config = config.check().expect("the defaults are good");
+    let config = config.check().expect("the defaults are valid");
     let seeds = if index > 1 { vec![address(1)] } else { Vec::new() };
     let node = Node::new(config, identity, Box::new(crypto), index.into(), seeds, now(0));
-    Driver::new(node.expect("it is certified"))
+    Driver::new(node.expect("the certificate is accepted"))
 }
 
 /// Gives a member a datagram; returns its answers to strangers.
@@ -113,7 +113,7 @@ fn petition(issuer: &Authority, trusted: &Authority) -> (Driver, Driver, Vec<u8>
     first.handle_timeout(now(1000));
     // An untrusted stranger chooses itself which authority it trusts.
     let mut stranger = member(2, issuer, issuer, low);
-    let knock = says(&mut stranger, 0).pop().expect("it has no key, so it knocks");
+    let knock = says(&mut stranger, 0).pop().expect("a keyless node starts a handshake");
     let [cookie] = &give(&mut first, address(2), &knock, 1000)[..] else { panic!("one cookie") };
     assert!(cookie.len() < knock.len());
     let [petition] = &give(&mut stranger, address(1), cookie, 1000)[..] else { panic!("one") };

@@ -29,7 +29,7 @@ fn run(world: &mut World, seconds: u64, observer: &mut impl Observer) {
 }
 
 fn lives(world: &World) -> u64 {
-    world.node(BACK).expect("it lives").incarnation().0
+    world.node(BACK).expect("the node is up").incarnation().0
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn tree(levels: u32, rounds: u32) -> (World, usize) {
         let world = made.insert(fabric(&parameters));
         world.run(Duration::from_secs(rounds.into()), &mut Blind);
     });
-    let world = made.expect("it was made just now");
+    let world = made.expect("the world was built");
     let bytes = usize::try_from(taken.bytes_current).expect("a world takes memory");
     let agents = world.len();
     (world, bytes / agents)

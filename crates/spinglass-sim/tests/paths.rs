@@ -27,7 +27,7 @@ fn world(seed: u64, lets_in: LetsIn) -> World {
 }
 
 fn at(world: &World, member: usize, port: u16) -> SocketAddr {
-    let mut address = world.node(member).expect("it lives").address();
+    let mut address = world.node(member).expect("the node is up").address();
     address.set_port(port);
     address
 }
@@ -36,10 +36,10 @@ fn at(world: &World, member: usize, port: u16) -> SocketAddr {
 fn ask(world: &mut World, task: Task) -> Option<SocketAddr> {
     for number in 0..20 {
         let whom = [0, 1, 2][number as usize % 3];
-        let whom = world.node(whom).expect("it lives").address();
+        let whom = world.node(whom).expect("the node is up").address();
         world.ask_path(INSIDE, whom, PathQuestion { number, task });
         world.run(Duration::from_millis(200), &mut Blind);
-        let answer = world.node(INSIDE).expect("it lives").path_answer();
+        let answer = world.node(INSIDE).expect("the node is up").path_answer();
         if let Some(answer) = answer {
             assert_eq!((answer.number, answer.is_try), (number, task == Task::Try));
             return Some(answer.address);
@@ -136,7 +136,7 @@ fn a_change_of_address_costs_nobody_a_message() {
             // The member that moves is the sender in every other seed.
             let sender = if seed % 2 == 0 { INSIDE } else { 0 };
             let payload = Bytes::copy_from_slice(&number.to_le_bytes());
-            world.publish(sender, topic, payload, &mut heard).expect("there is room");
+            world.publish(sender, topic, payload, &mut heard).expect("the message fits");
             heard.next[sender] += 1;
             if number % 50 == 25 {
                 let port = if number % 100 == 25 { SEEN } else { RELAY };
@@ -148,7 +148,7 @@ fn a_change_of_address_costs_nobody_a_message() {
         assert_eq!(heard.next, [200; 8], "seed {seed}");
         let address = at(&world, INSIDE, RELAY);
         for member in 0..8 {
-            let members = world.node(member).expect("it lives").members();
+            let members = world.node(member).expect("the node is up").members();
             let inside = members.into_iter().filter(|member| member.address == address);
             assert_eq!(inside.count(), 1, "member {member} of seed {seed} knows where it is");
         }

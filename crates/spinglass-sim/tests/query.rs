@@ -31,9 +31,9 @@ fn fabric_of(seed: u64, network: Network, tamper_ppm: u32) -> World {
     setup.tamper_ppm = tamper_ppm;
     let mut world = World::new(setup, network);
     for agent in 0..AGENTS {
-        world.set_attribute(agent, "load", Value::Int(agent as i64)).expect("it can be set");
+        world.set_attribute(agent, "load", Value::Int(agent as i64)).expect("the attribute fits");
         let licence = if agent % 14 == 3 { Value::text("x") } else { Value::Null };
-        world.set_attribute(agent, "licence", licence).expect("it can be set");
+        world.set_attribute(agent, "licence", licence).expect("the attribute fits");
     }
     world.settle(&[("proofs", PROOFS.into())]);
     world
@@ -45,7 +45,7 @@ fn root() -> ZonePath {
 
 fn ask(world: &mut World, agent: usize, zone: &ZonePath, sql: Option<&str>) -> QuestionId {
     let question = Question { zone: zone.clone(), sql: sql.map(Into::into), within: WITHIN };
-    world.ask(agent, &question).expect("it can be asked")
+    world.ask(agent, &question).expect("the query is accepted")
 }
 
 fn answer(world: &mut World, agent: usize, zone: &ZonePath, sql: Option<&str>) -> Answer {
@@ -62,7 +62,7 @@ fn hosts(answer: &Answer) -> &[Row] {
 }
 
 fn loads(answer: &Answer) -> Vec<i64> {
-    let load = |row: &Row| row.get("load").and_then(Value::as_int).expect("all have one");
+    let load = |row: &Row| row.get("load").and_then(Value::as_int).expect("each row has a load");
     hosts(answer).iter().map(load).collect()
 }
 
@@ -100,7 +100,7 @@ fn query_answers_are_complete_when_all_agents_are_reachable() {
         let answer = answer(&mut world, agent, &root(), Some(&sql));
         assert_eq!(loads(&answer), want, "seed {seed}: {sql}: {:?}", answer.reach);
         assert!(answer.reach.is_whole(), "seed {seed}: {sql}: {:?}", answer.reach);
-        world.node(agent).expect("it lives").check_invariants();
+        world.node(agent).expect("the node is up").check_invariants();
     }
 }
 

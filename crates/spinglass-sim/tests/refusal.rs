@@ -55,9 +55,9 @@ fn member(index: u8, seeds: Vec<SocketAddr>) -> Driver {
         region: ZonePath::root(),
         name: String::new(),
     };
-    let config = Config::lan().check().expect("the defaults are good");
+    let config = Config::lan().check().expect("the defaults are valid");
     let node = Node::new(config, identity, Box::new(crypto), index.into(), seeds, now(0));
-    Driver::new(node.expect("the defaults are good"))
+    Driver::new(node.expect("the defaults are valid"))
 }
 
 /// A member that knows another one, and a datagram from that one that it has not received.

@@ -132,7 +132,7 @@ fn is_repeated_if_another_version_made_it(recording: &[u8]) {
         rest = after;
     }
     for (recording, version) in [(released, None), (later, Some("99.0.0"))] {
-        let report = replay(&recording).expect("its entries are whole");
+        let report = replay(&recording).expect("the recording replays");
         assert_eq!((report.recorded_by.as_deref(), report.is_compared), (version, false));
         assert!(report.messages >= 300 && report.datagrams > 0, "{report:?}");
     }

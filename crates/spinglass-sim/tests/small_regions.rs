@@ -31,7 +31,7 @@ fn run(world: &mut World, seconds: u64) {
 fn counted(world: &World) -> (usize, usize) {
     let living = (0..world.len()).filter_map(|agent| world.node(agent));
     let counts: Vec<_> = living.map(|node| node.member_count()).collect();
-    (*counts.iter().min().expect("some"), *counts.iter().max().expect("some"))
+    (*counts.iter().min().expect("an agent is up"), *counts.iter().max().expect("an agent is up"))
 }
 
 /// Seconds until all living agents agree on this count, or `u64::MAX` after two minutes.
@@ -59,7 +59,7 @@ fn longest(of: usize, count: usize, loss_ppm: u32, dead: &[usize]) -> u64 {
         let left = world.len() - dead.len();
         seconds_until(&mut world, left)
     });
-    let longest = seconds.max().expect("seeds");
+    let longest = seconds.max().expect("at least one seed ran");
     println!("{count} regions of {of}, {dead:?} dead, loss {loss_ppm}: {longest} s");
     longest
 }

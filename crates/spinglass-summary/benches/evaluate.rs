@@ -33,8 +33,8 @@ const FUNCTIONS: [(&str, &str); 3] = [
 
 #[divan::bench(args = FUNCTIONS.map(|(name, _)| name))]
 fn evaluate(bencher: Bencher<'_, '_>, name: &str) {
-    let (_, sql) = FUNCTIONS.iter().find(|(own, _)| *own == name).expect("its name is from there");
-    let function = Function::parse(sql).expect("a function");
+    let (_, sql) = FUNCTIONS.iter().find(|(own, _)| *own == name).expect("a known function");
+    let function = Function::parse(sql).expect("valid SQL");
     let zone = zone();
     let rows = keyed(&zone);
     assert!(function.evaluate(&rows, Budget::default()).errors.is_empty());
@@ -44,7 +44,7 @@ fn evaluate(bencher: Bencher<'_, '_>, name: &str) {
 /// Unsorted rows, as a program might read them from a file.
 #[divan::bench]
 fn evaluate_unsorted(bencher: Bencher<'_, '_>) {
-    let function = Function::parse(CORE).expect("a function");
+    let function = Function::parse(CORE).expect("valid SQL");
     let zone = zone();
     let mut rows = keyed(&zone);
     rows.rotate_left(ROW_COUNT / 2);
@@ -54,21 +54,21 @@ fn evaluate_unsorted(bencher: Bencher<'_, '_>) {
 #[divan::bench]
 fn match_one_row(bencher: Bencher<'_, '_>) {
     let sql = "SELECT load FROM hosts WHERE load < 0.5 AND nmembers >= 3";
-    let query = Query::parse(sql).expect("a query");
+    let query = Query::parse(sql).expect("valid SQL");
     let zone = zone();
-    let (_, row) = zone.last().expect("a row");
+    let (_, row) = zone.last().expect("the zone has rows");
     bencher.bench(|| query.matches(divan::black_box(row)));
 }
 
 #[divan::bench]
 fn parse() -> Function {
-    Function::parse(divan::black_box(CORE)).expect("a function")
+    Function::parse(divan::black_box(CORE)).expect("valid SQL")
 }
 
 #[divan::bench]
 fn encode_row(bencher: Bencher<'_, '_>) {
     let zone = zone();
-    let (_, row) = zone.last().expect("a row");
+    let (_, row) = zone.last().expect("the zone has rows");
     let mut bytes = Vec::new();
     bencher.bench_local(|| {
         bytes.clear();
@@ -79,8 +79,8 @@ fn encode_row(bencher: Bencher<'_, '_>) {
 #[divan::bench]
 fn decode_row(bencher: Bencher<'_, '_>) {
     let zone = zone();
-    let (_, row) = zone.last().expect("a row");
+    let (_, row) = zone.last().expect("the zone has rows");
     let mut bytes = Vec::new();
     row.encode(&mut bytes);
-    bencher.bench(|| Row::decode(&mut divan::black_box(&bytes[..])).expect("a row"));
+    bencher.bench(|| Row::decode(&mut divan::black_box(&bytes[..])).expect("the row decodes"));
 }

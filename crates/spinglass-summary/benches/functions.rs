@@ -45,9 +45,9 @@ fn main() {
 fn evaluations(samples: usize) -> Json {
     let rows = zone::zone();
     let keyed = zone::keyed(&rows);
-    let function = Function::parse(OURS).expect("a function");
+    let function = Function::parse(OURS).expect("valid SQL");
     let connection = filled(&rows);
-    let mut statement = connection.prepare(THEIRS).expect("a statement");
+    let mut statement = connection.prepare(THEIRS).expect("valid SQL");
     check_same(&function.evaluate(&keyed, Budget::default()).row, &ask(&mut statement));
 
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
@@ -73,13 +73,13 @@ fn evaluations(samples: usize) -> Json {
 /// The zone in SQLite, with lists as texts, and with rows in the order of their keys.
 fn filled(rows: &[(String, Row)]) -> Connection {
     let connection = Connection::open_in_memory().expect("a database in memory");
-    let (_, first) = rows.first().expect("a row");
+    let (_, first) = rows.first().expect("the zone has rows");
     let names: Vec<&str> = first.iter().map(|(name, _)| name.as_str()).collect();
     let create =
         format!("CREATE TABLE zone (key TEXT PRIMARY KEY, {}) WITHOUT ROWID", names.join(", "));
-    connection.execute(&create, []).expect("a table");
+    connection.execute(&create, []).expect("the table is created");
     let insert = format!("INSERT INTO zone VALUES (?{})", ", ?".repeat(names.len()));
-    let mut insert = connection.prepare(&insert).expect("a statement");
+    let mut insert = connection.prepare(&insert).expect("valid SQL");
     for (key, row) in rows {
         let cells = row.iter().map(|(_, value)| match value {
             Value::Bool(truth) => Theirs::Integer(i64::from(*truth)),
@@ -88,7 +88,7 @@ fn filled(rows: &[(String, Row)]) -> Connection {
             other => Theirs::Text(other.to_string()),
         });
         let cells = [Theirs::Text(key.clone())].into_iter().chain(cells);
-        insert.execute(rusqlite::params_from_iter(cells)).expect("a row");
+        insert.execute(rusqlite::params_from_iter(cells)).expect("the row is inserted");
     }
     drop(insert);
     connection
@@ -96,7 +96,7 @@ fn filled(rows: &[(String, Row)]) -> Connection {
 
 fn ask(statement: &mut Statement<'_>) -> (f64, i64, String) {
     let told = statement.query_row([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)));
-    told.expect("one row")
+    told.expect("the query returns a row")
 }
 
 /// Checks that both give the same result: otherwise their times can't be compared.

@@ -30,16 +30,16 @@ fn cells(line: &str) -> Option<Vec<&str>> {
 /// The hosts of each zone.
 fn zones() -> BTreeMap<String, Vec<Row>> {
     let mut lines = TEXT.lines().skip_while(|line| !line.starts_with("| zone |"));
-    let names = cells(lines.next().expect("the table of hosts")).expect("its names");
+    let names = cells(lines.next().expect("the table of hosts")).expect("a header row");
     let mut zones: BTreeMap<String, Vec<Row>> = BTreeMap::new();
     for line in lines.skip(1).take_while(|line| !line.is_empty()) {
-        let values = cells(line).expect("a host");
+        let values = cells(line).expect("a valid table row");
         let mut host = RowBuilder::default().with(name("nmembers"), Value::Int(1));
         for (column, value) in names.iter().zip(&values).skip(1) {
             let value = match *column {
-                "load" => Value::float(value.parse().expect("a load")),
+                "load" => Value::float(value.parse().expect("a numeric load")),
                 "up" => Value::Bool(*value == "true"),
-                "users" => Value::Int(value.parse().expect("a number")),
+                "users" => Value::Int(value.parse().expect("an integer user count")),
                 _ => Value::text(value),
             };
             host.set(name(column), value);
@@ -54,7 +54,7 @@ fn summarised(function: &Function, zone: &str, rows: &[Row]) -> Row {
     let keys: Vec<String> = (0..rows.len()).map(|index| format!("{index:03}")).collect();
     let keyed: Vec<(&str, &Row)> = keys.iter().map(String::as_str).zip(rows).collect();
     let mut made = RowBuilder::default().with(name("id"), Value::text(zone));
-    for function in [&Function::parse(CORE).expect("a function"), function] {
+    for function in [&Function::parse(CORE).expect("valid SQL"), function] {
         let evaluation = function.evaluate(&keyed, Budget::default());
         assert_eq!(evaluation.errors, [], "{}", function.sql());
         evaluation.row.iter().for_each(|(name, value)| made.set(name.clone(), value.clone()));
@@ -132,7 +132,7 @@ fn check_query(sql: &str, zones: &BTreeMap<String, Vec<Row>>) {
 
 /// The code in the first cells of a section's table.
 fn forms(section: &str) -> Vec<&'static str> {
-    let (_, rest) = TEXT.split_once(section).expect("the section");
+    let (_, rest) = TEXT.split_once(section).expect("the page has the section");
     let lines = rest.lines().take_while(|line| !line.starts_with("## "));
     let first = lines
         .filter(|line| line.starts_with("| `"))

@@ -47,7 +47,7 @@ fn a_failing_output_does_not_affect_other_outputs() {
     let sql = "SELECT MAX(REPLACE(long, 'a', 'aaaaaaaaaaaaaaaa')) AS memory, \
                SUM(CASE WHEN long LIKE '%a%a%a%a%b' THEN 1 END) AS steps, \
                MAX(long) AS output, COUNT(*) AS n FROM zone";
-    let function = Function::parse(sql).expect("a function");
+    let function = Function::parse(sql).expect("valid SQL");
     let evaluation = function.evaluate(&keyed(&keys, &rows), Budget::default());
     assert_eq!(evaluation.errors.len(), 3, "{:?}", evaluation.errors);
     assert_eq!(evaluation.row.get("n"), Some(&Value::Int(rows.len() as i64)));
@@ -57,7 +57,7 @@ fn a_failing_output_does_not_affect_other_outputs() {
 /// doubled the work at each level; the second matches long patterns with long texts.
 #[test]
 fn the_work_of_pruning_a_zone_is_bounded() {
-    let function = Function::parse("SELECT UNION(os) AS os FROM zone").expect("a function");
+    let function = Function::parse("SELECT UNION(os) AS os FROM zone").expect("valid SQL");
     let nested = (0..26).fold("os = 'x'".to_owned(), |inner, _| format!("({inner} OR os = 'y')"));
     let pattern = format!("os LIKE '{}b'", "%a".repeat(15));
     let patterns = vec![pattern; 80].join(" OR ");
@@ -66,6 +66,6 @@ fn the_work_of_pruning_a_zone_is_bounded() {
     let zone: Row = [(os, Value::list(long))].into_iter().collect();
     for (condition, may_match) in [(nested, false), (patterns, true)] {
         let query = Query::parse(&format!("SELECT * FROM hosts WHERE {condition}"));
-        assert_eq!(query.expect("a query").may_match(&zone, &[&function], &[]), may_match);
+        assert_eq!(query.expect("valid SQL").may_match(&zone, &[&function], &[]), may_match);
     }
 }

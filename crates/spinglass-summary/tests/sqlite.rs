@@ -171,9 +171,9 @@ impl Generator {
 const COLUMNS: [&str; 5] = ["i", "f", "n", "t", "g"];
 
 fn fill(connection: &Connection, rows: &[Row]) {
-    connection.execute("DELETE FROM zone", []).expect("an empty table");
+    connection.execute("DELETE FROM zone", []).expect("the table is cleared");
     let sql = "INSERT INTO zone (i, f, n, t, g) VALUES (?, ?, ?, ?, ?)";
-    let mut insert = connection.prepare(sql).expect("a statement");
+    let mut insert = connection.prepare(sql).expect("valid SQL");
     for row in rows {
         let cells = COLUMNS.map(|column| match row.get(column) {
             None | Some(Value::Null) => Theirs::Null,
@@ -182,7 +182,7 @@ fn fill(connection: &Connection, rows: &[Row]) {
             Some(Value::Text(text)) => Theirs::Text(text.to_string()),
             other => panic!("{other:?}"),
         });
-        insert.execute(rusqlite::params_from_iter(cells)).expect("a row");
+        insert.execute(rusqlite::params_from_iter(cells)).expect("the row is inserted");
     }
 }
 

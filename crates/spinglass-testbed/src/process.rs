@@ -45,7 +45,7 @@ impl Process {
 
     /// Whether the process has not ended yet.
     pub fn is_running(&mut self) -> bool {
-        self.child.try_wait().expect("it is a child of this process").is_none()
+        self.child.try_wait().expect("the child can be waited for").is_none()
     }
 
     /// Waits for the exit. Returns `None` if the process still runs after `limit`.
@@ -63,7 +63,7 @@ impl Process {
     /// Waits for the exit, for at most a minute.
     #[track_caller]
     pub fn finish(&mut self) -> ExitStatus {
-        let status = self.wait_within(PATIENCE).expect("it is a child of this process");
+        let status = self.wait_within(PATIENCE).expect("the child can be waited for");
         status.expect("the process ends within a minute")
     }
 
@@ -88,16 +88,19 @@ impl Process {
     /// # Errors
     /// `TimedOut` after `limit`, and `UnexpectedEof` at the end of the output.
     pub fn line_within(&mut self, limit: Duration) -> io::Result<String> {
-        let lines = self.lines.get_mut().expect("it is never locked").get_or_insert_with(|| {
-            let output = BufReader::new(self.child.stdout.take().expect("the output is piped"));
-            let (sender, lines) = channel();
-            // This thread ends with the process.
-            thread::spawn(move || {
-                let mut lines = output.split(b'\n').map_while(Result::ok);
-                lines.try_for_each(|line| sender.send(String::from_utf8_lossy(&line).into_owned()))
+        let lines =
+            self.lines.get_mut().expect("the lock is not poisoned").get_or_insert_with(|| {
+                let output = BufReader::new(self.child.stdout.take().expect("the output is piped"));
+                let (sender, lines) = channel();
+                // This thread ends with the process.
+                thread::spawn(move || {
+                    let mut lines = output.split(b'\n').map_while(Result::ok);
+                    lines.try_for_each(|line| {
+                        sender.send(String::from_utf8_lossy(&line).into_owned())
+                    })
+                });
+                lines
             });
-            lines
-        });
         lines.recv_timeout(limit).map_err(|error| match error {
             RecvTimeoutError::Timeout => ErrorKind::TimedOut.into(),
             RecvTimeoutError::Disconnected => ErrorKind::UnexpectedEof.into(),

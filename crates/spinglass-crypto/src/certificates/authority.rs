@@ -361,5 +361,5 @@ fn sign(
         extensions: extensions(subject, issuer)?,
     };
     let der = signed(&content.to_der()?, key)?;
-    Ok(Certificate::parse(der).expect("what was written a moment ago can be read"))
+    Ok(Certificate::parse(der).expect("a newly issued certificate parses"))
 }

@@ -40,7 +40,7 @@ pub fn adhoc(bytes: &[u8]) {
     assert!(bytes.starts_with(&again));
     let mut node = node([Spread::Relays, Spread::Tree][bytes.len() % 2]);
     let (mut now, mut reader) =
-        (Instant::START, node.subscribe(Pattern::new("#").expect("a pattern"), false));
+        (Instant::START, node.subscribe(Pattern::new("#").expect("a valid pattern"), false));
     assert!(node.handle_datagram(now, &mut bytes.to_vec()).is_err());
     for counter in 0..3 {
         let _ = node.handle_datagram(now, &mut sealed(counter, bytes));

@@ -13,9 +13,9 @@ pub const NOW: u64 = 1_800_000_000;
 /// Trusts the root of the corpus.
 static VERIFIER: LazyLock<Verifier> = LazyLock::new(|| {
     let root = include_bytes!("../../../../fuzz/corpus/certificates/seed-root.der").to_vec();
-    let root = Certificate::parse(root).expect("a root");
-    let domain = TrustDomain::parse("example.org").expect("a name");
-    Verifier::new(domain, vec![root]).expect("one root")
+    let root = Certificate::parse(root).expect("a valid root");
+    let domain = TrustDomain::parse("example.org").expect("a valid domain");
+    Verifier::new(domain, vec![root]).expect("the root is accepted")
 });
 
 /// Reads bytes as a certificate, as a list, and as a file of certificates.
@@ -31,7 +31,7 @@ pub fn certificates(bytes: &[u8]) {
     if let Ok(list) = Revocations::parse(bytes.to_vec()) {
         assert_eq!(list.der(), bytes);
         let again = Revocations::parse_pem(list.pem().as_bytes(), Path::new("again"));
-        assert_eq!(again.expect("written just now").der(), bytes);
+        assert_eq!(again.expect("the encoded PEM parses").der(), bytes);
         assert!(list.revoked().all(|(serial, _)| serial.len() <= 21));
     }
     if let Ok(chain) = parse_chain(bytes, Path::new("a chain")) {

@@ -27,22 +27,22 @@ fn the_certificate_fuzz_corpus_exists_or_is_regenerated() {
     }
     let key = |seed| SigningKey::from_seed([seed; 32]);
     let lifetime = Lifetime { now: body::NOW, seconds: 86_400 };
-    let domain = TrustDomain::parse("example.org").expect("a name");
-    let root = Authority::root(&domain, key(1), lifetime).expect("a root");
-    let scope = Scope::parse("spiffe://example.org/usa").expect("a zone");
-    let usa = root.certify_zone(&scope, &key(2).public_key(), lifetime).expect("in its scope");
-    let usa = parse_chain(root.chain_pem(&usa).as_bytes(), Path::new("usa")).expect("as written");
-    let usa = Authority::new(usa, key(2)).expect("its own key");
-    let name = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").expect("a name");
-    let member = usa.issue(&name, &key(3).public_key(), lifetime).expect("in its scope");
-    let list = usa.revoke(None, &[member.serial()], body::NOW).expect("room");
+    let domain = TrustDomain::parse("example.org").expect("a valid domain");
+    let root = Authority::root(&domain, key(1), lifetime).expect("a valid root");
+    let scope = Scope::parse("spiffe://example.org/usa").expect("a valid scope");
+    let usa = root.certify_zone(&scope, &key(2).public_key(), lifetime).expect("zone in scope");
+    let usa = parse_chain(root.chain_pem(&usa).as_bytes(), Path::new("usa")).expect("valid PEM");
+    let usa = Authority::new(usa, key(2)).expect("the key matches the certificate");
+    let name = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").expect("a valid SPIFFE ID");
+    let member = usa.issue(&name, &key(3).public_key(), lifetime).expect("name in scope");
+    let list = usa.revoke(None, &[member.serial()], body::NOW).expect("the list has capacity");
     for (file, bytes) in [
         ("seed-root.der", root.certificate().der()),
         ("seed-member.der", member.der()),
         ("seed-chain.pem", usa.chain_pem(&member).as_bytes()),
         ("seed-list.der", list.der()),
     ] {
-        fs::write(corpus().join(file), bytes).expect("a file");
+        fs::write(corpus().join(file), bytes).expect("the file is writable");
     }
 }
 
@@ -51,12 +51,12 @@ fn malformed_certificates_cause_no_panic() {
     let mut rng = Prng::new(2026);
     let mut files: Vec<PathBuf> = fs::read_dir(corpus())
         .expect("the target has a corpus")
-        .map(|entry| entry.expect("an entry").path())
+        .map(|entry| entry.expect("a readable entry").path())
         .collect();
     files.sort();
     assert!(files.len() >= 4, "one seed of each kind");
     for file in files {
-        let file = fs::read(file).expect("a file");
+        let file = fs::read(file).expect("a readable file");
         body::certificates(&file);
         for _ in 0..MUTATIONS {
             let mut bytes = file.clone();

@@ -18,7 +18,7 @@ fn malformed_key_files_cause_no_panic() {
     let mut rng = Prng::new(2026);
     let mut files = 0;
     for entry in fs::read_dir(corpus).expect("the target has a corpus") {
-        let file = fs::read(entry.expect("an entry").path()).expect("a file");
+        let file = fs::read(entry.expect("a readable entry").path()).expect("a readable file");
         body::key_files(&file);
         files += 1;
         for _ in 0..MUTATIONS {

@@ -184,7 +184,7 @@ fn sign(life: Life, text: &[u8]) -> Signature {
 pub(crate) fn carry(from: Life, message: &Message) -> Input {
     let signature = sign(from, &codec::signed_text(TOPIC, from, message));
     let bytes = codec::encode(from, message);
-    let (sender, read) = codec::parse(from.member, &bytes).expect("others can read it");
+    let (sender, read) = codec::parse(from.member, &bytes).expect("sent messages parse");
     assert_eq!((sender, &read), (from, message), "a message changes on its way");
     for grant in codec::votes(TOPIC, message) {
         assert_eq!(sign(grant.by, &grant.text), grant.signature, "a grant is not signed");

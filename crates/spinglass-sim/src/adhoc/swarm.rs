@@ -152,7 +152,7 @@ impl Swarm {
     pub fn subscribe(&mut self, at: usize, pattern: &str) {
         let station = &mut self.stations[at];
         station.reader =
-            Some(station.node.subscribe(Pattern::new(pattern).expect("a pattern"), false));
+            Some(station.node.subscribe(Pattern::new(pattern).expect("a valid pattern"), false));
     }
 
     /// Publishes a message.

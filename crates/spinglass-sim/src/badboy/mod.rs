@@ -124,7 +124,7 @@ impl Badboy {
         let own = crypto.public_key();
         let sender = MemberId::from_hash(crypto.hash(Domain::Member, &own.0));
         let boot = Boot { sender, salt, generation: 0 };
-        let key = crypto.link_key(Epoch(0), &sender, &salt, 0).expect("there is a key");
+        let key = crypto.link_key(Epoch(0), &sender, &salt, 0).expect("epoch 0 has a key");
         let mut rng = Prng::new(seed).fork("badboy");
         let next_attack = rng.below(ROUND_NANOS);
         Self {

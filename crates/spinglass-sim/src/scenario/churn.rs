@@ -151,7 +151,7 @@ impl Run {
 
     fn replace(&mut self) {
         let Some((new, old)) = self.replacements.pop() else { return };
-        self.running.agents.remove(&self.world.node(old).expect("it has not been replaced").id());
+        self.running.agents.remove(&self.world.node(old).expect("the agent is running").id());
         if self.rng.index(2) == 0 {
             self.world.leave(old, &mut self.running);
         }

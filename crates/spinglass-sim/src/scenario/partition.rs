@@ -216,7 +216,7 @@ impl Run {
         self.pass(JOIN_SECONDS);
         let (name, sql) = REMOVED;
         let installed = self.world.set_summary(0, &ZonePath::root(), name, Some(sql));
-        installed.expect("it is a function, and there is room");
+        installed.expect("the summary function is accepted");
         self.change_all();
         self.pass(WARM_UP_SECONDS);
         let own = self.world.node(self.knobs.gone).and_then(|node| node.table().own_row());
@@ -232,7 +232,7 @@ impl Run {
     fn change_all(&mut self) {
         for agent in 0..self.world.len() {
             let value = Value::Int(agent as i64);
-            self.world.set_attribute(agent, "load", value).expect("it runs, and there is room");
+            self.world.set_attribute(agent, "load", value).expect("the attribute fits");
         }
     }
 
@@ -245,7 +245,7 @@ impl Run {
             if second == self.knobs.removed_at {
                 let removed =
                     self.world.set_summary(self.knobs.remover, &ZonePath::root(), REMOVED.0, None);
-                removed.expect("it was there from the start");
+                removed.expect("the summary function is installed");
             }
             if second == self.knobs.installed_at {
                 let (name, sql) = INSTALLED;
@@ -254,7 +254,7 @@ impl Run {
                 let zone = region.ancestor(region.depth() - above);
                 let installed =
                     self.world.set_summary(self.knobs.installer, &zone, name, Some(sql));
-                installed.expect("it is a function, and there is room");
+                installed.expect("the summary function is accepted");
             }
             if second.is_multiple_of(CHANGE_SECONDS) {
                 self.change();
@@ -284,7 +284,7 @@ impl Run {
             let here: Vec<usize> = (0..self.world.len()).filter(is_here).collect();
             let Some(agent) = here.get(self.rng.index(here.len())) else { continue };
             let value = Value::Int(self.rng.below(1000) as i64);
-            self.world.set_attribute(*agent, "load", value).expect("it runs, and there is room");
+            self.world.set_attribute(*agent, "load", value).expect("the attribute fits");
         }
     }
 

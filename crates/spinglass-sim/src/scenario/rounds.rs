@@ -226,7 +226,7 @@ struct Wave {
 }
 
 fn spread(world: &mut World, source: usize, news: i64) -> Wave {
-    world.set_attribute(source, "news", Value::Int(news)).expect("it lives, and there is room");
+    world.set_attribute(source, "news", Value::Int(news)).expect("the attribute fits");
     let path = world.setup().region(source);
     let name = world.node(source).and_then(|node| {
         let rows = node.table().rows(node.table().region())?;

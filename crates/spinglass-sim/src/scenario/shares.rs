@@ -182,7 +182,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
                 watch.sent.insert((name, number), world.now().monotonic.as_nanos());
                 let sender = topic % members;
                 let text = payload(sender, 1, number, length);
-                world.publish(sender, name, text, &mut watch).expect("it fits the queue");
+                world.publish(sender, name, text, &mut watch).expect("the message fits");
             }
             world.run(step, &mut watch);
         }

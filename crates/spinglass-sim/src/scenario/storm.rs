@@ -234,7 +234,7 @@ impl Run<'_> {
                     let text = payload(sender, 1, self.next[topic], self.parameters.bytes);
                     self.next[topic] += 1;
                     let (name, watch) = (self.topics[topic], &mut self.watch);
-                    self.world.publish(sender, name, text, watch).expect("it fits the queue");
+                    self.world.publish(sender, name, text, watch).expect("the message fits");
                 }
             }
             self.world.run(STEP, &mut self.watch);

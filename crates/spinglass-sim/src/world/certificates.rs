@@ -138,7 +138,7 @@ impl World {
         }
         config.security = chain.map(|chain| self.security(index, chain));
         config.link.keyless = self.setup.papers.as_ref().is_some_and(|papers| papers.keyless);
-        config.check().expect("a scenario's settings are good")
+        config.check().expect("the settings are valid")
     }
 
     fn security(&self, index: usize, chain: Chain) -> Box<Security> {

@@ -16,7 +16,7 @@ impl World {
     /// If a member has crashed, which is a bug of the scenario.
     pub fn corrupt(&mut self, index: usize, ways: impl IntoIterator<Item = Way>) {
         let ways: BTreeSet<Way> = ways.into_iter().collect();
-        let record = self.node(index).expect("it has not crashed").own_record();
+        let record = self.node(index).expect("the node is up").own_record();
         let salt = Salt(record.salt.0);
         let crypto = SimCrypto::new(&self.oracle, index as u64 + 1, 0);
         let id = |other: usize| self.node(other).map(|node| (node.id(), address(other)));

@@ -239,7 +239,7 @@ impl World {
     pub fn set_speed(&mut self, member: usize, speed: f64) {
         assert!(speed > 0.0, "a processor runs");
         let position = self.machines.process(member).and_then(|process| process.machine);
-        self.machines.machines[position.expect("it has a machine")].machine.speed = speed;
+        self.machines.machines[position.expect("the member has a machine")].machine.speed = speed;
     }
 
     /// For how long a member with a machine has not read its socket to the end.

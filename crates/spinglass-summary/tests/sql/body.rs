@@ -50,7 +50,7 @@ fn check_function(function: &Function) {
             row.encode(&mut bytes);
             bytes
         };
-        let decoded = Row::decode(&mut &*bytes(&made.row)).expect("it was encoded just now");
+        let decoded = Row::decode(&mut &*bytes(&made.row)).expect("an encoded row decodes");
         assert_eq!(decoded, made.row);
         let reversed: Vec<(&str, &Row)> = rows.iter().rev().copied().collect();
         let again = function.evaluate(&reversed, budget);
@@ -100,7 +100,7 @@ fn summary() -> &'static (Function, Row) {
              COUNT(none) AS none FROM zone",
             outputs.join(", ")
         );
-        let function = Function::parse(&sql).expect("a function");
+        let function = Function::parse(&sql).expect("valid SQL");
         let row = function.evaluate(&keyed(), Budget::default()).row;
         (function, row)
     })

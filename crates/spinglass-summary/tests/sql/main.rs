@@ -24,8 +24,8 @@ fn malformed_statements_cause_no_panic() {
     let mut random = Random(2026);
     let mut seeds = 0;
     for entry in fs::read_dir(corpus).expect("the target has a corpus") {
-        let path = entry.expect("an entry").path();
-        let file = fs::read(&path).expect("a file");
+        let path = entry.expect("a readable entry").path();
+        let file = fs::read(&path).expect("a readable file");
         body::sql(&file);
         // A fuzzer that ran here has left thousands of other files.
         let is_seed =
