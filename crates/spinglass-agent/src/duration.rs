@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn units_combine() {
+    fn durations_with_several_units_parse_and_malformed_ones_do_not() {
         for (text, ms) in [("500ms", 500), ("1h30m", 5_400_000), (" 1 sec 5ms ", 1005)] {
             assert_eq!(parse(text), Some(Duration::from_millis(ms)), "{text}");
         }

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_acts_or_hides_is_escaped_and_letters_stay() {
+    fn control_and_invisible_characters_are_escaped_and_printable_ones_kept() {
         for (text, shown) in [
             ("web1", "web1"),
             ("Zürich, 東京 🚀 שלום", "Zürich, 東京 🚀 שלום"),

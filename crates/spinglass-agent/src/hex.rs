@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_bytes_round_trip_and_other_text_is_invalid() {
+    fn all_bytes_round_trip_through_hex_and_invalid_hex_is_rejected() {
         let bytes: Vec<u8> = (0..=255).collect();
         assert_eq!(decode(&encode(&bytes)), Some(bytes));
         assert_eq!(decode("0aFf").map(|it| encode(&it)).as_deref(), Some("0aff"));

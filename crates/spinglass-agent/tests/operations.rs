@@ -33,7 +33,7 @@ async fn receive(subscriber: &mut Subscriber) -> String {
 }
 
 #[tokio::test]
-async fn a_reader_changes_nothing() {
+async fn a_read_only_caller_is_denied_every_write_operation() {
     let ((_node, agent), reader) = (start().await, &Caller::client("ann", false));
     let function = NewFunction { sql: "SELECT MAX(load) AS most", lasts: None };
     let kinds = [
@@ -84,7 +84,7 @@ async fn only_the_owner_runs_commands_or_repairs() {
 }
 
 #[tokio::test]
-async fn shutdown_is_not_a_denial() {
+async fn operations_after_shutdown_fail_with_closed_rather_than_denied() {
     let ((node, agent), owner) = (start().await, &Caller::owner());
     let publisher = agent.publisher(owner, "a").unwrap();
     node.leave(Duration::from_secs(30)).await.unwrap();
@@ -96,7 +96,7 @@ async fn shutdown_is_not_a_denial() {
 }
 
 #[tokio::test]
-async fn only_a_successful_write_takes_an_attribute_from_the_agent() {
+async fn only_a_successful_user_write_overrides_a_measured_attribute() {
     let ((node, agent), owner) = (start().await, &Caller::owner());
     let after_fact = async || {
         agent.set_fact("os", Value::text("measured")).await.unwrap();

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_machine_that_is_gone_does_not_keep_its_place() {
+    async fn accepted_connections_have_tcp_keepalive_enabled() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, mut accepted) = mpsc::unbounded_channel();

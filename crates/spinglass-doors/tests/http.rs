@@ -91,7 +91,7 @@ impl Doors {
 }
 
 #[tokio::test]
-async fn every_message_reaches_readers_of_events_an_empty_one_too() {
+async fn sse_delivers_empty_multiline_and_binary_messages() {
     let doors = Doors::open(100).await;
     let (answer, mut events) = doors.ask("GET /v1/topics/news HTTP/1.1\r\nHost: localhost").await;
     assert!(answer.contains("text/event-stream") && answer.contains("x-accel-buffering: no"));
@@ -125,7 +125,7 @@ async fn every_message_reaches_readers_of_events_an_empty_one_too() {
 }
 
 #[tokio::test]
-async fn events_tell_history_as_it_happens() {
+async fn the_event_stream_reports_a_member_that_joins() {
     let doors = Doors::open(100).await;
     let (answer, mut events) = doors.ask("GET /v1/events HTTP/1.1\r\nHost: localhost").await;
     assert!(answer.starts_with("http/1.1 200"), "{answer}");
@@ -140,7 +140,7 @@ async fn events_tell_history_as_it_happens() {
 
 /// A client that does not read for a while gets a notice in place of each gap.
 #[tokio::test]
-async fn a_slow_web_socket_is_told_what_it_missed() {
+async fn a_slow_web_socket_client_is_notified_of_missed_messages() {
     const MESSAGES: u32 = 600;
     let doors = Doors::open(8).await;
     let mut plain = doors.web_socket("/v1/topics/news/ws", "").await;
@@ -185,7 +185,7 @@ async fn a_slow_web_socket_is_told_what_it_missed() {
 }
 
 #[tokio::test]
-async fn a_web_socket_that_is_closed_says_why() {
+async fn the_server_closes_a_web_socket_with_a_code_and_a_reason() {
     let doors = Doors::open(100).await;
     let closed = async |mut socket: WebSocketStream<TcpStream>| loop {
         if let Message::Close(frame) = socket.next().await.unwrap().unwrap() {
@@ -209,7 +209,7 @@ async fn a_web_socket_that_is_closed_says_why() {
 }
 
 #[tokio::test]
-async fn each_refusal_is_a_problem_with_its_reason() {
+async fn each_rejected_request_gets_a_problem_response_with_the_reason() {
     let doors = Doors::open(100).await;
     let host = "HTTP/1.1\r\nHost: localhost";
     let long = "x".repeat(70_000);
@@ -288,7 +288,7 @@ impl StoreAgent {
 }
 
 #[tokio::test]
-async fn browsing_founds_no_store() {
+async fn browsing_an_unused_store_does_not_create_it() {
     let agent = StoreAgent::start().await;
     assert_eq!(agent.get("/v1/store/keys").await["keys"], json!([]));
     for table in ["kv", "locks", "partitions", "ordered"] {

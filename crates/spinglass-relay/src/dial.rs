@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_kinds_of_addresses_have_their_turn() {
+    fn dialing_alternates_between_ipv6_and_ipv4_addresses() {
         let order = |addresses: &str| {
             let addresses = addresses.split(' ').map(|it| it.parse().unwrap()).collect();
             let ordered = in_turn(addresses).into_iter().map(|it| it.to_string());
@@ -92,7 +92,7 @@ mod tests {
 
     /// A listener with a full queue doesn't answer, like a host that is down.
     #[tokio::test]
-    async fn a_silent_address_does_not_keep_from_the_next_one() {
+    async fn an_unresponsive_address_does_not_block_dialing_the_next_one() {
         let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None);
         let socket = socket.unwrap();
         socket.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();

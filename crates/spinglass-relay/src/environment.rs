@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_are_read_as_curl_reads_them() {
+    fn proxy_variables_are_interpreted_as_by_curl() {
         let relay = "wss://relay.example.org";
         assert_eq!(chosen(relay, &[]), None);
         assert_eq!(chosen(relay, &[("HTTPS_PROXY", "")]), None);
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn hosts_are_found_in_the_list_of_those_without_a_proxy() {
+    fn hosts_are_matched_against_the_no_proxy_list() {
         for (list, host, is_named) in [
             ("*", "relay", true),
             ("example.org", "example.org", true),

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pace_lets_a_burst_go_and_then_so_many_bytes_per_second() {
+    fn the_pacer_allows_a_burst_and_then_enforces_its_rate() {
         let start = Instant::now();
         let mut pace = Pace::new(1000, start);
         assert_eq!(pace.spend(250, start), Duration::ZERO);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_have_so_many_places_in_all_and_per_host() {
+    fn unauthenticated_connections_are_limited_in_total_and_per_host() {
         let gate = Arc::new(Gate::default());
         let host = |last: u8| IpAddr::from([192, 0, 2, last]);
         let mut permits: Vec<_> = (0..16).map(|_| gate.enter(host(1)).expect("room")).collect();

@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_or_bent_is_refused_or_something_else_and_never_a_panic() {
+    fn parsing_truncated_or_corrupt_relay_messages_does_not_panic() {
         let whole = [
             proof(true, true).encode(),
             FromRelay::Welcome(address("192.0.2.1:1")).encode(),

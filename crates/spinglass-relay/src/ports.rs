@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_member_gets_its_port_again_and_the_newer_connection_has_it() {
+    async fn a_reconnecting_member_keeps_its_port_and_the_newer_connection_owns_it() {
         let ports = ports(None, 2);
         let first = ports.open([1; 32], 0).expect("a port");
         let again = ports.open([1; 32], 0).expect("the port");
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_wish_is_heeded_within_the_range() {
+    async fn a_requested_port_is_granted_if_free_and_within_the_range() {
         let free = ports(None, 1).open([1; 32], 0).expect("a port").address().port();
         let given = ports(None, 1).open([1; 32], free).expect("a port");
         assert_eq!(given.address().port(), free);

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn proxies_are_read_with_their_passwords() {
+    fn proxy_urls_parse_with_their_credentials() {
         for (text, host, port, proof) in [
             ("proxy", "proxy", 8080, None),
             ("HTTP://proxy:3128/", "proxy", 3128, None),

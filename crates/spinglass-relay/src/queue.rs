@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_holds_so_many_bytes_and_one_message_of_any_size() {
+    fn the_queue_limits_its_bytes_but_accepts_any_message_when_empty() {
         let queue = Queue::new(10);
         assert!(queue.push(Bytes::from_static(&[1; 30])));
         assert!(!queue.push(Bytes::from_static(&[2])));

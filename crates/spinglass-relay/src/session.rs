@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_goes_to_many_or_to_the_relays_own_machine() {
+    fn multicast_is_barred_and_local_destinations_need_a_loopback_relay() {
         let may = |text: &str, is_loopback| {
             may_be_sent_to(text.parse().expect("an address"), is_loopback)
         };

@@ -163,7 +163,7 @@ async fn receive(tunnel: &Tunnel) -> Incoming {
 }
 
 #[tokio::test]
-async fn whoever_proves_nothing_gets_nothing() {
+async fn clients_without_a_valid_proof_are_not_admitted() {
     let relay = Running::start("nothing", Limits::default()).await;
     let error = connect(&relay.way(1, 2), 0).await.expect_err("of another group");
     assert!(matches!(&error, RelayError::Refused { refusal: Refusal::Unproven, .. }), "{error}");
@@ -206,7 +206,7 @@ async fn whoever_proves_nothing_gets_nothing() {
 }
 
 #[tokio::test]
-async fn strangers_take_so_many_places_and_no_more() {
+async fn unauthenticated_connections_beyond_the_limit_are_rejected() {
     let relay = Running::start("strangers", Limits::default()).await;
     let mut silent = Vec::new();
     for _ in 0..20 {
@@ -219,7 +219,7 @@ async fn strangers_take_so_many_places_and_no_more() {
 }
 
 #[tokio::test]
-async fn datagrams_go_both_ways_and_only_where_and_as_they_may() {
+async fn the_relay_forwards_both_ways_and_drops_foreign_or_barred_datagrams() {
     let relay = Running::start("both-ways", Limits::default()).await;
     let peer = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
     let to = peer.local_addr().expect("bound");
@@ -274,7 +274,7 @@ async fn a_newer_connection_of_a_member_takes_its_port_over() {
 }
 
 #[tokio::test]
-async fn a_door_that_changes_puts_out_only_who_would_not_be_let_in() {
+async fn a_new_admission_policy_disconnects_only_members_that_it_rejects() {
     let relay = Running::start("door", Limits::default()).await;
     let first = relay.member(1).await;
     let address = first.address();
@@ -295,7 +295,7 @@ async fn a_door_that_changes_puts_out_only_who_would_not_be_let_in() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_takes_nothing_and_who_sends_too_much_hurt_nobody_else() {
+async fn stalled_and_flooding_members_do_not_block_other_members() {
     let limits = Limits::default();
     let (relay, start) = (Running::start("slow", limits).await, Instant::now());
     // This member never reads, and others send it more than all buffers hold.
@@ -356,7 +356,7 @@ async fn who_takes_nothing_and_who_sends_too_much_hurt_nobody_else() {
 }
 
 #[tokio::test]
-async fn a_proxy_on_the_way_is_asked() {
+async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     let relay = Running::start("proxy", Limits::default()).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("it listens");
     let proxy = listener.local_addr().expect("bound");

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn rates_are_per_second_and_a_sleeper_has_holes() {
+    fn chart_rates_are_per_second_and_missed_samples_leave_gaps() {
         let mut charts = Charts::new(at(0));
         let usage = Usage { load: 3.0, cpus: 4.0, memory_used: 1.0, memory: 3.0 };
         for (seconds, bytes) in [(3, 500), (13, 600), (23, 650), (53, 9000), (63, 9020)] {
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn an_hour_is_kept_whatever_the_clock_does() {
+    fn charts_keep_one_hour_of_samples_across_clock_jumps() {
         let mut charts = Charts::new(at(0));
         for step in 0..500 {
             charts.add(at(step * 10), &sent(step * 10), Usage::default());
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn means_weigh_machines_by_their_size() {
+    fn mean_usage_is_weighted_by_machine_size() {
         let rows = [
             row(&[("load", 6.0), ("cpus", 6.0), ("memory", 100.0), ("memory_used", 0.5)]),
             row(&[("load", 0.0), ("cpus", 2.0), ("memory", 300.0), ("memory_used", 0.1)]),

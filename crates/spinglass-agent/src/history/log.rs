@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_that_comes_back_soon_has_restarted() {
+    fn a_machine_that_rejoins_quickly_is_logged_as_restarted() {
         let mut log = Log::new(BEGUN);
         log.on_up(at(1), machine("m1", 1), true);
         log.on_left(at(500), machine("m1", 1));
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_life_may_come_before_the_last_one_is_given_up() {
+    fn a_new_incarnation_that_joins_before_the_old_one_fails_is_logged_as_a_restart() {
         let mut log = Log::new(BEGUN);
         log.on_up(at(100), machine("m1", 2), true);
         log.on_failed(at(105), machine("m1", 1), Some(MemberId([2; 16])), &Row::empty());
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_old_or_too_much_is_dropped() {
+    fn the_event_log_drops_events_beyond_its_age_and_count_limits() {
         let mut log = Log::new(BEGUN);
         for number in 0..5000_u64 {
             fail(&mut log, at(number), machine(&format!("m{number}"), 1));
@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn zones_change_size_when_their_numbers_rest() {
+    fn a_change_of_zone_size_is_reported_once_the_count_is_stable() {
         let mut sizes = Sizes::default();
         let first = BTreeMap::from([("/eu".to_owned(), 40)]);
         assert!(sizes.poll(first, false).is_empty());

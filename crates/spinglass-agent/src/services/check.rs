@@ -286,7 +286,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checks_are_written_briefly() {
+    fn the_short_form_of_a_health_check_round_trips() {
         for text in [
             "http:/a",
             "https:/a",

@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named_with_line_and_cure() {
+    fn errors_in_a_service_file_give_the_line_and_a_suggestion() {
         let error = |text: &str| read(text).unwrap_err();
         let cases = [
             (
@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_read_as_they_are_written() {
+    fn durations_round_trip_and_invalid_ones_are_rejected() {
         for text in ["500ms", "2s", "90s", "1m", "24h", "1500ms"] {
             assert_eq!(Span::parse(text).unwrap().to_string(), text);
         }

@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn sources_are_written_briefly() {
+    fn the_short_form_of_a_load_source_round_trips() {
         for text in ["cpu", "http:/load", "run:cat load"] {
             assert_eq!(text.parse::<Load>().unwrap().to_string(), text);
         }

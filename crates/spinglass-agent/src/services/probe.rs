@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn ports_and_paths_are_checked() {
+    async fn tcp_and_http_checks_report_the_health_of_the_server() {
         let (port, _up) = server("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n").await;
         assert_eq!(run_check("http:/healthz?a=1", port).await, (Health::Passing, String::new()));
         assert_eq!(run_check("tcp", port).await.0, Health::Passing);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn programs_say_how_it_is() {
+    async fn a_command_check_maps_exit_code_and_output_to_health_and_reason() {
         assert_eq!(run_check("run:true", 1).await.0, Health::Passing);
         let full = run_check("run:echo disk is nearly full; exit 1", 1).await;
         assert_eq!(full, (Health::Warning, "disk is nearly full".into()));
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_program_that_hangs_leaves_nothing_behind() {
+    async fn a_command_check_that_times_out_leaves_no_process_running() {
         let mark = format!("{}", 1000 + std::process::id());
         let mut check: Check = format!("run:sleep {mark} & sleep {mark}").parse().unwrap();
         check.timeout = Some(Span(Duration::from_millis(200)));
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_amount_of_output_does_not_matter() {
+    async fn a_command_check_tolerates_large_output() {
         assert_eq!(
             run_check("run:seq 100000 && sleep .1 && echo well", 1).await.0,
             Health::Passing

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_written_is_read_again() {
+    fn saved_services_round_trip_and_unreadable_files_are_reported() {
         let path = std::env::temp_dir().join(format!("spinglass-saved-{}", std::process::id()));
         let read = || read(&path, |at| at);
         assert_eq!(read(), Ok(Snapshot::default()));

@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn one_of_two_of_a_name_is_meant_by_the_beginning_of_its_id() {
+    fn agents_with_the_same_name_are_selected_by_id_prefix() {
         let rows = vec![
             row("db", "12345678aa", "10.0.0.1:7710"),
             row("db", "1234ffff00", "10.0.0.2:7710"),

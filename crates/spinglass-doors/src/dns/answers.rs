@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_is_too_long_is_short() {
+    fn an_oversized_dns_answer_omits_records_without_setting_the_truncation_flag() {
         let (asked, mut spare) = (question("web.service.spinglass", TYPE::SRV), Vec::new());
         let request = Request::read(&asked, &mut spare).unwrap();
         assert_eq!(request.labels, ["web", "service", "spinglass"]);
@@ -240,7 +240,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_get_an_answer_that_can_be_read_or_none(
+        fn arbitrary_dns_requests_get_a_bounded_response_or_none(
             bytes in proptest::collection::vec(any::<u8>(), 0..80),
             changes in proptest::collection::vec((0_usize..64, any::<u8>()), 0..6),
         ) {

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_those_of_consul() {
+    fn dns_names_follow_the_consul_naming_scheme() {
         let service = |name: &str, tag: Option<&str>, zone: Option<&str>| {
             let zone = zone.map(|zone| ZonePath::parse(zone).unwrap());
             Asked::Service { name: name.into(), tag: tag.map(Into::into), zone }

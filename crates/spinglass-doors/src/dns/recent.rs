@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_are_found_again_and_renewed() {
+    fn the_dns_cache_reuses_and_refreshes_answers_and_is_bounded() {
         let mut recent = Recent::default();
         let request = |id: u8| [vec![id; 2], vec![7; 20]].concat();
         let (mut made, mut found) = (0_u8, 0);

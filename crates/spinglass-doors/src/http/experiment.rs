@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn knobs_turn_as_far_as_they_go() {
+    fn experiment_settings_outside_their_range_are_rejected() {
         assert_eq!(Knobs::MOST.check(), Ok(Knobs::MOST));
         let still = Knobs { sleepers: 0.0, asleep: 0.0, loss: 0.0 };
         assert_eq!(still.check(), Ok(still));

@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_that_a_proxy_left_is_taken_away() {
+    fn the_path_prefix_of_a_reverse_proxy_is_stripped() {
         let proxied = origins(&["https://fleet.example.org/spin/"]);
         for (asked, means) in [
             ("/", None),

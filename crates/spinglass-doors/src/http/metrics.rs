@@ -511,7 +511,7 @@ mod tests {
     /// The metrics reference names exactly the exposed metrics, and counters by `_total`.
     /// It leaves their descriptions to the exposition.
     #[test]
-    fn the_catalogue_is_what_is_exposed() {
+    fn the_documented_metrics_match_the_exposed_ones() {
         let docs = include_str!("../../../../docs/reference/metrics.md");
         let (_, catalogue) = docs.split_once("# Metrics\n").unwrap();
         let named = catalogue.split('`').filter(|word| word.starts_with("spinglass_"));

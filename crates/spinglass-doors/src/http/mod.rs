@@ -322,7 +322,7 @@ mod tests {
 
     /// With a limit of two, two silent connections keep a third one waiting until they are closed.
     #[tokio::test]
-    async fn connections_that_say_nothing_take_room_for_a_while_only() {
+    async fn silent_connections_time_out_and_free_their_slots() {
         let limits = Limits { connections: 2, request_within: Duration::from_millis(300) };
         let router = Router::new().route("/", get(|| async { "here" }));
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();

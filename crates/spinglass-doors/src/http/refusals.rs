@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_wrong_with_a_request_is_said() {
+    fn the_error_for_a_malformed_http_request_names_the_defect() {
         let bad = StatusCode::BAD_REQUEST;
         for (received, says) in [
             ("GET /v1/query?sql=a+>+4 HTTP/1.1\r\n\r\n", "raw '>' as its character 17, which HTTP"),
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn only_refusals_without_a_word_are_replaced() {
+    fn only_error_responses_without_a_body_are_replaced() {
         let bare = b"HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\ndate: x\r\n\r\n";
         assert_eq!(bare_refusal(bare), Some(StatusCode::BAD_REQUEST));
         for other in [

@@ -629,7 +629,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn types_have_names_and_numbers() {
+    fn type_names_and_oids_map_to_each_other() {
         assert_eq!((type_name(20), type_name(1009)), ("bigint".into(), "text[]".into()));
         assert_eq!(
             (type_oid("bigint"), type_oid("int8"), type_oid("x")),
@@ -638,7 +638,7 @@ mod tests {
     }
 
     #[test]
-    fn the_catalogue_is_filled() {
+    fn a_new_pg_catalog_lists_the_keywords_and_the_database() {
         let connection = Connection::open_in_memory().unwrap();
         let schemas = "ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema";
         connection.execute_batch(schemas).unwrap();

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn savepoints_take_back_what_came_after_them() {
+    fn rollback_to_a_savepoint_discards_later_changes() {
         let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
         let value = |changes: &Changes, name: &str| changes.own().get(name).cloned();
         changes.add(set("a", 1), &share).unwrap();

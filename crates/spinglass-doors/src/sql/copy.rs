@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_written_in_both_forms() {
+    fn copy_writes_rows_in_csv_and_text_format() {
         let csv = Form { csv: true, header: true, delimiter: ',', null: String::new() };
         assert_eq!(copied(&csv), ["a,b\n", "\"x\ty, \"\"z\"\"\",t\n", ",\n"]);
         let text = Form { csv: false, header: false, delimiter: '\t', null: "\\N".into() };

@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_of_each_type_is_good_and_none_that_is_shorter_or_longer() {
+    fn client_messages_are_valid_only_at_their_exact_length() {
         let bind = b"\0p\0\0\x01\0\x01\0\x02\0\0\0\x01a\xff\xff\xff\xff\0\x01\0\0";
         let messages: [(u8, &[u8]); 8] = [
             (b'Q', b"SELECT 1\0"),
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_first_message_begins_asks_or_cancels() {
+    fn startup_tls_and_cancel_requests_are_recognized_as_first_messages() {
         let start = b"\0\x03\0\0user\0me\0\0";
         assert_eq!(first(start), Some(First::Start));
         assert_eq!(first(&start[..10]), None);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_login_begins_with_a_mechanism() {
+    fn a_sasl_initial_response_needs_a_mechanism_and_a_correct_length() {
         assert!(is_login(b"SCRAM-SHA-256\0\0\0\0\x03n,,"));
         assert!(is_login(b"SCRAM-SHA-256\0\xff\xff\xff\xff"));
         assert!(!is_login(b"SCRAM-SHA-256\0\0\0\0\x04n,,"));

@@ -641,7 +641,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_reckoned_has_a_type() {
+    fn types_are_inferred_for_arithmetic_and_aggregate_expressions() {
         for (sql, expected) in [
             ("max(at)", Some(Type::TIMESTAMPTZ)),
             ("now() - at", Some(Type::INTERVAL)),
@@ -684,7 +684,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_are_typed_by_their_text() {
+    fn result_column_types_and_names_are_inferred_from_the_select_list() {
         let sql = "SELECT count(*), a.b, load > 1 AS hot, 'x' y, 1, 1.5, CAST(a AS int), \
                    b::float8, (SELECT 1 = 1), version() FROM t";
         let expected = [
@@ -720,7 +720,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_are_typed_by_what_stands_beside() {
+    fn parameter_types_are_inferred_from_their_context() {
         let sql = "SELECT 1 FROM t WHERE a = $1 AND $2::int4 < b AND c IN ($3, $4) LIMIT $5";
         let column = |name: &str| match name {
             "a" => Some(Type::TEXT),

@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn each_change_is_a_query_for_its_rows() {
+    fn kv_writes_are_rewritten_as_queries_for_the_affected_rows() {
         let insert = keys("INSERT INTO kv (key, value) VALUES ('a', 'b'), ('c', 'd')");
         assert_eq!(joined(&insert.rows), "VALUES ('a', 'b'), ('c', 'd')");
         let columns = vec!["key".into(), "value".into()];
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn other_statements_are_refused_or_left_to_others() {
+    fn the_kv_parser_rejects_unsupported_writes_and_ignores_other_tables() {
         for sql in [
             "UPDATE kv SET key = 'b'",
             "UPDATE kv SET ttl = 5",

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_come_apart() {
+    fn the_lexer_splits_sql_into_tokens_and_statements() {
         let sql = "SELECT a.b, \"c\"\"d\" FROM t -- a comment\n WHERE x::int4<-1.5e3 /* /* */ */;";
         let expected = [
             "SELECT",
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_have_one_form() {
+    fn string_literals_are_normalized_to_single_quotes() {
         assert_eq!(
             texts(r"E'it\'s' 'it''s' $$it's$$ $x$a$x$ $12"),
             ["'it''s'", "'it''s'", "'it''s'", "'a'", "$12"]
@@ -332,14 +332,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_has_tokens(sql in ".{0,80}") {
+        fn arbitrary_input_yields_no_empty_token(sql in ".{0,80}") {
             for token in tokens(&sql) {
                 prop_assert!(!token.text.is_empty());
             }
         }
 
         #[test]
-        fn any_sign_has_tokens(sql in "[-'\"$eE/*:.;\\\\a1é \\[\\]]{0,40}") {
+        fn lexing_and_joining_arbitrary_punctuation_is_idempotent(sql in "[-'\"$eE/*:.;\\\\a1é \\[\\]]{0,40}") {
             let again = joined(&tokens(&sql));
             prop_assert_eq!(&joined(&tokens(&again)), &again);
         }

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn payloads_that_are_no_text_are_hexadecimal() {
+    fn binary_notification_payloads_are_hex_encoded() {
         assert_eq!(text(&Bytes::from_static("é".as_bytes())), "é");
         assert_eq!(text(&Bytes::from_static(b"a\0")), "\\x6100");
         assert_eq!(text(&Bytes::from_static(&[0xff])), "\\xff");

@@ -336,7 +336,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_verifier_is_read_as_it_is_written() {
+    fn a_generated_scram_verifier_parses_and_malformed_ones_do_not() {
         let text = salted("pencil", [7; SALT_BYTES]);
         let read = Verifier::parse(&text).unwrap();
         assert_eq!((read.iterations, read.salt.len(), read.server_key.len()), (4096, 16, 32));
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_is_asked_as_a_user_is_and_always_by_the_same() {
+    fn an_unknown_user_gets_a_stable_mock_scram_verifier() {
         let users = Users::default();
         let (once, again) = (users.verifier("eve"), users.verifier("eve"));
         assert_eq!((once.iterations, once.salt.len()), (ITERATIONS, SALT_BYTES));

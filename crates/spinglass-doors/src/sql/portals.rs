@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn portals_end_with_what_made_them() {
+    fn portals_close_with_their_transaction_or_savepoint_unless_held() {
         let mut portals = Portals::default();
         portals.add("held", portal(true)).unwrap();
         portals.add("short", portal(false)).unwrap();

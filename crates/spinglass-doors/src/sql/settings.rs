@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_set_is_shown() {
+    fn show_returns_the_normalized_setting_and_invalid_values_are_rejected() {
         let mut settings = Scoped::new(Settings::default());
         for (name, value, shown) in [
             ("statement_timeout", "10000", "10s"),

@@ -571,7 +571,7 @@ mod tests {
     }
 
     #[test]
-    fn an_update_is_a_query_and_names() {
+    fn update_self_parses_into_column_names_and_a_query_for_the_values() {
         let sql = "UPDATE self SET role = 'db', \"n\" = (SELECT max(a, b)) WHERE up";
         let Ok(Verb::Update { names, values }) = read(sql) else { panic!("{sql}") };
         assert_eq!(names, ["role", "n"]);
@@ -585,7 +585,7 @@ mod tests {
     }
 
     #[test]
-    fn copies_say_what_and_how() {
+    fn copy_to_stdout_parses_into_a_query_and_format_options() {
         let Ok(Verb::Copy { query, form }) = read("COPY hosts (id, load) TO STDOUT CSV HEADER")
         else {
             panic!("it is a copy")
@@ -600,7 +600,7 @@ mod tests {
     }
 
     #[test]
-    fn transactions_end_in_all_their_forms() {
+    fn every_syntax_for_ending_a_transaction_parses() {
         for sql in ["COMMIT", "end work", "commit transaction and no chain"] {
             assert!(matches!(read(sql), Ok(Verb::Commit { chains: false })), "{sql}");
         }
@@ -630,7 +630,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_set_in_all_their_forms() {
+    fn every_syntax_of_set_parses() {
         for (sql, expected, of) in [
             ("SET jit = off", "jit", "off"),
             ("SET LOCAL search_path TO a, \"B\"", "search_path", "a, B"),
@@ -709,7 +709,7 @@ mod tests {
     }
 
     #[test]
-    fn cursors_go_forward() {
+    fn fetch_accepts_only_forward_directions() {
         let Ok(Verb::Fetch { name, count, .. }) = read("FETCH FORWARD 5 FROM \"a b\"") else {
             panic!("it fetches")
         };
@@ -720,7 +720,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_statement_is_read_or_refused(
+        fn parsing_arbitrary_statements_does_not_panic(
             sql in "(update|self|set|copy|to|stdout|fetch|declare|for|prepare|as|execute|select|\
                     transaction|=|,|\\.|\\(|\\)|a|1|'b'| ){0,24}"
         ) {

@@ -512,7 +512,7 @@ mod tests {
     }
 
     #[test]
-    fn postgres_is_said_in_sqlite() {
+    fn postgres_syntax_is_translated_to_sqlite() {
         for (from, to) in [
             (
                 "SELECT a::int4 + b.c::text",
@@ -570,7 +570,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_reckoned_with_by_functions() {
+    fn time_arithmetic_is_translated_to_function_calls() {
         for (from, to) in [
             ("SELECT load * 2 - 1 FROM hosts", "SELECT load * 2 - 1 FROM hosts"),
             ("SELECT at, load * 2 FROM t", "SELECT at, load * 2 FROM t"),
@@ -606,7 +606,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_statement_is_written(
+        fn translating_arbitrary_statements_does_not_panic(
             sql in "[-a:=~()\\[\\] .,$1'*]{0,60}|(case|end|any|::|=| |\\(|\\)){0,30}|\
                     (select|unnest|cast|as|from|order by|limit|offset|group by|[a,() ]| ){0,30}|\
                     (now|at|interval|extract|from|case|end|::|date|'1'|time|zone|[-+*/,.() ]){0,30}"

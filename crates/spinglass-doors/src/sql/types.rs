@@ -355,7 +355,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_cross_both_ways() {
+    fn attribute_values_convert_to_sql_cells_and_back() {
         let list = Value::list([Value::Int(1), Value::text("a")]);
         assert_eq!(cell(&list), Cell::Text("[1,\"a\"]".into()));
         assert_eq!(value(&cell(&list), &Type::JSON), list);
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_are_typed_by_what_is_in_them() {
+    fn a_column_type_is_inferred_from_its_values() {
         let int = Cell::Integer(1);
         let text = Cell::Text("a".into());
         assert_eq!(seen([&Cell::Null, &int].into_iter()), Some(Type::INT8));

@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_collector_is_named_as_by_the_specification() {
+    fn a_collector_url_is_validated_and_defaults_to_the_otlp_traces_path() {
         for (text, url) in [
             ("http://127.0.0.1:4318", "http://127.0.0.1:4318/v1/traces"),
             ("https://collector.example.org/", "https://collector.example.org/v1/traces"),

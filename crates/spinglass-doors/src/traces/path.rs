@@ -256,7 +256,7 @@ mod tests {
     const DELIVERED: Seen = Seen::Delivered { last: Sequence(4), bytes: 10 };
 
     #[test]
-    fn a_message_has_one_trace_whose_spans_hang_together() {
+    fn the_spans_of_a_message_are_linked_in_one_trace() {
         let sent =
             &spans(SENDER, &[(4, 50, Seen::Made { waited: Duration::from_millis(20) })], 50)[0];
         let relayed =
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_given_up_is_an_error() {
+    fn the_span_of_a_lost_message_has_an_error_status() {
         let lost = &spans(OWN, &[(4, 70, Seen::Lost)], 3_000)[0];
         assert!(matches!(lost.status, Status::Error { .. }) && lost.name.starts_with("lose "));
     }

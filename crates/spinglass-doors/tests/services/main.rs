@@ -8,7 +8,7 @@ use std::fs;
 const CORPUS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/services");
 
 #[test]
-fn no_text_is_too_odd() {
+fn the_services_fuzz_target_passes_on_its_mutated_corpus() {
     for entry in fs::read_dir(CORPUS).unwrap() {
         let text = fs::read(entry.unwrap().path()).unwrap();
         for at in 0..text.len() {

@@ -142,7 +142,7 @@ fn the_corpus_has_one_input_of_each_kind() {
 }
 
 #[test]
-fn no_client_is_too_strange() {
+fn the_http_and_sql_fuzz_targets_pass_on_mutated_input_in_bounded_memory() {
     let mut rng = Prng::new(2026);
     for (target, body, _) in targets() {
         for entry in fs::read_dir(corpus(target)).expect("the target has a corpus") {

@@ -57,7 +57,7 @@ fn the_corpus_has_one_message_of_each_kind() {
 }
 
 #[test]
-fn no_message_is_too_odd() {
+fn the_relay_fuzz_target_passes_on_its_mutated_corpus() {
     let mut rng = Prng::new(2026);
     for entry in fs::read_dir(corpus()).expect("the target has a corpus") {
         let message = fs::read(entry.expect("an entry").path()).expect("a file");

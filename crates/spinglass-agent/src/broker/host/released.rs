@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_number_follows_the_size_and_then_stays() {
+    fn the_number_of_kept_batches_adapts_to_their_size_and_is_then_stable() {
         let mut kept = KeptBatches::default();
         for (bytes, expected) in
             [(50, &[4096][..]), (16_000, &[1024, 256, 64]), (50, &[256, 1024, 4096])]

@@ -175,7 +175,7 @@ fn retained_messages_are_bounded_and_all_reach_a_subscriber_once() {
 }
 
 #[test]
-fn abandoned_sessions_give_way_before_one_with_messages() {
+fn empty_offline_sessions_are_evicted_before_one_with_queued_messages() {
     let (mut state, publisher) = start();
     let lasting = |id: usize| Connect { session_expiry: u32::MAX, ..connect(&id.to_string()) };
     for id in 0..=50_000 {
@@ -239,7 +239,7 @@ fn the_charge_for_queues_is_within_a_quarter_of_their_real_memory() {
 }
 
 #[test]
-fn at_the_limit_of_all_queues_the_user_that_takes_most_loses_sessions() {
+fn at_the_total_queue_limit_the_user_with_the_most_queued_loses_sessions() {
     let (mut state, _) = start();
     let login = |user: &str, id: &str| Connect { user: Some(user.into()), ..persistent(id) };
     sleeper(&mut state, login("modest", "longest"), "modest", 1);

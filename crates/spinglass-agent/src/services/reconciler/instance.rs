@@ -167,7 +167,7 @@ mod tests {
     use crate::services::{Check, Kind};
 
     #[test]
-    fn one_bad_result_is_no_failure() {
+    fn health_changes_only_after_consecutive_results_or_a_certain_failure() {
         let check = Some(Check { fall: Some(3), ..Check::new(Kind::Tcp) });
         let declaration = Declaration { check, ..Declaration::new(80) };
         let mut instance = Instance::new(declaration, Origin::Command, Marks::default());

@@ -249,7 +249,7 @@ fn the_published_state_follows_the_declared_one() {
 }
 
 #[test]
-fn the_fault_of_too_many_services_lasts_until_there_is_room() {
+fn the_too_many_services_fault_clears_when_a_service_is_removed() {
     let mut reconciler = Reconciler::new(false);
     reconciler.declare("first", Declaration::new(1), Origin::Command).unwrap();
     let many: Declarations =

@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_are_those_of_the_tables_that_are_named() {
+    fn column_types_come_from_the_tables_in_the_from_clause() {
         let of = |sql: &str, name: &str| Columns::of(&tokens(sql), &shapes()).get(name);
         assert_eq!(of("SELECT 1 FROM events", "at"), Some(Type::TIMESTAMPTZ));
         assert_eq!(of("SELECT 1 FROM public.hosts h", "at"), Some(Type::INT8));
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_has_columns_of_its_own() {
+    fn missing_attribute_columns_are_added_per_statement() {
         let own_row = Shape { name: "self".into(), source: Source::Own, columns: Vec::new() };
         let shapes = Arc::new([shapes(), vec![own_row]].concat());
         let columns = |sql: &str, missing: &[String], own: &Own| {

@@ -214,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn casts_check_and_round() {
+    fn casts_round_numbers_and_reject_invalid_input() {
         let connection = Connection::open_in_memory().unwrap();
         load(&connection, FunctionFlags::SQLITE_UTF8).unwrap();
         let cast = |call: &str| -> Result<Cell> {

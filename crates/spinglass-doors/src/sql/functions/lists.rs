@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_come_apart_at_their_points() {
+    fn qualified_names_split_at_unquoted_dots() {
         assert_eq!(parts("Public.\"a \"\"b\"\".c\"").unwrap(), ["public", "a \"b\".c"]);
         assert_eq!(parts("\"/usa/ithaca\"").unwrap(), ["/usa/ithaca"]);
         for wrong in ["", "a.", "a b", "\"a", "\"\""] {

@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_have_units() {
+    fn byte_sizes_are_formatted_with_units() {
         for (bytes, text) in [
             (0, "0 bytes"),
             (10_239, "10239 bytes"),

@@ -215,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn casts_have_one_form() {
+    fn cast_expressions_are_normalized_to_double_colon_syntax() {
         for (from, to) in [
             ("SELECT CAST(a AS int) b", "SELECT a :: int b"),
             ("cast(a + 1 as varchar(2)) || 'x'", "(a + 1) :: varchar (2) || 'x'"),

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_have_one_form() {
+    fn limit_offset_and_fetch_are_normalized_to_sqlite_syntax() {
         for (from, to) in [
             ("LIMIT ALL OFFSET 1", "LIMIT -1 OFFSET 1"),
             ("offset $1 rows", "LIMIT -1 OFFSET ifnull ($1, 0)"),

@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn functions_of_rows_become_tables() {
+    fn set_returning_functions_move_to_the_from_clause() {
         for (from, to) in [
             (
                 "SELECT unnest(array[1, 2])",

@@ -234,7 +234,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forms_are_filled_in() {
+    fn timestamps_are_formatted_by_to_char_patterns() {
         let clock = Clock { now: 0, zone: Zone::parse("Asia/Kolkata").unwrap() };
         let moment = Moment::parse("2026-11-08T08:05:09.25Z", &clock).unwrap();
         for (form, text) in [

@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn days_and_times_have_ends() {
+    fn date_and_time_parameters_accept_infinity_and_reject_invalid_values() {
         let date = |days: i32| binary(&days.to_be_bytes(), &Type::DATE);
         assert_eq!(date(9000), Some(Cell::Text("2024-08-22".into())));
         assert_eq!(date(i32::MAX), Some(Cell::Text("infinity".into())));
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn numerics_are_what_they_say() {
+    fn binary_numeric_parameters_decode_and_malformed_ones_are_rejected() {
         let numeric = |words: &[u16]| {
             let bytes: Vec<u8> = words.iter().flat_map(|word| word.to_be_bytes()).collect();
             binary(&bytes, &Type::NUMERIC)
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn arrays_are_lists() {
+    fn binary_array_parameters_decode_to_json_and_malformed_ones_are_rejected() {
         let array = |words_of: &[i32], of: &Type| binary(&words(words_of), of);
         let json = |text: &str| Some(Cell::Text(text.into()));
         assert_eq!(array(&[1, 1, 23, 2, 1, 4, 7, -1], &Type::INT4_ARRAY), json("[7,null]"));

@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_are_read_and_written_as_postgres_does() {
+    fn intervals_parse_and_format_as_in_postgres() {
         for (text, written) in [
             ("1 hour", "01:00:00"),
             ("5m", "00:05:00"),
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn longer_spans_are_more() {
+    fn intervals_compare_by_length_and_can_be_scaled() {
         let order = ["-1 day", "59 seconds", "1 minute", "1 day", "25 hours", "1 month", "31 days"];
         for pair in order.windows(2) {
             let [first, second] = [0, 1].map(|at| Span::parse(pair[at]).unwrap());
@@ -295,7 +295,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_a_span_or_none(text in "[-+0-9:. pthmsdyago]{0,24}|\\PC{0,12}") {
+        fn any_interval_that_parses_round_trips(text in "[-+0-9:. pthmsdyago]{0,24}|\\PC{0,12}") {
             if let Some(span) = Span::parse(&text) {
                 let again = Span::parse(&span.to_string());
                 prop_assert!(again.is_some_and(|it| it.compare(span).is_eq()), "{span}");

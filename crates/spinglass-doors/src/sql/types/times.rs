@@ -549,7 +549,7 @@ mod tests {
     }
 
     #[test]
-    fn one_time_has_many_spellings() {
+    fn different_timestamp_formats_parse_to_the_same_instant() {
         for text in [
             "2026-11-28 08:00:00+00",
             "2026-11-28T08:00:00Z",
@@ -585,14 +585,14 @@ mod tests {
     }
 
     #[test]
-    fn without_a_zone_it_is_the_sessions() {
+    fn a_timestamp_without_a_zone_uses_the_session_time_zone() {
         assert_eq!(read("2026-11-28 17:00", "Asia/Tokyo").unwrap(), "2026-11-28 08:00:00+00");
         assert_eq!(read("2026-11-28", "America/New_York").unwrap(), "2026-11-28 05:00:00+00");
         assert_eq!(read("today", "Pacific/Auckland").unwrap(), "2026-11-27 11:00:00+00");
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_timestamps_are_rejected() {
         for text in [
             "",
             "abc",
@@ -624,7 +624,7 @@ mod tests {
     }
 
     #[test]
-    fn eras_and_ends_are_written_as_postgres_does() {
+    fn bc_dates_and_infinities_format_and_sort_as_in_postgres() {
         for text in
             ["infinity", "-infinity", "0044-03-15 00:00:00+00 BC", "10000-01-01 00:00:00+00"]
         {
@@ -640,7 +640,7 @@ mod tests {
     }
 
     #[test]
-    fn calendars_are_reckoned_with_in_the_sessions_zone() {
+    fn calendar_arithmetic_uses_the_session_time_zone() {
         let berlin = clock("Europe/Berlin");
         let later = |text: &str, span: &str| {
             let moment = Moment::parse(text, &berlin).unwrap();
@@ -667,12 +667,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_a_time_or_none(text in "[-+0-9:./tzTZ ,abcmnopuvj]{0,30}|\\PC{0,12}") {
+        fn parsing_arbitrary_text_as_a_timestamp_does_not_panic(text in "[-+0-9:./tzTZ ,abcmnopuvj]{0,30}|\\PC{0,12}") {
             read(&text, "Asia/Tokyo");
         }
 
         #[test]
-        fn what_is_written_is_read(micros: i64, zone in 0..3_usize) {
+        fn finite_timestamps_and_dates_round_trip_through_text(micros: i64, zone in 0..3_usize) {
             let clock = clock(["UTC", "Asia/Tokyo", "America/New_York"][zone]);
             let date = Moment::Date(micros / DAY * DAY);
             for moment in [Moment::At(micros), Moment::Local(micros), date] {
@@ -684,7 +684,7 @@ mod tests {
         }
 
         #[test]
-        fn reckoning_has_an_end(
+        fn time_arithmetic_on_extreme_values_does_not_panic(
             micros: i64, months: i64, days: i64, more: i64, part in 0..6_usize,
         ) {
             let clock = clock("Europe/Berlin");

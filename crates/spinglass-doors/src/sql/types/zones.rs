@@ -120,7 +120,7 @@ mod tests {
     const HOUR: i64 = 3600 * MICROS;
 
     #[test]
-    fn zones_have_many_names() {
+    fn time_zones_parse_from_iana_names_posix_syntax_and_offsets() {
         for (name, hours) in [
             ("UTC", 0),
             ("Asia/Tokyo", 9),
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn summer_time_is_kept() {
+    fn zone_conversion_follows_daylight_saving_transitions() {
         let zone = Zone::parse("Europe/Berlin").unwrap();
         // 2026-03-29 01:00 UTC: clocks go from 2 to 3.
         let spring = 1_774_746_000 * MICROS;

@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn arrays_stand_side_by_side() {
+    fn pg_rows_zips_arrays_and_pads_them_with_null() {
         let connection = Connection::open_in_memory().unwrap();
         load(&connection).unwrap();
         let rows = |sql: &str| -> Vec<String> {

@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn series_end_where_numbers_do() {
+    fn an_integer_series_stops_at_its_bound_without_overflow() {
         let numbers = |start, stop, step: Option<i64>| {
             series([Some(Cell::Integer(start)), Some(Cell::Integer(stop)), step.map(Cell::Integer)])
         };
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn times_have_series_too() {
+    fn a_timestamp_series_advances_by_its_interval() {
         let texts = |start: &str, stop: &str, step: &str| {
             series([start, stop, step].map(|text| Some(Cell::Text(text.into()))))
         };

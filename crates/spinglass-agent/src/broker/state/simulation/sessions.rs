@@ -226,7 +226,7 @@ fn a_clean_start_also_ends_the_copy_of_an_agent_that_is_down() {
 }
 
 #[test]
-fn a_session_brings_no_message_that_its_agent_may_not_publish_and_nobody_else_has() {
+fn an_imported_session_drops_unverifiable_messages_that_its_agent_may_not_publish() {
     let mut world = World::new(1, 2);
     let link = world.resume(0, "device");
     subscribe(&mut world.process(0).state, &link, "t").unwrap();
