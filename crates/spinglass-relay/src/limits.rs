@@ -145,7 +145,8 @@ mod tests {
     fn unauthenticated_connections_are_limited_in_total_and_per_host() {
         let gate = Arc::new(Gate::default());
         let host = |last: u8| IpAddr::from([192, 0, 2, last]);
-        let mut permits: Vec<_> = (0..16).map(|_| gate.enter(host(1)).expect("room")).collect();
+        let mut permits: Vec<_> =
+            (0..16).map(|_| gate.enter(host(1)).expect("gate has capacity")).collect();
         assert!(gate.enter(host(1)).is_none());
         permits.pop();
         assert!(gate.enter(host(1)).is_some());

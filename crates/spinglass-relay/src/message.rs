@@ -316,7 +316,7 @@ mod tests {
     }
 
     fn address(text: &str) -> SocketAddr {
-        text.parse().expect("an address")
+        text.parse().expect("address should parse")
     }
 
     #[test]
@@ -335,12 +335,12 @@ mod tests {
         }
         let to = [address("192.0.2.1:1"), address("[fd00::1]:2")];
         let message = outgoing(&to, 3, b"aaabbbc");
-        let run = Outgoing::parse(&message).expect("a run");
+        let run = Outgoing::parse(&message).expect("message should parse");
         assert_eq!(run.to, to);
         assert_eq!(run.datagrams().collect::<Vec<_>>(), [&b"aaa"[..], b"bbb", b"c"]);
         let mut message = incoming(to[1], 3);
         message.extend_from_slice(b"aaab");
-        let run = Incoming::parse(message.into()).expect("a run");
+        let run = Incoming::parse(message.into()).expect("message should parse");
         assert_eq!((run.from, run.segment_bytes, &run.bytes[..]), (to[1], 3, &b"aaab"[..]));
     }
 
@@ -369,6 +369,9 @@ mod tests {
         assert!(Outgoing::parse(&outgoing(&[address("192.0.2.1:1")], 0, b"a")).is_err());
         let many = vec![address("192.0.2.1:1"); 65];
         let message = outgoing(&many, 1, b"a");
-        assert_eq!(Outgoing::parse(&message).expect("a run").to.len(), DESTINATIONS_MAX);
+        assert_eq!(
+            Outgoing::parse(&message).expect("message should parse").to.len(),
+            DESTINATIONS_MAX
+        );
     }
 }

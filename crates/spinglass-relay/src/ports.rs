@@ -181,17 +181,17 @@ mod tests {
     #[tokio::test]
     async fn a_reconnecting_member_keeps_its_port_and_the_newer_connection_owns_it() {
         let ports = ports(None, 2);
-        let first = ports.open([1; 32], 0).expect("a port");
-        let again = ports.open([1; 32], 0).expect("the port");
+        let first = ports.open([1; 32], 0).expect("a port is free");
+        let again = ports.open([1; 32], 0).expect("member should get its port again");
         assert_eq!(first.address(), again.address());
         first.taken.notified().await;
         let address = again.address();
         // The older connection ends last, and does not free the port, which it no longer owns.
-        drop((first, ports.open([2; 32], 0).expect("a port")));
-        let third = ports.open([3; 32], 0).expect("the place of the second, which is gone");
+        drop((first, ports.open([2; 32], 0).expect("a port is free")));
+        let third = ports.open([3; 32], 0).expect("the disconnected member should be evicted");
         assert!(ports.open([4; 32], 0).is_none(), "both are in use");
         drop(again);
-        assert_eq!(ports.open([1; 32], 0).expect("it was kept").address(), address);
+        assert_eq!(ports.open([1; 32], 0).expect("port should stay reserved").address(), address);
         drop(third);
         ports.sweep();
         assert_eq!(lock(&ports.given).by_member.len(), 2, "kept for a while");
@@ -199,13 +199,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_requested_port_is_granted_if_free_and_within_the_range() {
-        let free = ports(None, 1).open([1; 32], 0).expect("a port").address().port();
-        let given = ports(None, 1).open([1; 32], free).expect("a port");
+        let free = ports(None, 1).open([1; 32], 0).expect("a port is free").address().port();
+        let given = ports(None, 1).open([1; 32], free).expect("requested port should be free");
         assert_eq!(given.address().port(), free);
-        assert_ne!(ports(None, 1).open([1; 32], free).expect("another").address().port(), free);
+        assert_ne!(
+            ports(None, 1).open([1; 32], free).expect("a port is free").address().port(),
+            free
+        );
         assert!(ports(Some(free..=free), 1).open([1; 32], 0).is_none(), "it is taken");
         drop(given);
-        let only = ports(Some(free..=free), 1).open([1; 32], 53).expect("the one in the range");
+        let only =
+            ports(Some(free..=free), 1).open([1; 32], 53).expect("port should be free again");
         assert_eq!(only.address().port(), free);
     }
 }

@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn multicast_is_barred_and_local_destinations_need_a_loopback_relay() {
         let may = |text: &str, is_loopback| {
-            may_be_sent_to(text.parse().expect("an address"), is_loopback)
+            may_be_sent_to(text.parse().expect("address should parse"), is_loopback)
         };
         for text in ["192.0.2.1:7710", "10.1.2.3:1", "[2001:db8::1]:7710"] {
             assert!(may(text, false) && may(text, true), "{text}");

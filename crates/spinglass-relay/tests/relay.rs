@@ -42,7 +42,7 @@ async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
 fn door(folder: &Path, group: u8) -> Door {
     let tls = ServerTls::load(&folder.join("tls.crt"), &folder.join("tls.key"));
     let guard = Guard::Keys(GroupKeys::from_key([group; 32]).relay_keys());
-    Door { tls: tls.expect("its own files"), guard }
+    Door { tls: tls.expect("TLS files should load"), guard }
 }
 
 /// A relay for a group, on loopback. It stops when this is dropped.
@@ -64,24 +64,24 @@ impl Running {
     async fn start(name: &str, limits: Limits) -> Self {
         let name = format!("spinglass-a-relay-{name}-{}", std::process::id());
         let folder = std::env::temp_dir().join(name);
-        fs::create_dir_all(&folder).expect("a folder");
+        fs::create_dir_all(&folder).expect("directory should be created");
         let names = ["127.0.0.1".to_owned()];
         let CertifiedKey { cert, signing_key } =
-            generate_simple_self_signed(names).expect("a certificate");
+            generate_simple_self_signed(names).expect("self-signing should succeed");
         let (crt, key) = (folder.join("tls.crt"), folder.join("tls.key"));
-        fs::write(&crt, cert.pem()).expect("a file");
-        fs::write(&key, signing_key.serialize_pem()).expect("a file");
+        fs::write(&crt, cert.pem()).expect("file should be writable");
+        fs::write(&key, signing_key.serialize_pem()).expect("file should be writable");
         let settings = Settings {
-            listen: "127.0.0.1:0".parse().expect("an address"),
+            listen: "127.0.0.1:0".parse().expect("address should parse"),
             public: None,
             ports: None,
             door: door(&folder, 1),
             limits,
         };
-        let (relay, keeper) = Relay::bind(settings).await.expect("it listens");
+        let (relay, keeper) = Relay::bind(settings).await.expect("relay should bind");
         let (address, watch) = (relay.local_addr(), relay.watch());
         let mut task = JoinSet::new();
-        task.spawn(async { relay.run().await.expect("it runs") });
+        task.spawn(async { relay.run().await.expect("relay should not fail") });
         Self { folder, address, watch, keeper, _task: task }
     }
 
@@ -94,37 +94,43 @@ impl Running {
         let keys = GroupKeys::from_key([group; 32]).relay_keys();
         let key = SigningKey::from_seed([member; 32]);
         let credentials = Credentials { key, relay_keys: Some((Epoch(0), keys)), chain: None };
-        let url = format!("wss://{}", self.address).parse().expect("a URL");
-        let tls = ClientTls::load(&[self.certificate()]).expect("its certificate");
+        let url = format!("wss://{}", self.address).parse().expect("relay URL should parse");
+        let tls = ClientTls::load(&[self.certificate()]).expect("certificate should load");
         Way { url, tls, proxy: None, credentials }
     }
 
     async fn member(&self, member: u8) -> Connection {
-        connect(&self.way(member, 1), 0).await.expect("it is let in")
+        connect(&self.way(member, 1), 0).await.expect("relay should admit the member")
     }
 
     /// A TLS connection that carries nothing yet.
     async fn tls(&self) -> TlsStream<TcpStream> {
         let mut roots = RootCertStore::empty();
-        let pem = fs::read(self.certificate()).expect("a file");
-        roots.add(CertificateDer::from_pem_slice(&pem).expect("PEM")).expect("a certificate");
+        let pem = fs::read(self.certificate()).expect("file is readable");
+        roots
+            .add(CertificateDer::from_pem_slice(&pem).expect("PEM is valid"))
+            .expect("root is valid");
         let provider = tokio_rustls::rustls::crypto::aws_lc_rs::default_provider();
         let config = ClientConfig::builder_with_provider(provider.into())
             .with_safe_default_protocol_versions()
-            .expect("versions")
+            .expect("provider should support the default TLS versions")
             .with_root_certificates(roots)
             .with_no_client_auth();
-        let stream = TcpStream::connect(self.address).await.expect("it listens");
-        let name = ServerName::try_from("127.0.0.1").expect("a name");
-        TlsConnector::from(Arc::new(config)).connect(name, stream).await.expect("TLS")
+        let stream = TcpStream::connect(self.address).await.expect("relay should accept");
+        let name = ServerName::try_from("127.0.0.1").expect("server name should be valid");
+        TlsConnector::from(Arc::new(config))
+            .connect(name, stream)
+            .await
+            .expect("TLS should connect")
     }
 
     /// A WebSocket whose challenge is still to be read.
     async fn web_socket(&self) -> WebSocketStream<TlsStream<TcpStream>> {
-        let mut request = format!("wss://{}/", self.address).into_client_request().expect("one");
-        let subprotocol = "spinglass-relay-1".parse().expect("a value");
+        let mut request =
+            format!("wss://{}/", self.address).into_client_request().expect("URL is valid");
+        let subprotocol = "spinglass-relay-1".parse().expect("header value should be valid");
         request.headers_mut().insert("sec-websocket-protocol", subprotocol);
-        client_async(request, self.tls().await).await.expect("a WebSocket").0
+        client_async(request, self.tls().await).await.expect("WebSocket upgrade should succeed").0
     }
 
     async fn until(&self, what: &str, fits: impl Fn(&Counters) -> bool) {
@@ -169,7 +175,7 @@ async fn clients_without_a_valid_proof_are_not_admitted() {
     assert!(matches!(&error, RelayError::Refused { refusal: Refusal::Unproven, .. }), "{error}");
     // A proof for another connection, and a message that is no proof.
     let mut first = relay.web_socket().await;
-    let challenge = first.next().await.expect("a challenge").expect("it is there");
+    let challenge = first.next().await.expect("challenge arrives").expect("read succeeds");
     assert!(matches!(FromRelay::parse(&challenge.into_data()), Ok(FromRelay::Challenge { .. })));
     let way = relay.way(1, 1);
     let stolen = Proof {
@@ -181,9 +187,10 @@ async fn clients_without_a_valid_proof_are_not_admitted() {
     };
     for proof in [stolen.encode(), outgoing(&[relay.address], 40, &datagram(1, 40))] {
         let mut socket = relay.web_socket().await;
-        socket.next().await.expect("a challenge").expect("it is there");
-        socket.send(Message::Binary(proof)).await.expect("it is there");
-        let said = socket.next().await.expect("a refusal").expect("it is there").into_data();
+        socket.next().await.expect("challenge arrives").expect("read succeeds");
+        socket.send(Message::Binary(proof)).await.expect("send should succeed");
+        let said =
+            socket.next().await.expect("refusal arrives").expect("read succeeds").into_data();
         assert!(matches!(FromRelay::parse(&said), Ok(FromRelay::Refusal(_))), "{said:?}");
         assert!(said.len() <= 2, "nothing of size");
         let rest = socket.next().await;
@@ -191,12 +198,12 @@ async fn clients_without_a_valid_proof_are_not_admitted() {
     }
     // HTTP without the relay's subprotocol, over TLS and over plain TCP.
     let mut other = relay.tls().await;
-    other.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("it is there");
+    other.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("write should succeed");
     let mut answer = Vec::new();
     let _ = patiently("to be shut out", other.read_to_end(&mut answer)).await;
     assert!(answer.len() < 200, "{}", String::from_utf8_lossy(&answer));
-    let mut plain = TcpStream::connect(relay.address).await.expect("it listens");
-    plain.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("it is there");
+    let mut plain = TcpStream::connect(relay.address).await.expect("relay should accept");
+    plain.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("write should succeed");
     answer.clear();
     let _ = patiently("to be shut out", plain.read_to_end(&mut answer)).await;
     assert!(answer.len() < 50, "{answer:?}");
@@ -210,7 +217,7 @@ async fn unauthenticated_connections_beyond_the_limit_are_rejected() {
     let relay = Running::start("strangers", Limits::default()).await;
     let mut silent = Vec::new();
     for _ in 0..20 {
-        silent.push(TcpStream::connect(relay.address).await.expect("it listens"));
+        silent.push(TcpStream::connect(relay.address).await.expect("relay should accept"));
     }
     relay.until("to turn some away", |counters| counters.turned_away == 4).await;
     drop(silent);
@@ -221,8 +228,8 @@ async fn unauthenticated_connections_beyond_the_limit_are_rejected() {
 #[tokio::test]
 async fn the_relay_forwards_both_ways_and_drops_foreign_or_barred_datagrams() {
     let relay = Running::start("both-ways", Limits::default()).await;
-    let peer = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
-    let to = peer.local_addr().expect("bound");
+    let peer = UdpSocket::bind("127.0.0.1:0").await.expect("bind should succeed");
+    let to = peer.local_addr().expect("socket is bound");
     let first = relay.member(1).await;
     let address = first.address();
     let (tunnel, _task) = tunnel(relay.way(1, 1), first);
@@ -233,20 +240,21 @@ async fn the_relay_forwards_both_ways_and_drops_foreign_or_barred_datagrams() {
     let mut run = datagram(1, 100);
     run.extend(datagram(2, 100));
     run.extend(datagram(3, 60));
-    let many: SocketAddr = "239.1.1.1:7".parse().expect("an address");
+    let many: SocketAddr = "239.1.1.1:7".parse().expect("address should parse");
     assert!(tunnel.send(&[to, many, to], 100, &run).is_continue());
     let mut buffer = [0; 2000];
     for number in [1, 2, 3, 1, 2, 3] {
-        let got = patiently("a datagram", peer.recv_from(&mut buffer)).await.expect("one");
+        let got =
+            patiently("a datagram", peer.recv_from(&mut buffer)).await.expect("recv succeeds");
         assert_eq!(got.1, address, "from the member's port");
         assert_eq!(buffer[got.0 - 4..got.0], u32::to_be_bytes(number));
     }
     // Relays drop datagrams that do not have the form of sealed ones.
     assert!(tunnel.send(&[to], 40, &[0x16; 40]).is_continue());
-    peer.send_to(&[0x16; 40], address).await.expect("sent");
-    peer.send_to(&datagram(9, 20), address).await.expect("sent");
+    peer.send_to(&[0x16; 40], address).await.expect("send should succeed");
+    peer.send_to(&datagram(9, 20), address).await.expect("send should succeed");
     for number in [4, 5, 6] {
-        peer.send_to(&datagram(number, 500), address).await.expect("sent");
+        peer.send_to(&datagram(number, 500), address).await.expect("send should succeed");
     }
     let mut got = Vec::new();
     while got.len() < 1500 {
@@ -288,7 +296,7 @@ async fn a_new_admission_policy_disconnects_only_members_that_it_rejects() {
     relay.keeper.change(door(&relay.folder, 2));
     relay.until("to put it out", |counters| counters.ended == 2 && counters.refused > 0).await;
     assert_eq!(first.address(), None);
-    connect(&relay.way(3, 2), 0).await.expect("of the other group");
+    connect(&relay.way(3, 2), 0).await.expect("relay should admit the new group");
     // The member reconnects by itself.
     relay.keeper.change(door(&relay.folder, 1));
     relay.until("to let it in again", |counters| counters.admitted == 4).await;
@@ -300,7 +308,7 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
     let (relay, start) = (Running::start("slow", limits).await, Instant::now());
     // This member never reads, and others send it more than all buffers hold.
     let stalled = relay.member(1).await;
-    let flood = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
+    let flood = UdpSocket::bind("127.0.0.1:0").await.expect("bind should succeed");
     let (target, mut flooding) = (stalled.address(), JoinSet::new());
     let (count, length) = (40_000, 1400);
     flooding.spawn(async move {
@@ -314,8 +322,8 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
     // Another member sends as much as it can.
     let greedy = relay.member(2).await;
     let (greedy, mut sending) = tunnel(relay.way(2, 1), greedy);
-    let nowhere = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
-    let nowhere = nowhere.local_addr().expect("bound");
+    let nowhere = UdpSocket::bind("127.0.0.1:0").await.expect("bind should succeed");
+    let nowhere = nowhere.local_addr().expect("socket is bound");
     sending.spawn(async move {
         let run = datagram(0, 1400).repeat(40);
         loop {
@@ -329,8 +337,8 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
     let third = relay.member(3).await;
     let address = third.address();
     let (third, _third) = tunnel(relay.way(3, 1), third);
-    let peer = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
-    let (to, mut buffer) = (peer.local_addr().expect("bound"), [0; 2000]);
+    let peer = UdpSocket::bind("127.0.0.1:0").await.expect("bind should succeed");
+    let (to, mut buffer) = (peer.local_addr().expect("socket is bound"), [0; 2000]);
     let served = async {
         let mut echoed = 0;
         while echoed < 200 || !flooding.is_empty() {
@@ -338,7 +346,7 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
             // There may be no connection yet.
             let got = timeout(Duration::from_millis(200), peer.recv_from(&mut buffer)).await;
             let Ok(Ok((length, _))) = got else { continue };
-            peer.send_to(&buffer[..length], address).await.expect("sent");
+            peer.send_to(&buffer[..length], address).await.expect("send should succeed");
             receive(&third).await;
             echoed += 1;
             flooding.try_join_next();
@@ -358,26 +366,26 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
 #[tokio::test]
 async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     let relay = Running::start("proxy", Limits::default()).await;
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("it listens");
-    let proxy = listener.local_addr().expect("bound");
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("bind should succeed");
+    let proxy = listener.local_addr().expect("socket is bound");
     let mut tasks = JoinSet::new();
     tasks.spawn(async move {
         for answer in ["200 OK", "403 Forbidden", "407 Proxy Authentication Required"] {
             let answer = format!("HTTP/1.1 {answer}\r\n\r\n");
-            let (mut stream, _) = listener.accept().await.expect("a member");
+            let (mut stream, _) = listener.accept().await.expect("member should connect");
             let mut request = Vec::new();
             while !request.ends_with(b"\r\n\r\n") {
-                request.push(stream.read_u8().await.expect("a request"));
+                request.push(stream.read_u8().await.expect("request should be complete"));
             }
-            let request = String::from_utf8(request).expect("text");
+            let request = String::from_utf8(request).expect("request should be UTF-8");
             // RFC 7617's own example.
             let proof = "\r\nProxy-Authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==\r\n";
             assert!(request.contains(proof), "{request}");
-            let to = request.strip_prefix("CONNECT ").expect("CONNECT");
-            let to = to.split(' ').next().expect("an address");
-            stream.write_all(answer.as_bytes()).await.expect("it is there");
+            let to = request.strip_prefix("CONNECT ").expect("method should be CONNECT");
+            let to = to.split(' ').next().expect("request should name a target");
+            stream.write_all(answer.as_bytes()).await.expect("write should succeed");
             if answer.contains("200") {
-                let mut onward = TcpStream::connect(to).await.expect("it listens");
+                let mut onward = TcpStream::connect(to).await.expect("relay should accept");
                 tokio::spawn(async move {
                     let _ = tokio::io::copy_bidirectional(&mut stream, &mut onward).await;
                 });
@@ -386,8 +394,8 @@ async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     });
     let mut way = relay.way(1, 1);
     let proxy = format!("http://Aladdin:open%20sesame@{proxy}");
-    way.proxy = Some(proxy.parse().expect("a proxy"));
-    patiently("to connect", connect(&way, 0)).await.expect("by the proxy");
+    way.proxy = Some(proxy.parse().expect("proxy URL should parse"));
+    patiently("to connect", connect(&way, 0)).await.expect("proxy should open a tunnel");
     let error = patiently("to hear", connect(&way, 0)).await.expect_err("it forbids it");
     assert!(error.to_string().contains("403"), "{error}");
     let error = patiently("to hear", connect(&way, 0)).await.expect_err("it wants another one");

@@ -15,7 +15,7 @@ pub fn services(bytes: &[u8]) {
     }
     let text = String::from_utf8_lossy(bytes);
     if let Some(service) = Service::parse(&text) {
-        let again = Service::parse(&service.to_string()).expect("it can be read again");
+        let again = Service::parse(&service.to_string()).expect("a formatted service should parse");
         assert_eq!(Service { reason: again.reason.clone(), ..service }, again);
     }
     if let Ok(weighed) = SqlPolicy::parse(&text).and_then(|policy| weighed(&policy, &all)) {

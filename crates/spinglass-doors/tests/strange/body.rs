@@ -53,15 +53,17 @@ fn doors() -> &'static Doors {
             .worker_threads(1)
             .enable_all()
             .build()
-            .expect("threads");
+            .expect("runtime should start");
         let (node, [http, sql, guarded]) = runtime.block_on(async {
             // Programs that do not begin in Rust end by this signal when a client is gone.
-            let _ = signal(SignalKind::pipe()).expect("a handler");
+            let _ = signal(SignalKind::pipe()).expect("SIGPIPE handler should install");
             let bind = SocketAddr::from(([127, 0, 0, 1], 0));
-            let node = Arc::new(Node::builder().bind(bind).start().await.expect("a node"));
-            let open = async || TcpListener::bind(bind).await.expect("a port");
+            let node =
+                Arc::new(Node::builder().bind(bind).start().await.expect("node should start"));
+            let open = async || TcpListener::bind(bind).await.expect("bind should succeed");
             let (http, sql, guarded) = (open().await, open().await, open().await);
-            let at = [&http, &sql, &guarded].map(|door| door.local_addr().expect("bound"));
+            let at =
+                [&http, &sql, &guarded].map(|door| door.local_addr().expect("socket is bound"));
             let (_, token) = watch::channel(None);
             let (_, access) = watch::channel(Access::default());
             let (_, strict) = watch::channel(Access { users: Some(users()), tls: None });
@@ -92,25 +94,26 @@ fn doors() -> &'static Doors {
 /// A file with one user, whose password no test uses.
 fn users() -> Users {
     let file = std::env::temp_dir().join(format!("spinglass-strange-{}", std::process::id()));
-    let verifier = sql_door::verifier("secret").expect("randomness");
-    std::fs::write(&file, format!("[users.me]\npassword = \"{verifier}\"\n")).expect("room");
-    let users = Users::load(&file).expect("users");
-    std::fs::remove_file(file).expect("it was there");
+    let verifier = sql_door::verifier("secret").expect("the OS should supply a salt");
+    std::fs::write(&file, format!("[users.me]\npassword = \"{verifier}\"\n"))
+        .expect("users file is writable");
+    let users = Users::load(&file).expect("users file should load");
+    std::fs::remove_file(file).expect("users file should be removable");
     users
 }
 
 /// Sends the bytes, waits this long for the beginning of an answer, and closes the sending side.
 /// Returns all that comes until the door closes the connection.
 fn say(door: SocketAddr, bytes: &[u8], wait: Duration) -> Vec<u8> {
-    let mut stream = TcpStream::connect(door).expect("the door is open");
+    let mut stream = TcpStream::connect(door).expect("server should accept");
     // A door may close before it has read everything.
     let _ = stream.write_all(bytes);
     if !wait.is_zero() {
-        stream.set_read_timeout(Some(wait)).expect("a time");
+        stream.set_read_timeout(Some(wait)).expect("timeout should be nonzero");
         let _ = stream.peek(&mut [0]);
     }
     let _ = stream.shutdown(Shutdown::Write);
-    stream.set_read_timeout(Some(DONE_WITHIN)).expect("a time");
+    stream.set_read_timeout(Some(DONE_WITHIN)).expect("timeout should be nonzero");
     let mut answer = Vec::new();
     let mut piece = [0; 1 << 14];
     loop {
@@ -152,7 +155,7 @@ pub fn query(sql: &str) -> Vec<u8> {
 
 /// A protocol message of this type.
 pub fn message(kind: u8, body: &[u8]) -> Vec<u8> {
-    let length = u32::try_from(body.len() + 4).expect("a short one").to_be_bytes();
+    let length = u32::try_from(body.len() + 4).expect("length should fit in 32 bits").to_be_bytes();
     [&[kind], &length[..], body].concat()
 }
 
@@ -230,7 +233,7 @@ fn typed(bytes: &[u8]) {
             7 => value.extend((-1_i32).to_be_bytes()),
             // An array with one element: the value so far.
             _ => {
-                let length = i32::try_from(value.len()).expect("a short one");
+                let length = i32::try_from(value.len()).expect("length should fit in 32 bits");
                 let head = [1, 0, of.0, 1, 1, length].map(i32::to_be_bytes).concat();
                 value = [head, value].concat();
                 of.0 = of.1;
@@ -239,7 +242,7 @@ fn typed(bytes: &[u8]) {
     }
     let sql = WITH_PARAMETER[usize::from(first / 2) % WITH_PARAMETER.len()];
     let parse = [b"\0", sql.as_bytes(), b"\0\0\x01", &of.0.to_be_bytes()].concat();
-    let length = i32::try_from(value.len()).expect("a short one").to_be_bytes();
+    let length = i32::try_from(value.len()).expect("length should fit in 32 bits").to_be_bytes();
     let form = [first % 2];
     let bind: [&[u8]; 6] = [b"\0\0\0\x01\0", &form, b"\0\x01", &length, &value, b"\0\0"];
     let messages = [

@@ -132,8 +132,8 @@ fn the_corpus_has_one_input_of_each_kind() {
         for (name, bytes) in seeds {
             let path = corpus(target).join(name);
             if std::env::var_os("SPINGLASS_BLESS").is_some() {
-                fs::create_dir_all(corpus(target)).expect("a folder");
-                fs::write(&path, &bytes).expect("a file");
+                fs::create_dir_all(corpus(target)).expect("directory should be created");
+                fs::write(&path, &bytes).expect("file should be writable");
             }
             let stored = fs::read(&path).expect("SPINGLASS_BLESS=1 writes it");
             assert_eq!(stored, bytes, "{name} is of before: SPINGLASS_BLESS=1 writes it anew");
@@ -146,8 +146,8 @@ fn the_http_and_sql_fuzz_targets_pass_on_mutated_input_in_bounded_memory() {
     let mut rng = Prng::new(2026);
     for (target, body, _) in targets() {
         for entry in fs::read_dir(corpus(target)).expect("the target has a corpus") {
-            let path = entry.expect("an entry").path();
-            let input = fs::read(&path).expect("a file");
+            let path = entry.expect("corpus is listable").path();
+            let input = fs::read(&path).expect("file is readable");
             body(&input);
             // A fuzzer that ran here has left thousands of inputs, which it has mutated itself.
             let is_seed =

@@ -12,7 +12,7 @@ use spinglass_relay::{Proxy, RelayUrl};
 pub fn relay(bytes: &[u8]) {
     if let Ok(proof) = Proof::parse(bytes) {
         // `encode` leaves out a chain that is longer than the limit.
-        let again = Proof::parse(&proof.encode()).expect("it was written just now");
+        let again = Proof::parse(&proof.encode()).expect("an encoded proof should parse");
         assert!(again == proof || again == Proof { chain: None, ..proof });
     }
     if let Ok(said) = FromRelay::parse(bytes) {

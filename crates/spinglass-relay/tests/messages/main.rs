@@ -20,8 +20,8 @@ fn corpus() -> PathBuf {
 
 /// One message of each kind, and a URL.
 fn seeds() -> Vec<(&'static str, Vec<u8>)> {
-    let near = "192.0.2.1:7".parse().expect("an address");
-    let far = "[fd00::1]:8".parse().expect("an address");
+    let near = "192.0.2.1:7".parse().expect("address should parse");
+    let far = "[fd00::1]:8".parse().expect("address should parse");
     let proof = |mac, chain| Proof {
         port: 700,
         public_key: PublicKey([1; 32]),
@@ -48,8 +48,8 @@ fn the_corpus_has_one_message_of_each_kind() {
     for (name, bytes) in seeds() {
         let path = corpus().join(name);
         if std::env::var_os("SPINGLASS_BLESS").is_some() {
-            fs::create_dir_all(corpus()).expect("a folder");
-            fs::write(&path, &bytes).expect("a file");
+            fs::create_dir_all(corpus()).expect("directory should be created");
+            fs::write(&path, &bytes).expect("file should be writable");
         }
         let stored = fs::read(&path).expect("SPINGLASS_BLESS=1 writes it");
         assert_eq!(stored, bytes, "{name} is of before: SPINGLASS_BLESS=1 writes it anew");
@@ -60,7 +60,8 @@ fn the_corpus_has_one_message_of_each_kind() {
 fn the_relay_fuzz_target_passes_on_its_mutated_corpus() {
     let mut rng = Prng::new(2026);
     for entry in fs::read_dir(corpus()).expect("the target has a corpus") {
-        let message = fs::read(entry.expect("an entry").path()).expect("a file");
+        let message =
+            fs::read(entry.expect("corpus is listable").path()).expect("file is readable");
         body::relay(&message);
         for _ in 0..MUTATIONS {
             let mut bytes = message.clone();
