@@ -208,6 +208,8 @@ impl Bbr {
         let random_loss = self.loss_ppm.unwrap_or(0).min(MILLION / RANDOM_LOSS_ONE_IN);
         let gain = match self.phase {
             Phase::Startup => STARTUP_GAIN,
+            // Random loss takes its share of a probe too. Without a larger gain, a lossy path would
+            // deliver no more than its estimate, and never find spare capacity.
             Phase::Up => UP_GAIN * MILLION / (MILLION - random_loss),
             Phase::Down => DOWN_GAIN,
             Phase::Cruise | Phase::ProbeRtt(..) => 100,
@@ -252,6 +254,9 @@ impl Bbr {
     /// Takes a sample. If a host `is_busy`, the sample only shows what the path can carry at least:
     /// what hosts can process is the matter of the publishers' pace.
     pub(super) fn on_sample(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
+        // After a pause, a receiver answers all old requests at once. Their delay and loss come
+        // from its socket, not from the link, so they must not lower the rate. Start a round that
+        // ignores loss, and take round trips only from requests sent from now on.
         let usual = self.smoothed_rtt().map(|rtt| 2 * rtt + ACK_ALLOWANCE);
         if usual.is_some_and(|usual| sample.stall > usual) && !self.round.follows_stall {
             self.round = Round { follows_stall: true, is_void: true, ..Round::new(now) };
@@ -267,6 +272,8 @@ impl Bbr {
         self.round.is_path_limited |= is_path_limited;
         self.round.is_void |= is_busy;
         self.round.has_loss |= sample.lost > 0;
+        // A busy host answers late even on an empty link. Keep that delay from looking like a long
+        // queue or an expired minimum, since both would shrink the window.
         if is_busy {
             (self.min_rtt_seen, self.round.min_rtt) = (now, Duration::ZERO);
         }
@@ -284,6 +291,8 @@ impl Bbr {
         let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
         let target = self.estimated_window() + self.headroom();
         let target = self.light_window(sample.rtt, is_path_limited).max(target);
+        // Grow by no more than the bytes that have left the flight, so that a wrong or forged rate
+        // sample cannot open the window at once.
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
     }
 
@@ -309,12 +318,16 @@ impl Bbr {
     }
 
     fn enter(&mut self, phase: Phase, now: Instant) {
+        // Age the estimate only if the path was the limit during the last cycle. Otherwise the
+        // samples show how little the application sent, not what the path can carry.
         if phase == Phase::Up && self.limited > self.cycle_start {
             self.rates = [0, self.rates[0]];
         }
         if matches!(phase, Phase::Up | Phase::Startup) {
             (self.rate_before, self.cycle_start) = (self.bandwidth(), now);
         }
+        // A path that was never full must return to its startup after measuring the round trip. If
+        // it cruised instead, a light stream would be paced at its own low rate.
         self.has_filled_path = match phase {
             Phase::ProbeRtt(..) => self.has_filled_path || self.had_long_queue,
             _ => phase != Phase::Startup,
@@ -327,6 +340,9 @@ impl Bbr {
         let is_lossy = self.has_congestion_loss() && !round.is_void;
         self.end_loss_sample(round.is_void);
         let min_rtt = self.min_rtt();
+        // The window itself explains about two round trips and the allowance. A longer delay counts
+        // only if it persists for two rounds while this path sends all that it may: a light path
+        // could not drain the queue by sending less.
         let has_long_queue = round.min_rtt > 2 * (min_rtt + ACK_ALLOWANCE);
         let is_queued = core::mem::replace(&mut self.had_long_queue, has_long_queue)
             && has_long_queue
@@ -340,11 +356,14 @@ impl Bbr {
                 self.limit_bandwidth(round.rate.max(self.bandwidth() / 16));
                 self.enter(Phase::ProbeRtt(Duration::MAX, None), now);
             }
+            // This must precede the response to loss. Pacing at the delivered rate under a loss
+            // that does not depend on the rate would lower the estimate in every round.
             _ if self.futile_samples >= FUTILE_SAMPLES => {
                 self.futile_samples = 0;
                 self.enter(Phase::Startup, now);
             }
             _ if is_lossy => {
+                // Halve the estimate at most, since one round may have delivered almost nothing.
                 self.limit_bandwidth(round.rate.max(self.bandwidth() / 2));
                 self.rate_before = self.bandwidth();
                 self.enter(Phase::Down, now);
@@ -363,6 +382,8 @@ impl Bbr {
             Phase::Cruise => {
                 let has_grown = self.bandwidth() > self.rate_before + self.rate_before / 8;
                 if has_grown || self.rounds_in_phase >= CRUISE_ROUNDS {
+                    // A probe gains only a quarter. Several successful ones in a row suggest that
+                    // the capacity is far higher, and the startup finds it much sooner.
                     let is_clear = has_grown && (self.ignores_loss() || !self.seems_full(round));
                     self.clear_probes = if is_clear { self.clear_probes + 1 } else { 0 };
                     if self.clear_probes >= PLATEAU_ROUNDS {
@@ -472,6 +493,8 @@ impl Bbr {
                 let shortest = shortest.min(sample.rtt);
                 let before = self.min_rtt.replace(shortest).unwrap_or_default();
                 (self.min_rtt_seen, self.had_long_queue) = (now, false);
+                // If the delay has outlasted the drain, other traffic causes it. Yielding further
+                // would starve this path, so it starts up again at the longer round trip.
                 let is_longer = shortest > 2 * before + ACK_ALLOWANCE;
                 let is_known = self.has_filled_path && !is_longer;
                 self.enter(if is_known { Phase::Cruise } else { Phase::Startup }, now);

@@ -182,6 +182,8 @@ impl Credit {
         self.min_rtt = self.min_rtt.min(sample.rtt);
         let is_queued = self.is_queued(sample.rtt);
         let share = |bytes: u64, (part, whole)| bytes.saturating_mul(part) / u64::max(whole, 1);
+        // A request can overtake its data, which then looks lost and shows up in a later sample.
+        // The refund must go to the account that was charged, or data could stall without any loss.
         // A surplus makes up for bytes that the last sample with a loss has missed.
         let surplus = delivered.saturating_sub(acknowledged);
         let of_redundant =
@@ -201,6 +203,8 @@ impl Credit {
                 let doubtful = lost.clamp(0, common.shared(class.initial_credit()).cast_signed());
                 2 * arrived.cast_signed() + doubtful
             } else {
+                // This is twice the cost without loss, and exactly the cost at the tolerated loss.
+                // So the rate grows below that loss, and falls above it.
                 2 * sent.cast_signed() - lost * 100 / tolerated.cast_signed()
             };
             let yields = class == Class::Redundant && is_queued;

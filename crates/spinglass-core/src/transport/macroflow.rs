@@ -155,9 +155,12 @@ impl Macroflow {
         }
         let step = |rate: u64| rate * loss.abs_diff(TARGET_LOSS) * time / (TARGET_LOSS * response);
         let rate = match self.rate {
+            // One lossy path says nothing about a shared link, and is left to its own window.
             None => {
                 (paths > 1 && self.loss.shows_overload() && used < RATE_MAX).then_some(used / 2)
             }
+            // A limit far above the actual rate would take long to have any effect, so cap it
+            // first.
             Some(rate) if loss > TARGET_LOSS => Some(rate.min(2 * used)).map(|it| it - step(it)),
             Some(rate) => {
                 self.loss.is_notable().then(|| rate + 2 * step(rate + least.max(INCREASE)))

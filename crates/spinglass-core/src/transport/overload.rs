@@ -149,6 +149,8 @@ impl PathOverload {
         let (evidence, before) = (self.evidence(sample), self.test.sum);
         let is_path_alarm = self.test.add(evidence, sample.delivered);
         let Some(link) = link else { return };
+        // The last sample's missing bytes are now known to be lost or merely overtaken. Withdraw
+        // the provisional evidence, so that they do not count twice.
         link.test.sum -= core::mem::take(&mut self.provisional);
         // One path adds no more than its own test holds.
         let is_link_alarm = link.test.add(evidence.min(self.test.sum - before), sample.delivered);

@@ -434,6 +434,7 @@ impl Window {
         now: Instant,
     ) -> Option<(Sample, u64)> {
         let Answer { number, counts, is_busy } = answer;
+        // Check for silence first: the acknowledgment resets the retries that show it.
         let was_silent = self.is_silent(now);
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
         self.fragments.on_sample(&sample);
@@ -457,6 +458,8 @@ impl Window {
             self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, true, common);
         } else {
             self.credit.on_ack(&sample, self.has_acks, common);
+            // A released agent reports no byte counts, so its samples include the loss of the way
+            // back. They would overstate the loss that all paths share.
             if self.has_acks {
                 common.on_ack(&sample);
             }
@@ -476,6 +479,7 @@ impl Window {
             }
             return Some((sample, 0));
         }
+        // The estimates predate the silence, and the route or the receiver may have changed since.
         (self.bbr, self.paced_until) = (Bbr::new(self.datagram, now), Instant::START);
         // A receiver that was paused answers the old requests. After an outage or a restart it does
         // not, and would take old packets for new ones.
@@ -531,6 +535,7 @@ impl Window {
         queued: Queued,
         Publisher { rtt, is_reliable }: Publisher,
     ) -> u64 {
+        // The path resends this packet itself if it is lost, so a repair would be a duplicate.
         let is_covered = |it: &Unconfirmed| it.contains(id.stream, queued.sequence);
         if id.kind() == PacketKind::Repair && self.unconfirmed(queued.since).is_some_and(is_covered)
         {
@@ -564,6 +569,8 @@ impl Window {
         if self.is_starved() && self.shares_link(now) {
             self.credit.persist(time, common);
         }
+        // An overdue acknowledgment may mean a full link. Credit that needs no acknowledgment then
+        // returns more slowly, or many paths together would keep the link full.
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
@@ -646,6 +653,7 @@ impl Window {
             let (rate, bytes) = (self.bbr.pacing_rate(), self.queue.bytes() + self.directs.bytes());
             let step = rate.map(|rate| STEP_TIME.min(time_for(bytes, rate)));
             let at = step.map_or(now, |step| self.paced_until + step);
+            // Report only a full window to BBR. A wait for credit is no reason to enlarge it.
             if self.flight.essential_bytes() >= self.bbr.window() {
                 self.bbr.on_window_full();
             } else if self.room() == 0 {
@@ -658,6 +666,8 @@ impl Window {
             }
         }
         self.awaits_pacer = ready.is_some();
+        // No data can leave now, so decide when to request an acknowledgment. Only an answer
+        // reopens the window, but on a narrow link each request competes with the data.
         let is_open = self.flight.has_open_request();
         let unconfirmed = self.unconfirmed(now);
         // A backlog has requests of its own, and a repeated request lists packets anyway.
