@@ -59,7 +59,7 @@ impl Agent {
         Self { broker: broker.into(), ..self }
     }
 
-    /// That broker, if MQTT is enabled.
+    /// The MQTT broker, if MQTT is enabled.
     #[must_use]
     pub const fn broker(&self) -> Option<&Broker> {
         self.broker.as_ref()

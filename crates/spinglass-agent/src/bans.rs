@@ -28,7 +28,7 @@ pub struct BanInfo {
     pub machines: u32,
     /// Whether this machine's firewall has the ban. Otherwise it is only reported.
     pub enforced: bool,
-    /// Whether it comes from `spinglass guard ban`.
+    /// Whether the ban comes from `spinglass guard ban`.
     pub manual: bool,
 }
 

@@ -30,15 +30,15 @@ const SUPERVISOR_TIMEOUT: Duration = Duration::from_secs(15);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Cleanup {
-    /// They end with the child. This suits commands that run periodically.
+    /// Descendant processes end with the child. This suits commands that run periodically.
     Always,
-    /// They live on if the child succeeds.
+    /// Descendant processes keep running if the child succeeds.
     OnFailure,
-    /// The child ends them itself when it gets SIGTERM.
+    /// The child ends its descendants itself when it gets SIGTERM.
     Supervisor,
 }
 
-/// The result of a run.
+/// The result of running a child process.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Output {

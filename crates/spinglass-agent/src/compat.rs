@@ -14,7 +14,7 @@ use crate::services::{HttpOptions, Span, check};
 /// A check, and how often it runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
-    /// The thing that it probes.
+    /// The target that the check probes.
     pub kind: Kind,
     /// The time between two probes.
     pub every: Option<Span>,
@@ -42,7 +42,7 @@ pub enum Kind {
     Systemd(String),
     /// A Docker container runs, and is healthy if it has a check of its own.
     Docker(String),
-    /// Nothing: it passes for as long as its agent lives.
+    /// No probe: the check passes as long as the agent runs.
     None,
 }
 

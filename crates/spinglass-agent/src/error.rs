@@ -73,7 +73,7 @@ impl Error {
         Self::new(ErrorKind::Invalid, message)
     }
 
-    /// Its kind.
+    /// The category of the error.
     #[must_use]
     pub const fn kind(&self) -> ErrorKind {
         self.kind

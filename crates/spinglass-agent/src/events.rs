@@ -21,13 +21,13 @@ const NAME_REFRESH: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct MemberEvent {
-    /// When this agent learned of it, in ISO 8601.
+    /// When this agent learned of the event, in ISO 8601.
     pub at: String,
     /// `up`, `down`, `quarantined` or `false summary`.
     pub kind: &'static str,
     /// The member's id.
     pub member: String,
-    /// Its region, or the cause of the event.
+    /// The member's region, or the cause of the event.
     pub detail: String,
 }
 
@@ -42,7 +42,7 @@ pub async fn keep_logging(subscription: Subscription) {
     log(subscription, None).await;
 }
 
-/// The same, with the machines' names from this table.
+/// Logs membership events with the machine names from `table`, until the node is gone.
 pub async fn keep_logging_with_names(subscription: Subscription, table: Table) {
     log(subscription, Some(table)).await;
 }

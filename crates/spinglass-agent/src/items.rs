@@ -141,9 +141,9 @@ pub struct Listing {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ItemInfo {
-    /// The topic.
+    /// The item's topic.
     pub topic: String,
-    /// The key.
+    /// The item's key.
     pub key: String,
     /// The publisher's name. Without certificates, any member can claim any name.
     pub publisher: String,
@@ -151,17 +151,17 @@ pub struct ItemInfo {
     pub publisher_id: String,
     /// The SPIFFE ID in the publisher's certificate, if the fleet uses certificates.
     pub certified: Option<String>,
-    /// When it was put, in milliseconds since 1970.
+    /// When the item was put, in milliseconds since 1970.
     pub updated_ms: u64,
-    /// When it expires, in milliseconds since 1970.
+    /// When the item expires, in milliseconds since 1970.
     pub expires_ms: u64,
-    /// Seconds since it was put, by the agent's corrected clock.
+    /// Seconds since the item was put, by the agent's corrected clock.
     pub age: f64,
-    /// Seconds until it expires, by the same clock.
+    /// Seconds until the item expires, by the agent's corrected clock.
     pub expires_in: f64,
     /// The values that conditions refer to.
     pub fields: Map<String, Json>,
-    /// The content.
+    /// The item's content.
     #[serde(flatten)]
     pub payload: ValueInfo,
 }

@@ -18,19 +18,19 @@ const REQUESTS_MAX: usize = 8;
 /// The time for other regions, when names only decorate another answer.
 pub const NAMES_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A machine.
+/// A machine of the fleet, with its identity and state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Machine {
-    /// Its member id.
+    /// The machine's member id.
     pub id: String,
     /// The address at which others reach it.
     pub address: String,
-    /// Its region.
+    /// The machine's region.
     pub region: String,
-    /// Its `--name`, or else its host name.
+    /// The machine's `--name`, or else its host name.
     pub name: String,
-    /// `alive` or `failed`.
+    /// The machine's state: `alive` or `failed`.
     pub state: String,
 }
 

@@ -14,13 +14,13 @@ use crate::{Agent, Caller, Permission, Result, kv, topics};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OrderedEventInfo {
-    /// A message.
+    /// A message delivered on an ordered topic.
     Message {
-        /// Its position, which is the same everywhere.
+        /// The message's position, which is the same everywhere.
         position: u64,
         /// The agent that sent it.
         from: String,
-        /// Its content.
+        /// The message's content.
         #[serde(flatten)]
         value: ValueInfo,
     },
@@ -39,7 +39,7 @@ pub enum OrderedEventInfo {
 /// An ordered group, as one of its members sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupInfo {
-    /// Its topic; `&store` is the group that holds the fleet's store.
+    /// The group's topic; `&store` is the group that holds the fleet's store.
     pub topic: String,
     /// The number of the present view, which rises whenever a member comes or goes.
     pub view: u64,
@@ -64,7 +64,7 @@ pub struct GroupInfo {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GroupRole {
-    /// It is in the views.
+    /// A full member, which appears in the group's views.
     #[default]
     Member,
     /// A learner: it gets the messages, and is in no view.
@@ -74,7 +74,7 @@ pub enum GroupRole {
 }
 
 impl GroupRole {
-    /// Its name.
+    /// The role's name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

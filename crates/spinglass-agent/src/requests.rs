@@ -30,7 +30,8 @@ impl Agent {
         self.request_within(caller, topic, message, Some(timeout), retry).await
     }
 
-    /// The same. Without a timeout, it waits for the default one, which follows the round trip.
+    /// Sends a request to one worker. If no timeout is given, the default applies, which depends on
+    /// the round-trip time.
     ///
     /// # Errors
     /// It is denied, an argument is invalid, or there is no reply.
@@ -62,7 +63,8 @@ impl Agent {
         self.request_all_within(caller, topic, message, Some(timeout)).await
     }
 
-    /// The same. Without a timeout, it waits for the default one, which follows the round trip.
+    /// Sends a request to one worker at each member that serves the topic. If no timeout is given,
+    /// the default applies, which depends on the round-trip time.
     ///
     /// # Errors
     /// It is denied, an argument is invalid, or no member serves the topic.
@@ -133,11 +135,11 @@ impl Agent {
 pub struct ReplyInfo {
     /// The name of the worker's member.
     pub worker: String,
-    /// That member's id.
+    /// The id of the worker's member.
     pub worker_id: String,
     /// The reply's headers.
     pub headers: Map<String, Json>,
-    /// Its content.
+    /// The reply's payload.
     #[serde(flatten)]
     pub payload: ValueInfo,
 }
@@ -160,9 +162,9 @@ impl From<Reply> for ReplyInfo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MissingInfo {
-    /// Its name.
+    /// The name of the member that has not replied.
     pub worker: String,
-    /// Its id.
+    /// The id of the member that has not replied.
     pub worker_id: String,
     /// The reason, as a stable code.
     pub code: String,

@@ -10,7 +10,7 @@ use spinglass::{Member, Node, Topic, Traffic};
 use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
 use crate::{Agent, Result};
 
-/// The time between two looks at paths that are being measured.
+/// The time between two polls of paths that are being measured.
 const PATHS_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Agent {

@@ -74,7 +74,7 @@ impl Agent {
 /// The reason why a request about the table failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum RequestError {
-    /// The table refuses it.
+    /// The zone table refused the request.
     #[error(transparent)]
     Table(#[from] TableError),
     /// The zone's path is malformed.
@@ -186,7 +186,7 @@ pub async fn summaries(node: &Node, zone: Option<&str>) -> Result<Vec<SummaryInf
     Ok(table.functions(&zone).await?.into_iter().map(describe).collect())
 }
 
-/// Installs a function.
+/// Installs a summary function.
 ///
 /// # Errors
 /// The text is invalid, the zone is not on the agent's path, or the rules forbid it.

@@ -78,7 +78,7 @@ pub mod stored {
     /// The reason why the store does not answer.
     #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
     pub enum NotStored {
-        /// It refuses.
+        /// The store refused the operation.
         #[error(transparent)]
         Refused(#[from] StoreError),
         /// Too few of the agents that hold it answer.

@@ -1,4 +1,4 @@
-//! Tests of the HTTP door from a client's side: streams of messages, and refusals with a reason.
+//! Tests of the HTTP server from a client's side: streams of messages, and refusals with a reason.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -21,7 +21,7 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 
 const TOKEN: &str = "a-token-of-the-test";
 
-/// A member that publishes, and an agent with a door. Each of its subscriptions holds `queue`
+/// A member that publishes, and an agent with a server. Each of its subscriptions holds `queue`
 /// events.
 struct Doors {
     publisher: Node,
@@ -214,13 +214,13 @@ async fn each_rejected_request_gets_a_problem_response_with_the_reason() {
     let host = "HTTP/1.1\r\nHost: localhost";
     let long = "x".repeat(70_000);
     for (head, status, says) in [
-        // Requests that hyper refuses before the door's code sees them.
+        // Requests that hyper refuses before the server's code sees them.
         (format!("GET /v1/query?sql=SELECT+id+FROM+hosts+WHERE+load+>+4 {host}"), 400, "%3E"),
         (format!("GET /v1/query?sql=SELECT id {host}"), 400, "%20"),
         (format!("GET /{long} {host}"), 414, "too long"),
         (format!("GET / {host}\r\nno header"), 400, "line 3"),
         (format!("G\u{1}T / {host}"), 400, "HTTP"),
-        // Requests that axum or the door's own handlers refuse.
+        // Requests that axum or the server's own handlers refuse.
         (format!("GET /v1/topics/%FF {host}"), 400, "UTF-8"),
         (format!("GET /v1/zones/%FF {host}"), 400, "UTF-8"),
         (format!("DELETE /v1/zones {host}"), 405, "openapi"),

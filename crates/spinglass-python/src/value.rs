@@ -21,7 +21,7 @@ const LIST_DEPTH_MAX: usize = 4;
 /// Longer times could overflow a clock.
 const SECONDS_MAX: f64 = 1e9;
 
-/// Becomes `bytes`.
+/// A payload that converts to Python `bytes`.
 pub(crate) struct Payload(pub(crate) Bytes);
 
 impl<'py> IntoPyObject<'py> for Payload {
@@ -34,7 +34,7 @@ impl<'py> IntoPyObject<'py> for Payload {
     }
 }
 
-/// Becomes a `dict`.
+/// A row that converts to a Python `dict`.
 pub(crate) struct Fields(pub(crate) Row);
 
 impl<'py> IntoPyObject<'py> for Fields {

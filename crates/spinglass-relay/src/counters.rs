@@ -36,11 +36,11 @@ pub struct Counters {
     pub ended: u64,
     /// Datagrams sent for members.
     pub datagrams_out: u64,
-    /// Their bytes.
+    /// Bytes of the datagrams sent for members.
     pub bytes_out: u64,
     /// Datagrams brought to members.
     pub datagrams_in: u64,
-    /// Their bytes.
+    /// Bytes of the datagrams forwarded to members.
     pub bytes_in: u64,
     /// Datagrams not sent, because relays send nothing to such addresses.
     pub barred: u64,

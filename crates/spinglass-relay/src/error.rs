@@ -14,9 +14,9 @@ pub enum RelayError {
     /// A file of certificates or keys can't be used.
     #[error("{path}: {what}")]
     File {
-        /// The file.
+        /// The path of the unusable file.
         path: PathBuf,
-        /// The problem.
+        /// A description of the problem.
         what: String,
     },
     /// The system trusts no root.
@@ -33,7 +33,7 @@ pub enum RelayError {
     Unreachable {
         /// The relay's URL.
         url: RelayUrl,
-        /// The problem.
+        /// A description of the problem.
         what: String,
     },
     /// The server that answered is not a relay that this member trusts.
@@ -41,7 +41,7 @@ pub enum RelayError {
     NoRelay {
         /// The relay's URL.
         url: RelayUrl,
-        /// The problem.
+        /// A description of the problem.
         what: String,
     },
     /// The relay answered, but refuses this member.
@@ -55,7 +55,7 @@ pub enum RelayError {
     /// The relay can't listen on its address.
     #[error("cannot listen on {address}: {source}")]
     Listen {
-        /// The address.
+        /// The address that could not be bound.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,

@@ -12,7 +12,8 @@ const MEMBERS_MAX: usize = 1024;
 const BYTES_PER_SECOND: u64 = 16 << 20;
 /// The most connections at once without a valid proof yet.
 const STRANGERS_MAX: usize = 128;
-/// The same per host: enough for several members behind one NAT that start together.
+/// The limit on unauthenticated connections per host: enough for several members behind one NAT
+/// that start together.
 const STRANGERS_PER_HOST_MAX: usize = 16;
 /// Time limit for a connection's TLS handshake and proof: some round trips of a bad network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(10);

@@ -63,7 +63,7 @@ pub struct Proof {
 /// A relay's reason to refuse a member, as sent to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// It speaks another version of these messages, or does not speak them at all.
+    /// The peer speaks another version of these messages, or does not speak them at all.
     #[error("it does not speak this version")]
     Version,
     /// The member proved neither that it has the group's key, nor who it is.
@@ -71,7 +71,7 @@ pub enum Refusal {
         "it did not believe this member's proof: check that its key or its roots match the group's"
     )]
     Unproven,
-    /// No rule lets it use this relay.
+    /// No rule lets the member use this relay.
     #[error("its rules do not let this member in (`door relay`)")]
     Denied,
     /// The relay has no room for another member, or no port left.
@@ -88,7 +88,7 @@ impl Refusal {
 pub enum FromRelay {
     /// Asks for a proof.
     Challenge {
-        /// Its version.
+        /// The relay's protocol version.
         version: u8,
         /// Random bytes that the proof must cover.
         nonce: Nonce,
@@ -102,7 +102,7 @@ pub enum FromRelay {
 /// A run of datagrams that arrived for a member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Incoming {
-    /// The address they came from.
+    /// The source address of the datagrams.
     pub from: SocketAddr,
     /// Bytes of each; the last may be shorter. At least 1.
     pub segment_bytes: usize,
@@ -257,7 +257,7 @@ impl<'a> Outgoing<'a> {
         Ok(Self { to, segment_bytes, bytes })
     }
 
-    /// The datagrams.
+    /// Iterates over the datagrams in the message.
     pub fn datagrams(&self) -> impl Iterator<Item = &'a [u8]> + use<'a> {
         self.bytes.chunks(self.segment_bytes)
     }

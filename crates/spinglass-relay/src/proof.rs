@@ -23,11 +23,11 @@ const DOOR: &str = "relay";
 /// A member's credentials for relays.
 #[derive(Debug, Clone)]
 pub struct Credentials {
-    /// Its own key.
+    /// The member's signing key.
     pub key: SigningKey,
     /// The group's relay keys, and the epoch of the one to use.
     pub relay_keys: Option<(Epoch, RelayKeys)>,
-    /// In certified mode, its chain of certificates.
+    /// In certified mode, the member's chain of certificates.
     pub chain: Option<Chain>,
 }
 
@@ -41,7 +41,7 @@ pub enum Guard {
     Certified {
         /// Verifies the certificates.
         verifier: Verifier,
-        /// The rules.
+        /// The fleet's access rules, if it has any.
         policy: Option<Policy>,
     },
 }

@@ -143,7 +143,7 @@ impl Relay {
         self.address
     }
 
-    /// A view of its counters.
+    /// A view of the relay's counters.
     #[must_use]
     pub fn watch(&self) -> Watch {
         Watch(Arc::clone(&self.shared.tally))
@@ -216,7 +216,7 @@ fn is_shortage(error: &std::io::Error) -> bool {
     matches!(error.raw_os_error(), Some(23 | 24 | 105 | 12))
 }
 
-/// One connection from its beginning to its end.
+/// Serves one connection until it ends.
 async fn serve(stream: TcpStream, shared: Arc<Shared>, permit: Permit) {
     let from = stream.peer_addr();
     let admitted = timeout(HANDSHAKE_TIME, admit(stream, &shared)).await;
@@ -246,7 +246,7 @@ pub(crate) struct Standing {
     door: watch::Receiver<Arc<Door>>,
     binding: [u8; 32],
     proof: Proof,
-    /// In seconds of the wall clock.
+    /// When the member's admission expires, in seconds of the wall clock.
     pub(crate) until: u64,
 }
 

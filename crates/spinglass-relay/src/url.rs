@@ -29,20 +29,20 @@ impl RelayUrl {
         &self.host
     }
 
-    /// The port.
+    /// The relay's TCP port.
     #[must_use]
     pub const fn port(&self) -> u16 {
         self.port
     }
 
-    /// Whether it names this machine.
+    /// Whether the URL names this machine.
     #[must_use]
     pub fn is_loopback(&self) -> bool {
         let ip = self.host.parse::<IpAddr>();
         self.host == "localhost" || ip.is_ok_and(|ip| ip.is_loopback())
     }
 
-    /// The name that its certificate must be for.
+    /// The name that the relay's certificate must be for.
     pub(crate) fn server_name(&self) -> Option<ServerName<'static>> {
         ServerName::try_from(self.host.clone()).ok()
     }

@@ -38,7 +38,7 @@ async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
     }
 }
 
-/// A door with the certificate in this folder, for members of this group.
+/// An admission policy with the certificate in this folder, for members of this group.
 fn door(folder: &Path, group: u8) -> Door {
     let tls = ServerTls::load(&folder.join("tls.crt"), &folder.join("tls.key"));
     let guard = Guard::Keys(GroupKeys::from_key([group; 32]).relay_keys());
@@ -287,7 +287,7 @@ async fn a_new_admission_policy_disconnects_only_members_that_it_rejects() {
     let first = relay.member(1).await;
     let address = first.address();
     let (first, _first) = tunnel(relay.way(1, 1), first);
-    // The door changes, but its certificate and its group key stay the same.
+    // The admission policy changes, but its certificate and its group key stay the same.
     relay.keeper.change(door(&relay.folder, 1));
     let second = relay.member(2).await;
     assert_eq!((first.address(), relay.watch.counters().ended), (Some(address), 0));

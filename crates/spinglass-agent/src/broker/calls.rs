@@ -74,7 +74,8 @@ pub(super) struct Page {
     pub(super) positions: Vec<Position>,
     /// The first consecutive batches that it has of the range, with their ages.
     pub(super) batches: Vec<(u64, Bytes)>,
-    /// Whether it expects further messages of the stream, by multicast or by a fetch of its own.
+    /// Whether the answering agent expects further messages of the stream, by multicast or by a
+    /// fetch of its own.
     pub(super) is_pending: bool,
 }
 codec!(Page { start, previous_age_ms, positions, batches, is_pending });
@@ -88,7 +89,7 @@ pub(super) struct SessionCopy {
     pub(super) ended: Stamp,
     /// Whether no other agent has copied the session since its last connection.
     pub(super) is_current: bool,
-    /// Its own copy, if it has one.
+    /// The answering agent's own copy of the session, if it has one.
     pub(super) records: Vec<SessionRecord>,
 }
 codec!(SessionCopy { latest, ended, is_current, records });

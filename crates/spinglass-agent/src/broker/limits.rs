@@ -8,7 +8,7 @@ use super::PACKET_BYTES_MAX;
 pub struct Limits {
     /// The largest packet that a client may send, up to [`Self::PACKET_BYTES_CEILING`].
     pub packet_bytes: usize,
-    /// The subscriptions of one session.
+    /// The maximum number of subscriptions per session.
     pub subscriptions: usize,
     /// The distinct shared subscriptions at this agent.
     pub shared_subscriptions: usize,
@@ -39,7 +39,7 @@ impl Default for Limits {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UserLimits {
-    /// Connected clients.
+    /// The maximum number of connected clients.
     pub connections: Option<usize>,
     /// Sessions, connected or not.
     pub sessions: Option<usize>,

@@ -80,7 +80,7 @@ pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
     (records, is_damaged)
 }
 
-/// All functions block.
+/// An open file of checksummed records. All methods block.
 #[derive(Debug)]
 pub(super) struct Log {
     path: PathBuf,

@@ -42,7 +42,7 @@ pub use self::types::{
 
 /// The largest packet that a client may send, unless [`Limits`] say otherwise.
 pub const PACKET_BYTES_MAX: usize = 8 << 20;
-/// User properties of one packet.
+/// The maximum number of user properties in one packet.
 pub const USER_PROPERTIES_MAX: usize = 256;
 /// The unacknowledged messages that a client is asked to keep to. More are accepted.
 pub const RECEIVE_MAX: u16 = 1024;

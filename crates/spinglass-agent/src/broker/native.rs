@@ -12,7 +12,7 @@ use super::{Message, Properties, USER_PROPERTIES_MAX, topic};
 use crate::json::to_json;
 
 /// Marks a forwarded message, which brokers have received already. Its value depends on the topic
-/// and the sender, so a program that republishes it elsewhere with all headers is still heard.
+/// and the sender, so a program that republishes it elsewhere with all headers still reaches them.
 const FORWARDED: &str = "mqtt.forwarded";
 /// Marks a job whose payload is an envelope.
 const ENCODED: &str = "&mqtt";

@@ -239,9 +239,9 @@ impl Codec for Entry {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Commit {
     pub(super) wall_ms: u64,
-    /// The same time by the writer's own clock, without the fleet's correction.
+    /// The commit's time by the writer's own clock, without the fleet's correction.
     pub(super) machine_ms: u64,
-    /// Of a stream without a position, the sessions are owed the messages up to this age.
+    /// The maximum age of the messages that the sessions need from a stream without a position.
     pub(super) owed_age_ms: u64,
     pub(super) positions: Vec<Position>,
 }

@@ -4,7 +4,8 @@ use std::borrow::Cow;
 
 /// The start of the topics on which mosquitto's bridges publish whether they are connected.
 const BRIDGES: &str = "$SYS/broker/connection/";
-/// Takes its place between agents, since released ones drop a batch from its first `$SYS` topic on.
+/// Replaces the prefix of bridge status topics between agents, since released ones drop a batch
+/// from its first `$SYS` topic on.
 const BRIDGES_ON_WIRE: &str = "$BRG/broker/connection/";
 /// Bytes of a topic name, a topic filter or a client id.
 pub(super) const NAME_BYTES_MAX: usize = 255;
@@ -73,7 +74,7 @@ pub(super) fn covers(filter: &str, other: &str) -> bool {
     !hides(filter, other) && covers_levels(filter, other)
 }
 
-/// The same, without the rule for topics that begin with `$`.
+/// Like `covers`, but without the special rule for topics that begin with `$`.
 pub(super) fn covers_levels(filter: &str, other: &str) -> bool {
     let mut others = other.split('/');
     for level in filter.split('/') {

@@ -14,15 +14,15 @@ use super::Rights;
 pub struct Message {
     /// The topic name.
     pub topic: Arc<str>,
-    /// The content.
+    /// The message's payload.
     pub payload: Bytes,
     /// The quality of service that it was published with: 0, 1 or 2.
     pub qos: u8,
-    /// Whether it replaces the topic's retained message.
+    /// Whether the message replaces the topic's retained message.
     pub retain: bool,
-    /// Its lifetime in seconds, from its publication.
+    /// The message's lifetime in seconds, from its publication.
     pub expiry: Option<u32>,
-    /// Its other properties, if it has any.
+    /// The message's other properties, if it has any.
     pub properties: Option<Box<Properties>>,
 }
 
@@ -50,7 +50,7 @@ pub struct Connect {
     pub id: String,
     /// The authenticated user. Each user has client ids of its own.
     pub user: Option<String>,
-    /// The topics that it may use.
+    /// The topics that the client may use.
     pub rights: Rights,
     /// Whether an existing session is discarded.
     pub clean_start: bool,
@@ -72,16 +72,16 @@ pub struct Connect {
     pub transport: &'static str,
 }
 
-/// When a subscription begins with the retained messages.
+/// Whether a subscription receives the matching retained messages when it is made.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RetainHandling {
-    /// Each time that it is requested.
+    /// Send retained messages on every subscribe request.
     #[default]
     Always,
-    /// Unless it exists already.
+    /// Send retained messages only if the subscription is new.
     IfNew,
-    /// Never.
+    /// Send no retained messages on subscribing.
     Never,
 }
 
@@ -163,13 +163,13 @@ pub struct ClientInfo {
     pub user: Option<String>,
     /// The address of the last connection.
     pub address: Option<String>,
-    /// Its protocol version.
+    /// The connection's protocol version.
     pub version: String,
-    /// Its transport.
+    /// The connection's transport.
     pub transport: String,
-    /// Whether it is still open.
+    /// Whether the connection is still open.
     pub connected: bool,
-    /// When it was opened or else closed, in seconds since 1970.
+    /// When the connection was opened or else closed, in seconds since 1970.
     pub since: f64,
     /// The number of subscriptions.
     pub subscriptions: u64,
@@ -190,19 +190,19 @@ pub struct BrokerStats {
     pub clients: u64,
     /// Sessions, also those of disconnected clients.
     pub sessions: u64,
-    /// Their subscriptions.
+    /// The number of subscriptions in all sessions.
     pub subscriptions: u64,
     /// Memory of their queues.
     pub queued_bytes: u64,
-    /// Retained messages.
+    /// The number of retained messages.
     pub retained: u64,
-    /// Their size.
+    /// The size of all retained messages, in bytes.
     pub retained_bytes: u64,
     /// Counts accepted connections.
     pub connections: u64,
     /// Counts messages from this agent's clients.
     pub received: u64,
-    /// Counts messages to them.
+    /// Counts messages to this agent's clients.
     pub sent: u64,
     /// Counts messages dropped at a limit, or because a session or a right has ended elsewhere.
     pub dropped: u64,

@@ -54,7 +54,7 @@ pub(super) struct Version {
 }
 
 impl Version {
-    /// Whether it comes from a later connection of this client. Client 0 is nobody.
+    /// Whether this version comes from a later connection of `client`. Client 0 matches no client.
     pub(super) const fn is_after(self, client: ClientKey, connection: Stamp) -> bool {
         client != 0 && self.client == client && self.connection > connection
     }
@@ -64,20 +64,20 @@ impl Version {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Envelope {
     pub(super) message: Arc<Message>,
-    /// When it was published. It is sent only with a version or an expiry. A will on the disk
-    /// has its delay here.
+    /// When the message was published. It is sent only with a version or an expiry. A will on the
+    /// disk has its delay here.
     pub(super) wall_ms: u64,
     /// The default for a message that is neither retained nor a will.
     pub(super) version: Version,
 }
 
 impl Message {
-    /// When it expires, if it was published at this time.
+    /// When the message expires, if it was published at this time.
     pub(super) fn expires_ms(&self, wall_ms: u64) -> Option<u64> {
         self.expiry.map(|seconds| wall_ms.saturating_add(u64::from(seconds) * 1000))
     }
 
-    /// An estimate of its memory.
+    /// An estimate of the message's memory use, in bytes.
     pub(super) fn bytes(&self) -> usize {
         let properties = self.properties.as_ref().map_or(0, |it| {
             let texts = it.content_type.iter().chain(&it.response_topic).map(String::len);
@@ -141,7 +141,8 @@ impl Envelope {
             .ok_or(Malformed)
     }
 
-    /// Also accepts the broker's own topics, which a session's queue may have.
+    /// Decodes an envelope, and also accepts the broker's own topics, which a session's queue may
+    /// have.
     pub(super) fn read_any(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let (flags, topic) = (reader.u8()?, &*topic::from_wire(read_text(reader)?));
         let has = |bits: u8| flags & bits != 0;
@@ -251,7 +252,7 @@ impl Header {
 pub(super) struct Heartbeat {
     pub(super) run: Stamp,
     pub(super) stamp: Stamp,
-    /// The number of its retained messages that have an item.
+    /// The number of the sender's retained messages that have an item.
     pub(super) replicated: u64,
     /// The oldest stamp of those for which it has yet to put one.
     pub(super) oldest_pending: Stamp,
@@ -263,13 +264,13 @@ pub(super) struct Heartbeat {
 pub(super) struct Status {
     /// The number of messages that have left the sender's outbox.
     pub(super) sent: u64,
-    /// A digest of its positions in the streams of the runs that it cannot reach.
+    /// A digest of the sender's positions in the streams of the runs that it cannot reach.
     pub(super) orphans: u32,
-    /// The hash of its address. Without a disk, it has a new id at each start.
+    /// The hash of the sender's address. Without a disk, it has a new id at each start.
     pub(super) address: u32,
-    /// The hash of its region.
+    /// The hash of the sender's region.
     pub(super) region: u32,
-    /// Whether it saves sessions and its history.
+    /// Whether the sender saves sessions and its history.
     pub(super) is_durable: bool,
     pub(super) is_stopping: bool,
 }

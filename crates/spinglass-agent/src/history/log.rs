@@ -57,7 +57,7 @@ pub enum EventKind {
 pub struct EventInfo {
     /// The time at which this agent noticed it, in ISO 8601.
     pub at: String,
-    /// Its kind.
+    /// The kind of the event.
     pub kind: EventKind,
     /// The machine's region, or the zone that it is about.
     pub zone: String,
@@ -82,17 +82,17 @@ pub struct HistoryInfo {
 /// A machine of the region that failed and has not come back.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FailedMachineInfo {
-    /// Its name.
+    /// The machine's name.
     pub name: String,
-    /// Its region.
+    /// The machine's region.
     pub zone: String,
-    /// Its id.
+    /// The machine's member id.
     pub member: String,
     /// The time at which this agent learned of the failure, in ISO 8601.
     pub since: String,
     /// The kind of the event: `failed`.
     pub reason: EventKind,
-    /// Its last row.
+    /// The machine's last row.
     pub attributes: Map<String, Json>,
 }
 
@@ -133,8 +133,8 @@ pub(super) struct Log {
 }
 
 impl Subject {
-    /// Whether it is the same machine, perhaps in another incarnation: without a stored identity,
-    /// an agent comes back as another member of the same name.
+    /// Whether `other` is the same machine, perhaps in another incarnation: without a stored
+    /// identity, an agent comes back as another member of the same name.
     fn is_same(&self, other: &Self) -> bool {
         let is_namesake = self.name == other.name && self.zone == other.zone;
         self.member.is_some() && self.member == other.member || is_namesake
@@ -190,7 +190,7 @@ impl Log {
         }
     }
 
-    /// A machine left.
+    /// Records that a machine has left.
     pub(super) fn on_left(&mut self, now: SystemTime, who: Subject) {
         self.add(now, EventKind::Left, who, "it said good-bye");
     }

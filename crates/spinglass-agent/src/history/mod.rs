@@ -79,7 +79,7 @@ impl Recorder {
         self.0.borrow().log.lost()
     }
 
-    /// The number of those that failed within this time.
+    /// The number of the region's machines that failed within this time and have not come back.
     #[must_use]
     pub fn lost_within(&self, within: Duration) -> usize {
         self.0.borrow().log.lost_within(env::wall(), within)
@@ -183,7 +183,8 @@ struct Watcher {
     begun: SystemTime,
     /// The last rows of the region's agents, this one included.
     known: BTreeMap<MemberId, Arc<TableRow>>,
-    /// Those that were missing at the last poll. The events that say why may still be on their way.
+    /// The agents that were missing at the last poll. The events that say why may still be on their
+    /// way.
     missing: BTreeMap<MemberId, Arc<TableRow>>,
     /// The newest rows, also of agents that have failed since the last poll.
     latest: BTreeMap<MemberId, Arc<TableRow>>,

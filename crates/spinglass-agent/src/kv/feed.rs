@@ -36,11 +36,11 @@ pub fn batches(snapshot: Snapshot) -> impl Stream<Item = Vec<EntryInfo>> + Send 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Start {
-    /// With the current state.
+    /// Begin with the current state.
     Current,
-    /// With the first change after this revision.
+    /// Begin with the first change after this revision.
     After(Position),
-    /// With a reset and the current state: the client holds keys of an unknown revision.
+    /// Begin with a reset and the current state: the client holds keys of an unknown revision.
     Reset,
 }
 
@@ -66,7 +66,7 @@ impl Start {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Update {
-    /// The change.
+    /// The change that this event reports.
     pub kind: UpdateKind,
     /// The revision after which a client may resume once it has this update. Only the last update
     /// of a revision or of a state has one, so that resuming never skips a part of either.
@@ -84,7 +84,7 @@ pub enum UpdateKind {
     Set(EntryInfo),
     /// A key was deleted.
     Deleted {
-        /// The key.
+        /// The deleted key.
         key: String,
         /// The revision of the deletion.
         revision: u64,
@@ -100,7 +100,7 @@ pub struct Feed {
     must_reset: bool,
     /// The revision that is being delivered.
     revision: Option<Position>,
-    /// Its remaining keys.
+    /// The keys of the current event that are still to be returned.
     pending: std::vec::IntoIter<(String, Option<Entry>)>,
     /// Bytes delivered since other tasks had a turn.
     bytes: usize,

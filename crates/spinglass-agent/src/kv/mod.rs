@@ -18,7 +18,7 @@ use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 pub use self::feed::{Feed, Start, Update, UpdateKind, batches};
 pub use self::watch::Watch;
 
-/// How long a call may take.
+/// How long a call to the store may take.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a snapshot may take while the store is available: it may come from another agent.
 pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);

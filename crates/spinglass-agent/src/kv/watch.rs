@@ -17,7 +17,7 @@ pub struct Watch {
     feed: Option<Feed>,
     /// The keys that the client knows.
     known: BTreeSet<String>,
-    /// The keys that it knew before a reset, and that have not been in the new state.
+    /// The keys that the client knew before a reset, and that have not been in the new state.
     stale: BTreeSet<String>,
     is_in_reset: bool,
 }

@@ -212,7 +212,7 @@ impl Form {
 pub(super) struct Finding {
     pub(super) health: Health,
     pub(super) reason: String,
-    /// Whether it needs no second probe: nobody listens at the port.
+    /// Whether the result needs no second probe, because nothing listens on the port.
     pub(super) is_certain: bool,
 }
 

@@ -33,22 +33,22 @@ const LIKENESS_MIN: f64 = 0.7;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Declaration {
-    /// Its port.
+    /// The service's port.
     pub port: u16,
-    /// Its address, if that is not the agent's.
+    /// The service's address, if that is not the agent's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<IpAddr>,
     /// Marks by which clients choose.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// Its share of the clients, beside that of other instances; 100 by default.
+    /// The instance's share of the clients, relative to other instances; 100 by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weight: Option<u8>,
-    /// How to find out how busy it is. Its weight then follows, so that all instances are equally
-    /// busy.
+    /// How to measure the instance's load. Its weight is then adjusted so that all instances are
+    /// equally busy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub load: Option<Load>,
-    /// Hooks by which one instance of all is the primary.
+    /// Hooks for a failover group, in which one instance is the primary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pack: Option<Pack>,
     /// The number of partitions that the instances share.
@@ -57,13 +57,13 @@ pub struct Declaration {
     /// Instances that hold each partition; 1 by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copies: Option<u8>,
-    /// The places of these.
+    /// How the copies of a partition are spread over the fleet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spread: Option<Spread>,
     /// Hooks that move a partition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moves: Option<Moves>,
-    /// How to find out whether it works. By default its port must accept connections.
+    /// The health check. By default the service's port must accept connections.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<Check>,
     /// How long `service drain` waits for clients to go elsewhere.
@@ -107,7 +107,7 @@ impl Declaration {
         self.check.clone().unwrap_or_else(|| Check::new(Kind::Tcp))
     }
 
-    /// The same as the complete type.
+    /// The health check in effect, converted to the internal type that has all options.
     pub(super) fn effective_check(&self) -> check::Check {
         self.check().complete()
     }
@@ -118,7 +118,7 @@ impl Declaration {
         self.drain.map_or(DRAIN, |drain| drain.0)
     }
 
-    /// How it is partitioned, if it is.
+    /// How the service is partitioned, if it is.
     #[must_use]
     pub fn layout(&self) -> Option<Layout> {
         Some(Layout {
@@ -142,7 +142,7 @@ impl Declaration {
         self.pack.is_some() || self.moves.is_some()
     }
 
-    /// Finds mistakes.
+    /// Validates the declaration of the service `name`.
     ///
     /// # Errors
     /// A part of it is malformed; the text says which, and what to write.

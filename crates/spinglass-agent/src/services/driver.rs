@@ -36,7 +36,7 @@ pub(super) struct State {
     pub(super) reconciler: Reconciler,
     pub(super) outcomes: BTreeMap<Key, Outcome>,
     targets: BTreeMap<Key, watch::Sender<Target>>,
-    /// Also those of withdrawn instances that are still stepping down.
+    /// The publisher of each instance, including withdrawn ones that are still stepping down.
     publishers: BTreeMap<Key, Scoped>,
     checks: BTreeMap<Key, Scoped>,
     timer: Option<Scoped>,

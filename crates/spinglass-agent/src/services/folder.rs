@@ -16,7 +16,7 @@ const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
 const DEBOUNCE: Duration = Duration::from_millis(300);
 /// Scans after which a folder that keeps changing is applied anyway.
 const DEBOUNCES_MAX: usize = 5;
-/// The largest file.
+/// The maximum size of a file of declarations.
 const FILE_BYTES_MAX: u64 = 256 << 10;
 /// The most files in the folder.
 const FILES_MAX: usize = 200;

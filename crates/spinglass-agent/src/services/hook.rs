@@ -16,7 +16,7 @@ const OUTPUT_BYTES_MAX: usize = 4096;
 pub(super) enum Failure {
     #[error("fails: {0}")]
     Failed(String),
-    /// It was ended, and may have done a part of its work.
+    /// The hook timed out and was ended. It may have done part of its work.
     #[error("takes more than {}", Span(*.0))]
     Late(Duration),
 }

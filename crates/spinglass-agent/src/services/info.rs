@@ -9,11 +9,11 @@ use spinglass::{Catalogue, Closed, Contact, Health, Instance, Services, TableErr
 /// A service, and how many of its instances work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceInfo {
-    /// Its name.
+    /// The service's name.
     pub name: String,
-    /// Its instances.
+    /// The number of instances of the service.
     pub instances: usize,
-    /// Those that new clients may use.
+    /// The number of instances that new clients may use.
     pub usable: usize,
     /// Tags that any instance has.
     pub tags: Vec<String>,
@@ -24,36 +24,36 @@ pub struct ServiceInfo {
 pub struct InstanceInfo {
     /// The service's name.
     pub service: String,
-    /// The name of its machine's agent.
+    /// The name of the agent on the instance's machine.
     pub agent: String,
     /// The region of that agent.
     pub zone: String,
-    /// Where clients reach it.
+    /// Where clients reach the instance.
     pub address: String,
     /// `passing`, `warning`, `draining` or `failing`.
     pub state: String,
-    /// Its share of the clients, relative to the others'.
+    /// The instance's share of the clients, relative to the others'.
     pub weight: u8,
-    /// Its tags.
+    /// The instance's tags.
     pub tags: Vec<String>,
     /// Whether clients at this agent are sent there.
     pub used: bool,
-    /// Why it is used, or not.
+    /// The reason why the instance is or is not used.
     pub why: String,
 }
 
 /// A service of the agent itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalServiceInfo {
-    /// Its name.
+    /// The service's name.
     pub name: String,
-    /// Its port.
+    /// The service's port.
     pub port: u16,
     /// `passing`, `warning`, `draining` or `failing`.
     pub state: String,
-    /// The reason, if it is not passing.
+    /// The reason, if the service is not passing.
     pub reason: String,
-    /// How the agent finds out.
+    /// A description of the service's health check.
     pub check: String,
     /// The file that declares it; none if a command did.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -11,7 +11,8 @@ use std::time::Duration;
 use spinglass::Position;
 
 pub(super) const HOLDS_FOR: Duration = Duration::from_secs(5);
-/// That, the time limit of `demote`, and a tenth more for clocks that differ in speed.
+/// The wait before a lease is taken over: `HOLDS_FOR`, the time limit of `demote`, and a tenth more
+/// for clock drift.
 const TAKEN_AFTER: Duration = Duration::from_secs(10);
 /// The most that counts of the time between two reads: while the store does not answer, the holder
 /// can't write either.
@@ -23,7 +24,7 @@ pub(super) enum Lease {
     #[default]
     Missing,
     Held(Position),
-    /// Its last holder was demoted.
+    /// The lease's last holder was demoted.
     Released(Position),
 }
 
@@ -83,9 +84,9 @@ impl Rival {
 /// The instance that has the lease.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Holder {
-    /// The revision that its last write made.
+    /// The revision of the holder's last write.
     pub(super) revision: Position,
-    /// When it asked for that write.
+    /// When the holder requested its last write.
     pub(super) asked: Duration,
 }
 

@@ -60,7 +60,7 @@ pub struct Pack {
 pub(super) enum Work {
     Works,
     Fails,
-    /// It leaves the pack.
+    /// The instance leaves the pack.
     Ends,
 }
 
@@ -76,7 +76,7 @@ pub(super) struct Player {
     pub(super) store: Store,
     pub(super) services: Services,
     pub(super) work: watch::Receiver<Work>,
-    /// Whether it is the primary.
+    /// Whether the instance is the primary.
     pub(super) is_primary: watch::Sender<bool>,
 }
 
@@ -116,7 +116,7 @@ struct Tenure {
     is_demoted: Option<bool>,
 }
 
-/// Waits for a call to the store, but no longer than a lease lasts.
+/// Waits for a call to the store, but no longer than the lease's TTL.
 async fn bounded<T>(call: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
     timeout(HOLDS_FOR, call).await.unwrap_or_else(|| Err(OrderedError::Unknown.into()))
 }

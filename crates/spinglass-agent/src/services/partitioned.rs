@@ -18,7 +18,7 @@ const OWN_WITHIN: Duration = Duration::from_secs(120);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Spread {
-    /// Different regions.
+    /// Place the copies of a partition in different regions.
     Zone,
 }
 
@@ -28,11 +28,11 @@ pub enum Spread {
 pub struct Moves {
     /// Fetches the data from the owner. Without it, partitions hold no data.
     pub copy: Option<String>,
-    /// Begins to serve.
+    /// The hook that starts serving a partition.
     pub own: Option<String>,
-    /// Stops serving.
+    /// The hook that stops serving a partition.
     pub release: Option<String>,
-    /// Deletes the data.
+    /// The hook that deletes a partition's data.
     pub drop: Option<String>,
 }
 
@@ -98,7 +98,7 @@ impl PartitionHooks for WatchedMoves {
 /// The assignment of a service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignmentInfo {
-    /// Its number, which rises with each change.
+    /// The assignment's number, which rises with each change.
     pub number: u64,
     /// The servers of each partition.
     pub partitions: Vec<Vec<PartitionInfo>>,
@@ -107,11 +107,11 @@ pub struct AssignmentInfo {
 /// A server of a partition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionInfo {
-    /// Its name.
+    /// The name of the partition's server.
     pub name: String,
-    /// Where clients reach it.
+    /// Where clients reach the instance.
     pub address: String,
-    /// Its role.
+    /// The server's role for this partition.
     pub role: Role,
 }
 

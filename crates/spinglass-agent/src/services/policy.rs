@@ -20,9 +20,9 @@ pub struct PolicyInfo {
     pub service: String,
     /// The zone in which it applies; `None` for a program.
     pub zone: Option<String>,
-    /// Its text; `None` for a program.
+    /// The policy's SQL text; `None` for a program.
     pub sql: Option<String>,
-    /// Seconds until it expires.
+    /// Seconds until the policy expires.
     pub seconds_left: Option<u64>,
 }
 
@@ -30,15 +30,15 @@ pub struct PolicyInfo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Trial {
-    /// The instances without it.
+    /// The instances without the policy.
     pub before: Vec<InstanceInfo>,
-    /// The instances with it.
+    /// The instances with the policy.
     pub after: Vec<InstanceInfo>,
-    /// Whether it leaves an instance that works.
+    /// Whether the policy leaves an instance that works.
     pub leaves_any: bool,
     /// Partitions that get another owner, if the service has any.
     pub moves: Option<usize>,
-    /// Columns that it reads and no instance has.
+    /// Columns that the policy reads and no instance has.
     pub unknown_columns: Vec<String>,
 }
 

@@ -28,7 +28,7 @@ const FAR_EVERY: Duration = Duration::from_secs(5);
 pub struct PolicyProgram {
     /// The service's name.
     pub service: String,
-    /// The command.
+    /// The command that runs the policy program.
     pub command: String,
 }
 

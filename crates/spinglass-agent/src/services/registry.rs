@@ -17,7 +17,7 @@ use super::reconciler::{Instance, Key, Reconciler, Scan, Target};
 
 /// How long a command waits for the first result of a check, which goes on after that.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
-/// How long it waits in all.
+/// How long a command waits in total for its change to become visible.
 const VISIBLE_TIMEOUT: Duration = Duration::from_secs(14);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -30,7 +30,7 @@ pub struct Registry(Arc<Driver>);
 pub enum Origin {
     /// A command or a request.
     Command,
-    /// A file.
+    /// The service is declared in this file.
     File(PathBuf),
 }
 
@@ -41,7 +41,7 @@ pub enum RegistryError {
     /// The declaration is malformed.
     #[error("{0}")]
     Mistake(String),
-    /// A file declares it.
+    /// A file declares the service.
     #[error("{} declares it: change it there", .0.display())]
     Declared(PathBuf),
     /// There is no such service here.
@@ -49,7 +49,7 @@ pub enum RegistryError {
         "this machine offers no service {0:?}: `spinglass service list --own` shows what it does"
     )]
     Nothing(String),
-    /// Its check expects no reports.
+    /// The service's check expects no reports.
     #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]
     Reports(String),
     /// No longer returned: a slow first check is no reason to refuse a service.
@@ -58,7 +58,7 @@ pub enum RegistryError {
     /// The change is made, but the catalogue does not show it in time.
     #[error("the change is accepted, but not visible yet: see `spinglass doctor`")]
     NotVisible,
-    /// The node refuses it.
+    /// The node refuses the service.
     #[error(transparent)]
     Refused(#[from] ServiceError),
     /// The file of services can't be written.
@@ -194,7 +194,7 @@ impl Registry {
         self.0.change(|it| it.report(name, port, (health, reason), self.0.now())).map(drop)
     }
 
-    /// The same, but waits until the report is saved and visible.
+    /// Reports a service's health, and waits until the report is saved and visible.
     ///
     /// # Errors
     /// As [`report`](Self::report). A report that cannot be saved only raises an alarm.

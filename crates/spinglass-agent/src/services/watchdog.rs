@@ -38,9 +38,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The kind of a service's slots.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Slots {
-    /// One, the role of primary.
+    /// A single slot: the role of primary.
     Primary,
-    /// This many partitions.
+    /// One slot for each of this many partitions.
     Partitions(u16),
 }
 

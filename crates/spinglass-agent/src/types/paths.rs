@@ -11,7 +11,7 @@ pub struct PathInfo {
     pub zone: String,
     /// The smoothed round-trip time in seconds, if a member there has answered.
     pub rtt: Option<f64>,
-    /// The shortest one: the rest is spent in queues.
+    /// The minimum round-trip time in seconds. Any time above it is queueing delay.
     pub min_rtt: Option<f64>,
     /// The share of data that was lost lately, or of probes if there was little data.
     pub loss: f64,

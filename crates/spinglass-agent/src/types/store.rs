@@ -8,14 +8,14 @@ use crate::hex;
 /// A key with its value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryInfo {
-    /// The key.
+    /// The entry's key.
     pub key: String,
-    /// Its revision, which rises with each change.
+    /// The key's revision, which rises with each change.
     pub revision: u64,
     /// The seconds after which it expires, unless it is set again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u64>,
-    /// The value.
+    /// The entry's value.
     #[serde(flatten)]
     pub value: ValueInfo,
 }
@@ -24,7 +24,7 @@ pub struct EntryInfo {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ValueInfo {
-    /// A text.
+    /// A value that is valid UTF-8.
     Text(String),
     /// Other bytes, two digits each.
     Hex(String),
@@ -33,13 +33,13 @@ pub enum ValueInfo {
 /// A lock that is held.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LockInfo {
-    /// Its name.
+    /// The lock's name.
     pub name: String,
     /// The agent that holds it for one of its callers.
     pub holder: String,
     /// The fencing token.
     pub fence: u64,
-    /// How many callers wait for it.
+    /// How many callers wait for the lock.
     pub waiting: usize,
 }
 
@@ -47,9 +47,9 @@ pub struct LockInfo {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeInfo {
-    /// It was set.
+    /// The key was set.
     Set(EntryInfo),
-    /// It was deleted.
+    /// The key was deleted.
     Deleted(String),
 }
 

@@ -11,14 +11,14 @@ use spinglass::{Alarm, Time};
 const ID_DIGITS: usize = 8;
 const ID_DIGITS_MIN: usize = 4;
 
-/// A zone.
+/// A zone of the table, with its rows and summary.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ZoneInfo {
-    /// Its path.
+    /// The zone's path.
     pub path: String,
-    /// Whether its rows are agents, and not zones.
+    /// Whether the zone's rows are agents, and not zones.
     pub region: bool,
-    /// Its agents or child zones, by name.
+    /// The zone's agents or child zones, by name.
     pub rows: Vec<RowInfo>,
     /// The zone's summary, computed by the functions in force.
     pub summary: Map<String, Json>,
@@ -28,7 +28,7 @@ pub struct ZoneInfo {
     pub whole: bool,
 }
 
-/// A row.
+/// A row of a zone, which describes an agent or a child zone.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RowInfo {
     /// The agent's or the zone's name.
@@ -36,7 +36,7 @@ pub struct RowInfo {
     /// An agent's id, which distinguishes it from others of the same name. Zones have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
-    /// Whether it is the agent itself, or the child zone that contains it.
+    /// Whether the row is for the agent itself, or the child zone that contains it.
     pub own: bool,
     /// Seconds since the last news of it.
     pub age: f64,
@@ -110,11 +110,11 @@ impl RowInfo {
 /// An active alarm.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AlarmInfo {
-    /// Its kind, such as `clock`.
+    /// The alarm's kind, such as `clock`.
     pub kind: String,
-    /// The problem.
+    /// A description of the problem.
     pub says: String,
-    /// The remedy.
+    /// Advice on how to fix the problem.
     pub advice: String,
     /// Whether the agent can't do its work while the alarm is active.
     pub severe: bool,
@@ -161,15 +161,15 @@ pub struct HostsInfo {
 /// A summary function in force.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SummaryInfo {
-    /// Its name.
+    /// The summary function's name.
     pub name: String,
     /// The topmost zone in which it applies; `None` if it is built in.
     pub zone: Option<String>,
-    /// Its text.
+    /// The summary function's SQL text.
     pub sql: String,
     /// Steps of evaluation per row.
     pub steps_per_row: u32,
-    /// Seconds until it ends; `None` if it stays until it is removed.
+    /// Seconds until the function ends; `None` if it stays until it is removed.
     pub seconds_left: Option<u64>,
 }
 
@@ -178,11 +178,11 @@ pub struct SummaryInfo {
 pub struct Explained {
     /// The zone on whose rows it was evaluated.
     pub zone: String,
-    /// Its text.
+    /// The summary function's SQL text.
     pub sql: String,
-    /// Attributes that it reads.
+    /// Attributes that the function reads.
     pub inputs: Vec<String>,
-    /// Attributes that it outputs.
+    /// Attributes that the function outputs.
     pub outputs: Vec<String>,
     /// Steps of evaluation per row.
     pub steps_per_row: u32,
@@ -196,25 +196,25 @@ pub struct Explained {
     pub bytes: usize,
     /// Bytes in the zone's row that all functions share.
     pub bytes_max: usize,
-    /// The result.
+    /// The values that the function computes for the zone.
     pub yields: Map<String, Json>,
     /// Errors of outputs without a value.
     pub errors: Vec<String>,
 }
 
-/// A member.
+/// A member of the fleet, as this agent sees it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MemberInfo {
-    /// Its id.
+    /// The member's id.
     pub id: String,
     /// The address at which others reach it.
     pub address: String,
-    /// Its region.
+    /// The member's region.
     pub region: String,
-    /// Bytes sent to it by this agent.
+    /// Bytes sent to the member by this agent.
     #[serde(default)]
     pub sent_bytes: u64,
-    /// Bytes received from it.
+    /// Bytes received from the member.
     #[serde(default)]
     pub received_bytes: u64,
     /// Seconds since the last packet from it; `None` if none has come directly.
@@ -229,24 +229,24 @@ pub struct TopicInfo {
     pub topic: String,
     /// Whether the agent has subscribers for it.
     pub subscribed: bool,
-    /// The share of its messages that the agent takes, from 0 (none) to 1 (all).
+    /// The share of the topic's messages that the agent subscribes to, from 0 (none) to 1 (all).
     #[serde(default)]
     pub rating: f64,
     /// The number of members whose messages on it have recently come here.
     pub senders: usize,
     /// Messages published here since the agent started.
     pub messages_published: u64,
-    /// Bytes of those.
+    /// Bytes of the messages published here.
     pub bytes_published: u64,
     /// Messages delivered here.
     pub messages_delivered: u64,
-    /// Bytes of those.
+    /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,
     /// Packets from other members, to deliver or to forward.
     pub packets_received: u64,
-    /// Bytes of those.
+    /// Bytes of the packets received from other members.
     pub bytes_received: u64,
-    /// Packets given up.
+    /// Packets that were given up as lost.
     pub packets_lost: u64,
 }
 

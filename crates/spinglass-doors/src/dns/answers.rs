@@ -31,7 +31,7 @@ pub(super) enum Found {
     NoName,
     /// The name is in another domain.
     Foreign,
-    /// It is not known just now, as when a region does not answer.
+    /// The answer is temporarily unknown, as when a region does not answer.
     Unknown,
 }
 

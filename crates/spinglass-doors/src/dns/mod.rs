@@ -1,8 +1,8 @@
 //! Services by DNS, for clients that know nothing else: `web.service.spinglass` gives the machines
 //! that serve `web`, drawn by weight.
 //!
-//! Answers come from memory. Other agents are asked only for a service that nobody near offers, and
-//! few such questions wait at a time. This is no resolver: other domains are refused.
+//! Answers come from memory. Other agents are asked only for a service that no nearby agent offers,
+//! and few such questions wait at a time. This is no resolver: other domains are refused.
 
 mod answers;
 mod clients;
@@ -30,7 +30,7 @@ use self::query::Code;
 use self::recent::Recent;
 use crate::listener::accept;
 
-/// The largest request.
+/// The maximum size of a DNS request.
 const REQUEST_BYTES_MAX: usize = 4096;
 /// Questions that wait for other agents at a time; more get SERVFAIL.
 const SLOW_MAX: usize = 64;
@@ -98,7 +98,8 @@ pub async fn serve(udp: UdpSocket, tcp: TcpListener, node: Weak<Node>, settings:
     serve_agent(udp, tcp, Agent::new(node), settings, None).await;
 }
 
-/// The same, for these clients only, if any are given.
+/// Serves DNS for an agent by UDP and TCP, until the task ends. If clients are given, only they are
+/// served.
 pub async fn serve_agent(
     udp: UdpSocket,
     tcp: TcpListener,

@@ -20,9 +20,9 @@ pub(super) enum Asked {
     /// A service's instances.
     Service {
         name: String,
-        /// Only those with this tag.
+        /// Selects only instances with this tag.
         tag: Option<String>,
-        /// Only those in this zone.
+        /// Selects only instances in this zone.
         zone: Option<ZonePath>,
     },
     /// The address of a machine in a zone, or in this region.

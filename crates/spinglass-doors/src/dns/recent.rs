@@ -11,7 +11,7 @@ use super::query::HEADER_BYTES;
 
 /// Answers kept for a question.
 const DRAWS: usize = 32;
-/// At most one in so many answers is new.
+/// At most one in this many answers is computed anew.
 const NEW_EVERY: u32 = 16;
 /// The least time between two new answers: it bounds their cost under heavy load.
 const NEW_AFTER: Duration = Duration::from_millis(2);

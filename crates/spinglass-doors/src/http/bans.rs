@@ -11,7 +11,7 @@ use super::{Api, Problem};
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Selection {
-    /// Only addresses that begin with this text.
+    /// Selects only addresses that begin with this text.
     #[serde(default)]
     prefix: String,
     limit: Option<usize>,
@@ -21,7 +21,7 @@ pub(super) struct Selection {
 pub(super) struct Bans {
     /// Whether a guard is connected to the agent.
     running: bool,
-    /// Matches, including those beyond the limit.
+    /// The number of matches, including those beyond the limit.
     total: usize,
     bans: Vec<BanInfo>,
 }

@@ -72,7 +72,7 @@ pub struct Moment {
 pub struct Status {
     /// Members, the sender included.
     pub members: usize,
-    /// Those of them that sleep now.
+    /// The number of members that are asleep now.
     pub sleepers: usize,
     /// The current settings.
     pub knobs: Knobs,

@@ -1,4 +1,5 @@
-//! Locks by HTTP: a lock is held as long as its request lasts, and a lost lock ends the connection.
+//! Locks by HTTP: a lock is held as long as its request stays open, and a lost lock ends the
+//! connection.
 
 use std::convert::Infallible;
 
@@ -67,7 +68,7 @@ pub(super) async fn acquire(
 /// A lock that is dropped with its connection.
 struct Holder {
     guard: Option<Guard>,
-    /// Its sender is dropped when the server stops.
+    /// A channel whose sender is dropped when the server stops.
     server: watch::Receiver<()>,
 }
 

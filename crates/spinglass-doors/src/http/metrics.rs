@@ -24,7 +24,7 @@ type Counted = (&'static str, &'static str, fn(&Stats) -> u64);
 /// A millionth: the core counts shares in parts per million.
 const PPM: f64 = 1e-6;
 
-/// The counters.
+/// The name, description and accessor of each of the node's counters.
 const COUNTERS: [Counted; 40] = [
     ("datagrams_received", "Datagrams taken in, refused ones included", |it| {
         it.protocol.datagrams_received

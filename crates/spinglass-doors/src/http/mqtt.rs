@@ -18,7 +18,7 @@ const LIMIT_MAX: usize = 10_000;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Selection {
-    /// Only client ids that begin with this text.
+    /// Selects only client ids that begin with this text.
     #[serde(default)]
     prefix: String,
     limit: Option<usize>,
@@ -28,7 +28,7 @@ pub(super) struct Selection {
 pub(super) struct Clients {
     /// Whether the agent serves MQTT.
     running: bool,
-    /// Matches, including those beyond the limit.
+    /// The number of matches, including those beyond the limit.
     total: usize,
     clients: Vec<ClientInfo>,
 }

@@ -129,7 +129,7 @@ pub(super) async fn paths(State(api): State<Api>) -> Result<Json<Vec<PathInfo>>,
     Ok(Json(api.agent.paths(Duration::ZERO).await?))
 }
 
-/// The same counters for the console, which has no parser of expositions.
+/// The node's counters as JSON, for the console, which cannot parse the Prometheus format.
 pub(super) async fn stats(State(api): State<Api>) -> Result<Json<BTreeMap<String, u64>>, Problem> {
     Ok(Json(counters(&api.agent.node()?.stats().await)))
 }
@@ -157,7 +157,7 @@ pub(super) async fn members(State(api): State<Api>) -> Result<Json<Vec<MemberInf
 /// Selects topics.
 #[derive(Debug, Deserialize)]
 pub(super) struct TopicFilter {
-    /// Include those that begin with `&`.
+    /// Include topics that begin with `&`.
     #[serde(default)]
     internal: bool,
 }
@@ -256,7 +256,7 @@ pub(super) async fn summaries(
     Ok(Json(api.agent.summaries(zone.as_deref()).await?))
 }
 
-/// A function to try.
+/// A summary function to try.
 #[derive(Debug, Deserialize)]
 pub(super) struct ExplainRequest {
     zone: String,

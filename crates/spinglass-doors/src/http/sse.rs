@@ -21,7 +21,7 @@ const COMMENT: &[u8] = b":\n\n";
 /// The size from which a chunk takes no further event.
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// An event.
+/// An encoded server-sent event.
 #[derive(Debug)]
 pub(super) struct SseEvent(String);
 
@@ -64,7 +64,7 @@ fn with_ready_events(first: String, events: &mut (impl Stream<Item = SseEvent> +
     chunk.into()
 }
 
-/// An answer that lasts as long as the stream of events.
+/// A response that stays open until the stream of events ends.
 pub(super) fn answer(events: impl Stream<Item = SseEvent> + Send + 'static) -> Response {
     let written = stream::unfold(events.fuse().boxed(), |mut events| async {
         let bytes = match timeout(COMMENT_AFTER, events.next()).await {

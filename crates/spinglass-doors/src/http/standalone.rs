@@ -60,7 +60,8 @@ pub async fn serve_behind(
     serve_recorded(Recorder::default(), proxied, listener, node, settings).await;
 }
 
-/// As [`serve_behind`], and fills a recorder meanwhile, which the caller may read, too.
+/// Serves HTTP like [`serve_behind`], and records history in `recorder`, which the caller may also
+/// read.
 pub async fn serve_recorded(
     recorder: Recorder,
     proxied: Vec<Origin>,
@@ -78,7 +79,7 @@ pub async fn serve_recorded(
     tokio::join!(serve_agent(listener, agent.clone(), options), agent.record_history());
 }
 
-/// As [`serve_health`].
+/// Like [`serve_health`], for a program that has a node but no `Agent`.
 pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: bool, dns: Counts) {
     serve_health(listener, Agent::new(node), has_seeds, dns).await;
 }

@@ -54,7 +54,7 @@ pub(super) async fn install(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// A function to remove.
+/// A summary function to remove.
 #[derive(Debug, Deserialize)]
 pub(super) struct RemoveRequest {
     zone: String,

@@ -73,7 +73,8 @@ pub(super) async fn run(
                 if let Err(error) = stream.set_nodelay(true).and_then(|()| keep_alive(&stream)) {
                     tracing::debug!(%error, "cannot set the TCP options of an MQTT client");
                 }
-                // Boxed, since the task's own memory lasts as long as any waker of it.
+                // Boxed, since the task's own memory stays allocated while any of its wakers
+                // exists.
                 let handshake = handshake::run(Arc::clone(server), stream, address, encryption);
                 let task = handshakes.spawn(Box::pin(handshake));
                 started.push_back(Started { at: Instant::now(), address, task });

@@ -27,7 +27,7 @@ pub struct Access {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Encryption {
-    /// Those that [`Access`] allows.
+    /// The transports that [`Access`] allows.
     #[default]
     AsConfigured,
     /// Only connections without TLS.
@@ -42,7 +42,7 @@ pub(super) struct Credentials {
     pub(super) password: Option<Vec<u8>>,
     /// The common name of its verified certificate.
     pub(super) certified_name: Option<String>,
-    /// Whether it is a web page of an origin that has no anonymous access.
+    /// Whether the client is a web page of an origin that has no anonymous access.
     pub(super) is_foreign_page: bool,
 }
 

@@ -28,7 +28,7 @@ struct Charge {
 struct Ledger {
     total: usize,
     last_ticket: u64,
-    /// By ticket, and so by age.
+    /// The charges, ordered by ticket and so by age.
     charges: BTreeMap<u64, Charge>,
 }
 

@@ -55,7 +55,7 @@ pub const CONNECTIONS_MAX: usize = 20_000;
 pub const HANDSHAKES_MAX: usize = 1024;
 /// The kind of the alarm about the connection limit.
 const FULL_ALARM: &str = "mqtt_connections";
-/// How long that alarm outlasts the last refusal.
+/// How long the connection limit alarm stays active after the last refusal.
 const FULL_ALARM_TIME: Duration = Duration::from_secs(60);
 /// How long a stopping server waits for its connections to close.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -183,13 +183,13 @@ impl Server {
 /// Why a connection ends.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum End {
-    /// The client closed it, or the network failed.
+    /// The client closed the connection, or the network failed.
     Closed,
     /// The client was silent for too long.
     TimedOut,
-    /// The server closes it.
+    /// The server closes the connection.
     Fault(Fault),
-    /// The same, for a fault that is already counted and logged.
+    /// The server closes the connection for a fault that is already counted and logged.
     Reported(Fault),
 }
 

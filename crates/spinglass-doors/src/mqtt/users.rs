@@ -133,10 +133,10 @@ impl User {
 /// The users of MQTT. Cheap to clone.
 #[derive(Clone)]
 pub struct Users {
-    /// Sorted by name.
+    /// All users, sorted by name.
     users: Arc<[Arc<User>]>,
     anonymous: Option<Arc<User>>,
-    /// Those with a password.
+    /// The users that have a password.
     hashed: Arc<[Arc<User>]>,
     /// Chooses the user whose hash is computed for an unknown name.
     decoys: RandomState,

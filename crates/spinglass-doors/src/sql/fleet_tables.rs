@@ -33,11 +33,11 @@ pub(super) enum FleetTable {
     Partitions,
     Bans,
     MqttClients,
-    /// Its columns are in `live::items`, and its scans in `vtab::items`.
+    /// The table of items. Its columns are in `live::items`, and its scans in `vtab::items`.
     Items,
 }
 
-/// These tables.
+/// The names and columns of the fleet tables.
 pub(super) fn shapes() -> Vec<Shape> {
     let shape = |name: &str, source, columns: &[(&str, Holds)]| {
         let columns = columns.iter().map(|(name, holds)| ((*name).to_owned(), *holds)).collect();
@@ -121,7 +121,7 @@ pub(super) fn shapes() -> Vec<Shape> {
     ]
 }
 
-/// The rows of one of them. Keys that can't meet the conditions may be missing, and so may
+/// The rows of a fleet table. Keys that can't meet the conditions may be missing, and so may
 /// columns outside `used`. A passive read founds no store, and fails at once during an outage.
 pub(super) async fn rows(
     table: FleetTable,

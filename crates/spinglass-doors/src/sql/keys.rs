@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::error::PgError;
 use super::lexer::{Kind, Token};
 
-/// The table.
+/// The name of the store's SQL table.
 pub(super) const TABLE: &str = "kv";
-/// Its columns that a statement may set.
+/// The columns of `kv` that a statement may set.
 const SETTABLE: [&str; 3] = ["key", "value", "ttl"];
 
 /// A change of keys.
@@ -22,11 +22,11 @@ pub(super) struct Keys {
 /// The change of the rows that a query finds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum KeysChange {
-    /// They are new keys, with these columns.
+    /// The rows are new keys, with these columns.
     Insert { columns: Vec<String>, clash: Clash },
-    /// They are keys, revisions, and new values with the time for which they last.
+    /// The rows are keys, revisions, and new values with their TTL.
     Update,
-    /// They are keys and revisions.
+    /// The rows are keys and revisions.
     Delete,
 }
 
@@ -157,7 +157,7 @@ fn update(rest: &[Token]) -> Result<Keys, PgError> {
     Ok(Keys { change: KeysChange::Update, rows: Arc::new(rows) })
 }
 
-/// `[WHERE ..]`.
+/// Parses the optional `WHERE` clause after `DELETE FROM kv`.
 fn delete(rest: &[Token]) -> Result<Keys, PgError> {
     if rest.first().is_some_and(|token| !token.is("where")) {
         return Err(refused("kv can't have an alias here"));

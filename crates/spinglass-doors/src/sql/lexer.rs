@@ -12,7 +12,7 @@ pub(super) enum Kind {
     /// escapes.
     Text,
     Number,
-    /// `$1`.
+    /// A parameter placeholder, such as `$1`.
     Parameter,
     Operator,
     Open,
@@ -38,7 +38,7 @@ impl Token {
         Self::new(Kind::Word, text)
     }
 
-    /// Whether it is this keyword, in any case.
+    /// Whether the token is this keyword, in any case.
     pub(super) fn is(&self, word: &str) -> bool {
         self.kind == Kind::Word && self.text.eq_ignore_ascii_case(word)
     }

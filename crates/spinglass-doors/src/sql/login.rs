@@ -50,10 +50,10 @@ const USERS_MAX: usize = 1000;
 /// A file of users can't be used.
 #[derive(Debug, thiserror::Error)]
 pub enum UsersError {
-    /// It can't be read.
+    /// The users file can't be read.
     #[error("cannot read {0}")]
     Unreadable(String, #[source] std::io::Error),
-    /// It is malformed.
+    /// The users file is malformed.
     #[error("{0}: {1}")]
     Malformed(String, String),
 }
@@ -239,11 +239,11 @@ impl Sessions {
 
 /// The way in which a client logs in.
 pub(super) enum Login {
-    /// By any name.
+    /// Any user name is accepted.
     Open { sessions: Sessions },
-    /// By a certificate that names this user.
+    /// The client logs in with a certificate that names this user.
     Certified { name: String, sessions: Sessions },
-    /// By a password.
+    /// The client logs in with a password.
     Password(Box<SASLAuthStartupHandler<Parameters>>),
 }
 

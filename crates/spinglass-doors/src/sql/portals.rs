@@ -20,7 +20,7 @@ use super::statement::Parsed;
 pub(super) struct Prepared {
     /// `None` if the text was empty.
     pub(super) parsed: Option<Parsed>,
-    /// The types of its parameters. They stay as they were described to the client.
+    /// The types of the statement's parameters. They stay as they were described to the client.
     pub(super) wanted: Vec<Wanted>,
     #[expect(dead_code, reason = "its quota is freed when it is dropped")]
     pub(super) held: Reservation,

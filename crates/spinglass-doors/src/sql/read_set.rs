@@ -28,7 +28,8 @@ pub(super) struct ReadSet(Arc<Mutex<Reads>>);
 
 #[derive(Debug, Default)]
 struct Reads {
-    /// By the keys' hashes, to save memory. A collision can only refuse a commit.
+    /// The revisions read, indexed by the key's hash to save memory. A collision can only refuse a
+    /// commit.
     keys: HashMap<u64, Position>,
     /// The highest revision at the first scan of the table.
     scan: Option<Position>,

@@ -72,7 +72,7 @@ pub(super) enum Answer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Taken {
     AtOnce,
-    /// As many at a time as the client asks for.
+    /// As many rows at a time as the client asks for.
     InParts,
 }
 

@@ -58,7 +58,7 @@ pub(super) enum Verb {
     Listen(String),
     /// `None` ends all subscriptions.
     Unlisten(Option<String>),
-    /// No payload means an empty one.
+    /// A `NOTIFY` statement. No payload means an empty one.
     Notify {
         topic: String,
         payload: Option<Token>,
@@ -68,7 +68,7 @@ pub(super) enum Verb {
         query: Arc<Vec<Token>>,
         is_held: bool,
     },
-    /// Without a count it fetches all remaining rows.
+    /// A `FETCH` statement. Without a count it fetches all remaining rows.
     Fetch {
         name: String,
         count: Option<usize>,

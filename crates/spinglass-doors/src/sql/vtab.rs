@@ -61,7 +61,7 @@ pub(super) struct Desk {
 pub(super) struct Run {
     /// The time until which the statement may wait for other agents.
     pub(super) deadline: Instant,
-    /// The same for items, including the fetch before the statement is prepared.
+    /// The deadline for fetching items, including the fetch before the statement is prepared.
     pub(super) items_deadline: Instant,
     /// Warnings and notices for the client.
     pub(super) remarks: Vec<Remark>,
@@ -151,7 +151,7 @@ pub(super) fn creation(shape: &Shape) -> String {
 #[repr(C)]
 #[derive(Debug)]
 struct LiveTable {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab,
     desk: Arc<Desk>,
     shape: Arc<Shape>,
@@ -240,7 +240,7 @@ impl CreateVTab<'_> for LiveTable {
 #[repr(C)]
 #[derive(Debug)]
 struct LiveCursor<'vtab> {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     desk: Arc<Desk>,
     shape: Arc<Shape>,

@@ -40,7 +40,7 @@ const TRACES_PATH: &str = "/v1/traces";
 /// Settings for traces.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// The collector.
+    /// The collector to which spans are exported.
     pub collector: Collector,
     /// One in this many messages is traced; all members should use the same number.
     pub one_in: NonZeroU32,

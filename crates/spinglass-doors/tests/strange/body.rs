@@ -1,5 +1,5 @@
-//! Arbitrary input at an agent's doors: the agent closes the connection, or answers, and serves the
-//! next client.
+//! Arbitrary input at an agent's listeners: the agent closes the connection, or answers, and serves
+//! the next client.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpStream};
@@ -15,13 +15,13 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-/// The number of inputs between two checks that the doors still accept clients.
+/// The number of inputs between two checks that the listeners still accept clients.
 const LOOK_EVERY: u64 = 64;
-/// How long a door may still serve a client that sends nothing more. A statement may compute, and
+/// How long a server may still serve a client that sends nothing more. A statement may compute, and
 /// wait for hosts elsewhere.
 const DONE_WITHIN: Duration = Duration::from_secs(20);
 
-/// How long an HTTP client waits for an answer before it closes the connection. The door does not
+/// How long an HTTP client waits for an answer before it closes the connection. The server does not
 /// answer later.
 const ANSWER_WITHIN: Duration = Duration::from_millis(2);
 /// The content type of an answer that ends only when the client goes.
@@ -32,9 +32,9 @@ pub const LOGIN: &[u8] = b"\0\0\0\x24\0\x03\0\0user\0me\0database\0spinglass\0\0
 struct Doors {
     http: SocketAddr,
     sql: SocketAddr,
-    /// The SQL door for users with passwords.
+    /// The SQL server for users with passwords.
     guarded: SocketAddr,
-    /// The doors are open as long as these values live.
+    /// The listeners are open as long as these values live.
     _serving: (Runtime, Arc<Node>),
 }
 
@@ -103,10 +103,10 @@ fn users() -> Users {
 }
 
 /// Sends the bytes, waits this long for the beginning of an answer, and closes the sending side.
-/// Returns all that comes until the door closes the connection.
+/// Returns all that comes until the server closes the connection.
 fn say(door: SocketAddr, bytes: &[u8], wait: Duration) -> Vec<u8> {
     let mut stream = TcpStream::connect(door).expect("server should accept");
-    // A door may close before it has read everything.
+    // A server may close before it has read everything.
     let _ = stream.write_all(bytes);
     if !wait.is_zero() {
         stream.set_read_timeout(Some(wait)).expect("timeout should be nonzero");
@@ -127,7 +127,7 @@ fn say(door: SocketAddr, bytes: &[u8], wait: Duration) -> Vec<u8> {
             }
             // A fuzzer's timer interrupts reads.
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            // The door may reset the connection if it has unread data.
+            // The server may reset the connection if it has unread data.
             Err(_) => return answer,
         }
         let is_http = answer.starts_with(b"HTTP/");
@@ -159,15 +159,15 @@ pub fn message(kind: u8, body: &[u8]) -> Vec<u8> {
     [&[kind], &length[..], body].concat()
 }
 
-/// Sends bytes to the HTTP door.
+/// Sends bytes to the HTTP server.
 pub fn http(bytes: &[u8]) {
     look_now_and_then();
     let answer = say(doors().http, bytes, ANSWER_WITHIN);
     assert!(answer.is_empty() || answer.starts_with(b"HTTP/1."), "{answer:?}");
 }
 
-/// Sends bytes to the SQL door. The first byte selects the client: one before its login, one after
-/// it, one that must give a password, or one whose statement has a typed parameter.
+/// Sends bytes to the SQL server. The first byte selects the client: one before its login, one
+/// after it, one that must give a password, or one whose statement has a typed parameter.
 pub fn sql(bytes: &[u8]) {
     look_now_and_then();
     let Some((first, rest)) = bytes.split_first() else { return };
@@ -258,7 +258,7 @@ fn typed(bytes: &[u8]) {
     assert!(is_answered, "{bytes:?}, {of:?}: {}", String::from_utf8_lossy(&answer));
 }
 
-/// Sends a statement to the SQL door, and checks that it answers this one and the next one.
+/// Sends a statement to the SQL server, and checks that it answers this one and the next one.
 pub fn statement(bytes: &[u8]) {
     look_now_and_then();
     let text = String::from_utf8_lossy(bytes).replace('\0', " ");

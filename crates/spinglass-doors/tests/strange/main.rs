@@ -1,5 +1,4 @@
-//! Strange clients at live doors: the bodies of the fuzz targets on their corpus and mutations of
-//! it.
+//! Runs the fuzz targets against live servers, on their corpus and mutations of it.
 
 #[expect(unreachable_pub, reason = "the crate in fuzz/ includes the same file and exports it")]
 mod body;
@@ -49,7 +48,7 @@ fn requests() -> Inputs {
     ]
 }
 
-/// Conversations with the SQL door, one of each kind: see `body::sql`.
+/// Conversations with the SQL server, one of each kind: see `body::sql`.
 fn conversations() -> Inputs {
     let prepared = [
         b"\x01".to_vec(),

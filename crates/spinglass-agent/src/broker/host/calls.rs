@@ -17,7 +17,8 @@ use crate::broker::wire::AgentId;
 
 /// The time for which a call may make no progress, beside a few timeouts of its path.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// The same for a call whose answer waits for a transfer, or shares its path with topics.
+/// Replaces `PATIENCE` for a call whose answer waits for a transfer, or shares its path with
+/// topics.
 const LONG_PATIENCE: Duration = Duration::from_secs(5);
 /// Handovers that this agent takes at a time. Further ones are refused.
 const HANDOVERS_MAX: usize = 16;

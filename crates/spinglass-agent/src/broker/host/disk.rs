@@ -18,8 +18,8 @@ use crate::{Error, Result};
 
 /// The pause after a failed write.
 const SAVE_BACKOFF: Duration = Duration::from_secs(2);
-/// The wait for a save, beside so many times the last write's duration: a write may be under way,
-/// and a snapshot needs several syncs.
+/// The base timeout of a save. `WRITES_AWAITED` times the last write's duration is added: a write
+/// may be under way, and a snapshot needs several syncs.
 const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
 const WRITES_AWAITED: u32 = 4;
 

@@ -43,7 +43,7 @@ const CLAIM_PREFIX: &str = "session/";
 /// The largest packet, and the headers of its message.
 const ITEM_BYTES_MAX: usize = Limits::PACKET_BYTES_CEILING + (64 << 10);
 
-/// The index for those items. Agents of one fleet must agree on its quota.
+/// The index for the broker's items. Agents of one fleet must agree on its quota.
 const ITEMS: ItemSpace = ItemSpace::new("&mqtt/")
     .quota(ITEM_BYTES_MAX, 300_000, 192 << 20)
     .memory(448 << 20, 512 << 20)
@@ -65,7 +65,7 @@ pub(super) struct Host {
     state: Mutex<State>,
     topic: Group,
     patterns: Mutex<Option<PatternSet>>,
-    /// These wake the tasks of `send.rs`.
+    /// Notifications that wake the tasks of `send.rs`.
     has_batches: Notify,
     has_presences: Notify,
     has_claims: Notify,

@@ -11,7 +11,7 @@ use spinglass::env::sleep;
 
 /// After this time a broker serves what it has.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
-/// For so long it also waits until its restored sessions are announced and up to date.
+/// How long a starting broker waits for its restored sessions to be announced and up to date.
 const CATCH_UP_MS: u64 = 15_000;
 /// A longer time between two calls of the state is a stall.
 const STALL_MS: u64 = 1_000;

@@ -22,12 +22,14 @@ const HOLDERS_MAX: usize = 4;
 const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
 const PAGE_BYTES: usize = 256 << 10;
-/// Messages are given up after so many ticks without progress, if their agent is reachable.
-/// That outlasts the longest backoff of a connection.
+/// Ticks without progress after which messages of a reachable agent are given up. This exceeds the
+/// longest backoff of a connection.
 const PATIENCE_TICKS: u64 = 450;
-/// Messages that only an unreachable agent has are reported after so many, and are still awaited.
+/// Ticks after which messages that only an unreachable agent has are reported as a gap. They are
+/// still awaited.
 const NOTICE_TICKS: u64 = 3_000;
-/// After an hour they are given up, if another agent has later ones that wait for them.
+/// Ticks (one hour) after which an unreachable agent's messages are given up, if they block later
+/// ones that another agent has.
 const ORPHANED_TICKS_MAX: u64 = 36_000;
 /// An age is stale by the time that its request arrives, so it is rounded up by this much.
 const AGE_MARGIN_MS: u64 = 1_000;
@@ -138,12 +140,12 @@ impl State {
         })
     }
 
-    /// Of a stream that is new to this agent, its sessions are owed the messages up to this age.
+    /// The maximum age of the messages that local sessions need from a newly discovered stream.
     pub(super) fn owed_age_ms(&self) -> u64 {
         self.clock.age(self.owed_since_ms)
     }
 
-    /// Answers a fetch.
+    /// Answers a fetch with consecutive batches from this agent's history.
     pub(crate) fn page(&mut self, fetch: Fetch) -> Page {
         let Fetch { run, from, until, age_ms } = fetch;
         let mut page = Page { start: from, positions: self.positions(), ..Page::default() };

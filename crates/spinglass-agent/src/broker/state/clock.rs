@@ -17,7 +17,7 @@ pub(crate) struct Clock {
     pub(crate) ms: u64,
     /// The wall clock's time at which `ms` was zero.
     pub(crate) epoch_ms: u64,
-    /// How far that time, which follows the fleet, is ahead of this machine's own clock.
+    /// How far `epoch_ms`, which follows the fleet, is ahead of this machine's own clock.
     pub(crate) correction_ms: i64,
     last: Stamp,
 }

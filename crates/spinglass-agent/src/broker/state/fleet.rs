@@ -17,7 +17,7 @@ const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
 /// All agents receive each heartbeat. So the fast interval grows with their number, from this one.
 const FAST_AGENTS: u64 = 4;
-/// An agent is reachable if it was heard within this many ticks.
+/// An agent is reachable if it was last seen within this many ticks.
 pub(super) const REACHABLE_TICKS: u64 = 60;
 /// Runs of other agents that are remembered.
 const PEERS_MAX: usize = 16_384;
@@ -27,11 +27,12 @@ const PEERS_MAX: usize = 16_384;
 pub(super) struct Peer {
     met_tick: u64,
     pub(super) heard_tick: u64,
-    /// Its latest stamp.
+    /// The latest stamp received from the peer.
     pub(super) last_alive: Stamp,
     status: Option<Status>,
     is_released: bool,
-    /// Its digest of unreachable runs when they were last listed, and whether it has a new one.
+    /// The peer's digest of unreachable runs when they were last listed, and whether it has a new
+    /// one.
     listed: u32,
     has_other_orphans: bool,
     replicated: u64,

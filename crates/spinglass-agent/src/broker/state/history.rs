@@ -22,7 +22,7 @@ pub(crate) struct Batch {
     pub(super) bytes: Bytes,
     /// On this agent's monotonic clock, and so negative if it precedes the start.
     pub(super) published_ms: i64,
-    /// Whether it has a message with a quality of service above 0.
+    /// Whether the batch has a message with a quality of service above 0.
     pub(super) is_acknowledged: bool,
     pub(super) served: Option<Served>,
 }
@@ -58,7 +58,7 @@ impl Batch {
             && self.served.as_ref().is_some_and(|it| !it.contains(sequence, filter))
     }
 
-    /// Its messages with their sequence numbers.
+    /// The batch's messages with their sequence numbers.
     pub(super) fn messages(&self) -> impl Iterator<Item = (u64, Envelope)> {
         (self.first..self.end).zip(Header::parse(&self.bytes).into_iter().flat_map(|it| it.1))
     }
@@ -66,7 +66,7 @@ impl Batch {
 
 #[derive(Debug, Default)]
 struct Budget {
-    /// In the order of their arrival.
+    /// The keys of the batches, in order of arrival.
     keys: VecDeque<MessageId>,
     bytes: usize,
 }
@@ -75,7 +75,7 @@ struct Budget {
 pub(super) struct History {
     agent: AgentId,
     bytes_max: usize,
-    /// By the id of each batch's last message, with its number in the order of arrival.
+    /// The batches with their arrival numbers, keyed by the id of their last message.
     batches: BTreeMap<MessageId, (u64, Batch)>,
     arrivals: u64,
     own: Budget,

@@ -59,7 +59,7 @@ use super::{BrokerStats, ClientInfo, Limits, Message};
 pub(super) const TICK_MS: u64 = 100;
 /// Ticks after which unused state is freed, and the patterns are narrowed.
 const SWEEP_TICKS: u64 = 300;
-/// Ticks between two looks at sessions of which other agents have copies.
+/// Ticks between two checks of sessions of which other agents have copies.
 const CONTESTED_TICKS: u64 = 10;
 
 /// The fleet's rules for this agent, and the shared subscriptions that its node knows.
@@ -74,7 +74,7 @@ pub(super) trait Rules: Send {
 
 pub(super) struct State {
     pub(super) clock: Clock,
-    /// Counts the time in which this agent was running, and so could hear others.
+    /// Counts the time in which this agent was running, and so could receive from others.
     ticks: u64,
     agent: AgentId,
     run: Stamp,

@@ -40,7 +40,8 @@ pub(super) struct Orphans {
     pub(super) skipped: BTreeMap<MessageId, u64>,
     /// Wills that the client's agent is expected to undo, and when they apply if it does not.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
-    /// The items on those topics. The register has no place for them before it has a message.
+    /// The items on the topics of disputed wills. The register has no place for them before it has
+    /// a message.
     disputed_items: BTreeMap<Arc<str>, BTreeMap<AgentId, Option<Version>>>,
 }
 

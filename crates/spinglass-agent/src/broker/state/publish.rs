@@ -15,7 +15,7 @@ use crate::broker::{BrokerStats, Message, Refusal, Rights};
 pub(super) const OUTBOX_BYTES_MAX: u64 = 128 << 20;
 /// The time for a live message to arrive, before subscribers get the retained one in its place.
 const CORRECTION_DELAY_MS: u64 = 2_000;
-/// The same while missed messages are being fetched, among which it may be.
+/// The additional delay of a correction during catch-up, which may still bring the live message.
 const CATCH_UP_DELAY_MS: u64 = 20_000;
 /// Released agents replicate no larger retained message.
 const RELEASED_BYTES_MAX: usize = 2 << 20;
@@ -38,7 +38,7 @@ pub(super) fn check(message: &Message, rights: &Rights, rules: &dyn Rules) -> Re
 /// Where a message comes from.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Origin {
-    /// Its publisher, for subscriptions that leave out a client's own messages.
+    /// The publishing client, for subscriptions that leave out a client's own messages.
     pub(super) client: Option<ClientKey>,
     pub(super) id: Option<MessageId>,
     pub(super) published_ms: i64,
@@ -52,8 +52,9 @@ impl Origin {
 }
 
 impl Session {
-    /// Whether it has not been offered a message at its last agent. A transient session also skips
-    /// late messages from before its time.
+    /// Whether the session still needs a message, which its previous agent may have offered
+    /// already. A transient session also skips late messages that were published before it was
+    /// created.
     pub(super) fn is_owed(&self, origin: Origin) -> bool {
         (self.expiry > 0 || self.created_ms <= origin.published_ms)
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))

@@ -44,9 +44,9 @@ pub(super) struct Session {
     pub(super) info: ClientInfo,
     pub(super) rights: Rights,
     pub(super) charges: Charges,
-    /// The stamp of its last connection or move. It orders the copies of a session.
+    /// The stamp of the session's last connection or move. It orders the copies of a session.
     pub(super) connection: Stamp,
-    /// The stamp of its last connection at this agent; 0 if there was none.
+    /// The stamp of the session's last connection at this agent; 0 if there was none.
     pub(super) connected: Stamp,
     pub(super) link: Option<Arc<Link>>,
     pub(super) waker: Option<Waker>,
@@ -63,18 +63,19 @@ pub(super) struct Session {
     timer_ms: u64,
     /// Whether other agents need to know of it.
     is_announced: bool,
-    /// Whether its last connection was made without a clean start.
+    /// Whether the session's last connection was made without a clean start.
     resumes: bool,
 
     pub(super) lineage: Lineage,
     /// The agent and the stamp of the last connection that has added a subscription.
     pub(super) last_subscribed: (AgentId, Stamp),
-    /// Its last agent's positions, where they are beyond those of this agent.
+    /// The positions of the session's previous agent, where they are beyond those of this agent.
     pub(super) ahead: Positions,
     /// The positions at its first subscription, if an unreachable agent may have an earlier session
     /// of the client. That one's messages up to here are merged into this one.
     pub(super) subscribed_at: Option<Positions>,
-    /// Whether its client was last connected here, and no other agent has copied it since.
+    /// Whether the session's client was last connected here, and no other agent has copied it
+    /// since.
     pub(super) is_current: bool,
     /// Whether another agent may have a later copy.
     pub(super) is_copied: bool,
@@ -84,7 +85,8 @@ pub(super) struct Session {
     /// Whether only this copy ends, and not the session.
     pub(super) has_moved: bool,
     pub(super) claim: Option<Box<Claim>>,
-    /// Whether it has been read from a disk, and so may lack its last changes before a crash.
+    /// Whether the session has been read from a disk, and so may lack its last changes before a
+    /// crash.
     pub(super) was_restored: bool,
     /// Whether the file has it, and whether it has changed since, apart from its queue.
     pub(super) is_saved: bool,
@@ -264,7 +266,7 @@ impl State {
         Ok((client, rights))
     }
 
-    /// Ends a connection, of which nothing was heard for `silence_ms`.
+    /// Ends a connection on which nothing was received for `silence_ms`.
     pub(crate) fn disconnect(&mut self, link: &Link, silence_ms: u64) {
         if link.ended.get().is_none() {
             self.close(link.client, Refusal::ShuttingDown, silence_ms);

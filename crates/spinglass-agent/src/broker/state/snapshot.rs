@@ -15,11 +15,11 @@ use crate::broker::wire::{self, ClientKey, Envelope, MessageId};
 /// The content of the file of sessions, as far as the sessions themselves do not record it.
 #[derive(Debug, Default)]
 pub(super) struct Saved {
-    /// The numbers of its messages.
+    /// The numbers of the saved messages.
     numbers: Range<u64>,
-    /// The sum of its positions.
+    /// The sum of the saved stream positions.
     positions: u64,
-    /// Its sessions that have ended since.
+    /// The saved sessions that have ended since the last save.
     pub(super) ended: Vec<ClientKey>,
 }
 

@@ -21,7 +21,7 @@ use crate::broker::wire::{AgentId, Envelope, Header, RunId};
 
 /// The memory of batches that wait for earlier ones. Further ones are fetched in their turn.
 const PENDING_BYTES_MAX: usize = 32 << 20;
-/// The stream of an unreachable run is remembered for as long as a session lasts.
+/// The stream of an unreachable run is remembered for the maximum session expiry.
 const IDLE_MAX_MS: u64 = 7 * 24 * 3_600_000;
 const IDLE_STREAMS_MAX: usize = 1024;
 pub(super) const STREAMS_MAX: usize = 16_384;
@@ -32,7 +32,7 @@ const GAPS_TOPIC: &str = "$SYS/broker/gaps";
 #[derive(Debug)]
 pub(super) struct Pending {
     pub(super) batch: Batch,
-    /// Its last messages, with `None` for those that the fleet's rules deny.
+    /// The batch's remaining messages, with `None` for those that the fleet's rules deny.
     pub(super) messages: VecDeque<Option<Envelope>>,
     is_begun: bool,
     _charge: Charge,

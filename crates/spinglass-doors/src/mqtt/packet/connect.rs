@@ -26,7 +26,7 @@ pub(crate) struct Login {
     pub(crate) connect: Connect,
     pub(crate) user: Option<String>,
     pub(crate) password: Option<Vec<u8>>,
-    /// In seconds; 0 turns it off.
+    /// The keep-alive interval in seconds; 0 turns it off.
     pub(crate) keep_alive: u16,
     pub(crate) is_bridge: bool,
 }
@@ -36,7 +36,7 @@ pub(crate) fn protocol_version(body: &[u8]) -> Option<Version> {
     read_version(&mut Reader(body)).ok().map(|(version, _)| version)
 }
 
-/// Also returns whether the client is a bridge.
+/// Reads the protocol version. Also returns whether the client is a bridge.
 fn read_version(reader: &mut Reader<'_>) -> Result<(Version, bool), Fault> {
     match (reader.binary()?, reader.u8()?) {
         (b"MQTT", level @ (4 | BRIDGE_LEVEL)) => Ok((Version::V311, level == BRIDGE_LEVEL)),

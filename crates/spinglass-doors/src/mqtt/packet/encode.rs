@@ -17,7 +17,7 @@ pub(crate) struct Accepted<'a> {
     pub(crate) session_present: bool,
     pub(crate) packet_bytes_max: usize,
     pub(crate) assigned_id: Option<&'a str>,
-    /// Present if it differs from the client's request.
+    /// The granted session expiry, if it differs from the client's request.
     pub(crate) session_expiry: Option<u32>,
 }
 

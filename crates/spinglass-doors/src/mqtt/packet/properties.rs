@@ -46,10 +46,10 @@ pub(super) enum Place {
     Disconnect,
 }
 
-/// The properties of one place.
+/// The MQTT 5 properties of one packet or will.
 #[derive(Debug, Default)]
 pub(super) struct Properties {
-    /// One bit per identifier.
+    /// The properties read so far, one bit per identifier.
     seen: u64,
     forwarded: broker::Properties,
     message_expiry: Option<u32>,

@@ -17,7 +17,7 @@ const CONTROL_BYTES_MAX: u64 = 125;
 /// The frame whose payload is arriving.
 struct Frame {
     opcode: OpCode,
-    /// Rotated so that it starts at the next byte.
+    /// The masking key, rotated so that it starts at the next byte.
     mask: [u8; 4],
     remaining: u64,
 }

@@ -30,7 +30,7 @@ impl Rejection {
 pub(super) struct Upgrade {
     pub(super) request_size: usize,
     pub(super) response: Vec<u8>,
-    /// Whether it comes from a page that is neither of loopback nor of an allowed origin.
+    /// Whether the request comes from a page that is neither of loopback nor of an allowed origin.
     pub(super) is_foreign_page: bool,
 }
 

@@ -24,7 +24,7 @@ const TEXTS: [&str; 6] = ["bpchar", "char", "character", "name", "text", "varcha
 /// The form in which a truth value leaves SQLite's numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
-    /// `true`, in a text.
+    /// The word `true`, as in a cast to text.
     Text,
     /// `t`, as `concat` writes it.
     Letter,

@@ -133,9 +133,9 @@ const CALL_MAX: usize = 100;
 #[derive(Debug, Clone, Copy)]
 enum Opened {
     Plain(usize),
-    /// A cast's, before its `AS`.
+    /// The parenthesis of a cast, before its `AS`.
     Value(usize),
-    /// A cast's, after its `AS`.
+    /// The parenthesis of a cast, after its `AS`.
     Type,
 }
 

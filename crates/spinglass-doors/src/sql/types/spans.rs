@@ -179,7 +179,7 @@ fn of(number: &str, unit: &str) -> Option<Span> {
     }
 }
 
-/// `[-]years-months`.
+/// Parses an interval of the form `[-]years-months`.
 fn years(text: &str) -> Option<Span> {
     let digits = text.trim_start_matches(['-', '+']);
     let (years, months) = digits.split_once('-').filter(|_| text.len() <= digits.len() + 1)?;

@@ -48,14 +48,14 @@ pub(in super::super) struct Clock {
 }
 
 impl Clock {
-    /// For texts that name their zone, or need none.
+    /// A UTC clock, for texts that name their zone, or need none.
     pub(super) const UTC: Self = Self { now: 0, zone: Zone::UTC };
 }
 
 /// A point in time, in one of three types. All count microseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum Moment {
-    /// `timestamptz`.
+    /// A `timestamptz` value.
     At(i64),
     /// `timestamp`: a local time, whatever the zone.
     Local(i64),

@@ -29,7 +29,7 @@ pub(in crate::sql) fn load(connection: &Connection) -> Result<()> {
 #[repr(C)]
 #[derive(Debug)]
 struct Rows {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab,
 }
 
@@ -87,7 +87,7 @@ unsafe impl<'vtab> VTab<'vtab> for Rows {
 #[repr(C)]
 #[derive(Debug)]
 struct Cursor<'vtab> {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     lists: Vec<Vec<Json>>,
     at: usize,

@@ -32,7 +32,7 @@ pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
 #[repr(C)]
 #[derive(Debug)]
 struct Series {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab,
     desk: Arc<Desk>,
 }
@@ -98,7 +98,7 @@ unsafe impl<'vtab> VTab<'vtab> for Series {
 #[repr(C)]
 #[derive(Debug)]
 struct Cursor<'vtab> {
-    /// SQLite's part; it must come first.
+    /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     desk: Arc<Desk>,
     steps: Steps,

@@ -17,7 +17,7 @@ pub(crate) struct Held {
     pub(crate) id: Option<MessageId>,
     pub(crate) bytes: usize,
     pub(super) wall_ms: u64,
-    /// Its number in the file of sessions; 0 until it is saved.
+    /// The message's number in the file of sessions; 0 until it is saved.
     pub(super) saved_as: AtomicU64,
     _charge: Charge,
 }

@@ -48,7 +48,7 @@ enum Waiting {
 }
 
 impl Waiting {
-    /// Its size within the queue's limit, and its own memory beyond the queue's buffer.
+    /// The entry's size within the queue's limit, and its own memory beyond the queue's buffer.
     fn sizes(&self) -> (usize, usize) {
         match self {
             Self::Message(queued) => (queued.held.bytes, queued.extra_bytes()),
@@ -69,7 +69,8 @@ pub(super) struct Queue {
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
     extra_bytes: usize,
-    /// In the order of their packet ids. The first `sent` have left on this connection.
+    /// Unacknowledged messages, ordered by packet id. The first `sent` have left on this
+    /// connection.
     unacked: VecDeque<(u16, Queued)>,
     unacked_bytes: usize,
     /// The message that filled the last poll. A stalled connection keeps it in memory.
