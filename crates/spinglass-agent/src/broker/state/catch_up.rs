@@ -84,6 +84,8 @@ impl State {
             let is_reachable = self.reachable().any(|(_, agent)| *agent == run.0);
             self.deliverable.insert(run);
             let Some(it) = self.streams.get_mut(&run).map(|it| &mut it.attempts) else { continue };
+            // Time counts towards giving up only while the stream's agent is reachable. A partition
+            // or a restart usually ends with the messages intact, so it is waited out much longer.
             let is_abandoned = it.is_evicted_elsewhere && it.orphaned_ticks >= ORPHANED_TICKS_MAX;
             let is_failing = it.failures > 0 && (is_reachable || is_abandoned);
             it.failing_ticks = if is_failing { it.failing_ticks + 1 } else { 0 };
@@ -97,6 +99,8 @@ impl State {
     /// The agents to ask for a stream, in order.
     fn holders(&self, run: RunId) -> Vec<AgentId> {
         let mut agents = self.callable_agents();
+        // The stream's own agent is the most likely to have the messages. Each agent shuffles the
+        // others by its own id, which spreads the load when all miss the same messages.
         agents.sort_by_key(|it| (*it != run.0, it.wrapping_mul(self.agent | 1)));
         agents.truncate(HOLDERS_MAX);
         agents
@@ -127,6 +131,8 @@ impl State {
     fn due_fetch(&self, run: RunId) -> Option<Fetch> {
         let stream = self.streams.get(&run).filter(|it| it.is_behind())?;
         let Attempts { is_running, multicast_until_tick, retry_tick, .. } = stream.attempts;
+        // A later batch shows that the multicast has skipped messages. If only a heartbeat has
+        // announced them, they may still be in flight, and a fetch would transfer them twice.
         let is_missing = match stream.first_pending() {
             Some(first) => stream.next < Some(first),
             None => multicast_until_tick <= self.ticks,
@@ -160,6 +166,7 @@ impl State {
         }
         let (mut bytes, mut end) = (0, None);
         for (_, batch) in self.history.range(run, page.start) {
+            // Stop at a hole in the history, so that the caller can try another agent for it.
             if batch.first >= until || bytes >= PAGE_BYTES || end.is_some_and(|it| it < batch.first)
             {
                 break;
@@ -177,8 +184,11 @@ impl State {
             let is_orphaned = self.is_orphaned(run);
             let Some(stream) = self.extend_stream(run, next) else { continue };
             if is_orphaned {
+                // No multicast comes from an unreachable run, so waiting for it gains nothing.
                 stream.attempts.multicast_until_tick = 0;
             }
+            // The whole stream is older than the age that sessions need. Start at its end, or at
+            // `owed_from` if that is earlier, rather than fetch old messages.
             if stream.next.is_none() && !is_owed {
                 let first = stream.owed_from.unwrap_or(next).min(next);
                 self.begin_stream(run, first, published_ms);
@@ -210,6 +220,9 @@ impl State {
             }
             None => match self.streams.get_mut(&fetch.run).map(|it| &mut it.attempts) {
                 Some(it) if it.is_regional => {
+                    // This is not a failure: the region's holder may be fetching the same messages.
+                    // Poll it while it expects them. Otherwise use up its time at once, so that the
+                    // next attempt asks the other holders.
                     it.regional_ticks += if is_pending { POLL_TICKS } else { PATIENCE_TICKS };
                     (it.is_running, it.retry_tick) = (false, self.ticks + POLL_TICKS);
                 }
@@ -240,11 +253,15 @@ impl State {
         let stream = self.streams.get_mut(&run)?;
         let next =
             stream.next.unwrap_or_else(|| page.start.min(stream.owed_from.unwrap_or(u64::MAX)));
+        // A new stream is requested by age. If the message before the page is within that age too,
+        // the holder lacks messages that are needed, and their number is unknown.
         let is_truncated = stream.next.is_none()
             && page
                 .previous_age_ms
                 .is_some_and(|it| Some(it.saturating_add(AGE_MARGIN_MS)) < age_ms);
         if held <= stream.next.unwrap_or(0) && until > next {
+            // The holder has nothing beyond this agent's position. If the stream's own agent says
+            // so of an earlier run, it has lost the messages in a restart.
             stream.attempts.is_lost_at_origin |= is_origin && !is_running;
             if is_origin && is_running && stream.pending.is_empty() {
                 // Another agent has overstated the stream. Skipping ahead would silence it.
@@ -254,7 +271,9 @@ impl State {
         } else if (is_truncated || available > next)
             && !(is_origin || stream.attempts.failing_ticks >= PATIENCE_TICKS / 2)
         {
-            // If it has no later message either, nothing is gained by giving these up.
+            // The page begins after a hole. Skipping it cannot be undone, and another holder may
+            // still have the messages, so only the stream's own agent is believed at once. If this
+            // holder has no later message either, nothing is gained by giving these up.
             stream.attempts.is_evicted_elsewhere |= !batches.is_empty();
             return None;
         }
@@ -277,6 +296,8 @@ impl State {
         let it = &mut stream.attempts;
         (it.is_running, it.failures) = (false, it.failures + 1);
         it.retry_tick = self.ticks + BACKOFF_TICKS_MAX.min(1 << (it.failures - 1).min(16));
+        // Other agents may have what the origin lost in a restart, so each holder gets an attempt.
+        // After that, waiting would only hold up later messages.
         let is_lost = it.is_lost_at_origin && !it.is_evicted_elsewhere && it.failures >= holders;
         if is_lost || it.failing_ticks >= PATIENCE_TICKS {
             stream.attempts = Attempts::default();

@@ -18,6 +18,8 @@ impl State {
             Some(claim) => self.claims.insert((client, agent), claim),
             None => self.claims.remove(&(client, agent)),
         };
+        // Claims outlive a restart. Withdraw one whose session did not, so that other agents do not
+        // count on a copy that is gone.
         let is_outdated = item.is_some_and(|it| it.run != self.run && it.lineage.is_some());
         if agent == self.agent && is_outdated && !self.sessions.contains_key(&client) {
             self.claim_writes.entry(client).or_insert(None);
@@ -43,6 +45,8 @@ impl State {
 
     /// Copies whose last connection precedes the result have expired, or were discarded.
     pub(super) fn ended_before(&self, client: ClientKey) -> Stamp {
+        // A session ends by a claim without a lineage, by a clean start at another agent, or by a
+        // transient session here. This agent's claim counts even before it is written.
         let own = self.claim_writes.get(&client).copied().flatten();
         let claims = self.claims_of(client).map(|it| it.1).chain(own);
         let ends = claims.filter(|it| it.lineage.is_none()).map(|it| it.connection);
@@ -57,8 +61,11 @@ impl State {
         let has_copies = self.other_copies(client).next().is_some();
         let Some(session) = self.sessions.get_mut(&client) else { return };
         let lineage = (session.expiry > 0 && !has_ended).then_some(session.lineage);
+        // An ended session leaves a claim without a lineage, as a tombstone. Otherwise a copy at an
+        // agent that is down or partitioned would bring the session back.
         let is_needed = lineage.is_some() || has_copies || session.may_have_copies;
         let claim = Claim { run: self.run, connection: session.connection, lineage };
+        // A copy that has only moved leaves no tombstone, since the session continues elsewhere.
         let claim = (is_needed && !session.has_moved).then_some(claim);
         // A connected client's claim is put again in any case, which renews its TTL.
         let is_renewal = session.link.is_some() && claim.is_some();
@@ -81,11 +88,14 @@ impl State {
             return self.drop_copy(client);
         }
         for (agent, claim) in self.other_copies(client).collect::<Vec<_>>() {
+            // The agent id breaks ties, so that both agents agree on which copy is later.
             let is_later = (claim.connection, agent) > own;
+            // Reachability and wills change without a new claim, so this is checked periodically.
             self.contested.insert(client);
             if is_later {
                 self.yield_session(client);
             }
+            // An unreachable agent may never return, so its claim is no reason to drop this copy.
             let Some(other) = claim.lineage.filter(|_| self.is_reachable(claim.run, agent)) else {
                 self.mark_as_only_copy(client);
                 continue;
@@ -96,6 +106,8 @@ impl State {
             // Only a connection takes a whole step. A session that was handed over and has not
             // been used returns, so that it depends on no other agent's disk and limits.
             let may_return = is_from_disk && claim.connection < own.0.saturating_add(STEP / 2);
+            // If the copies have diverged, the agent with the later one fetches and merges the
+            // earlier one. That is dropped only when a claim shows that the later one covers it.
             if is_later && may_return && !is_needed {
                 self.merges.insert(client, (agent, claim.connection));
             } else if is_later && other.covers(lineage) && !is_needed {

@@ -44,6 +44,7 @@ impl State {
     /// The agents to ask before a client resumes its session, and the stamp for its new copy.
     /// `None` if no other agent can have a later copy.
     pub(crate) fn begin_search(&mut self, client: ClientKey) -> Option<(Vec<AgentId>, Stamp)> {
+        // Ask all agents, not only those with a claim: a client can move faster than claims spread.
         let agents = self.callable_agents();
         let is_here = self.sessions.get(&client).is_some_and(|it| it.is_current);
         let is_alone = agents.is_empty() && self.other_copies(client).next().is_none();
@@ -87,6 +88,8 @@ impl State {
         if session.expiry == 0 {
             self.drop_copy(client);
         } else if session.link.is_some() {
+            // The client is reconnecting elsewhere, so it must not be reported as dead. The will is
+            // delayed rather than dropped, because the new connection may still fail.
             session.will_delay = session.will_delay.max(WILL_DELAY);
             self.close(client, Refusal::TakenOver, 0);
         }
@@ -104,6 +107,8 @@ impl State {
             answers.iter().fold(self.ended_before(client), |max, it| max.max(it.copy.ended));
         let latest =
             answers.iter().fold(self.latest_copy(client), |max, it| max.max(it.copy.latest));
+        // Answers can arrive before the claims that they reflect. The next connection must outrank
+        // them anyway, or a late claim would end it.
         self.stamp_floors.insert(client, latest.max(ended));
         if self.sessions.get(&client).is_some_and(|it| it.connection < ended) {
             self.drop_copy(client);
@@ -113,6 +118,9 @@ impl State {
         let best =
             best.filter(|it| it.copy.connection() > own && it.copy.connection() >= Some(ended));
         let found = best.as_ref().and_then(|it| it.copy.connection()).or(own);
+        // A later copy exists but was not among the answers. Retry, since continuing an older copy
+        // forks the session. The last attempt serves the client anyway, and leaves the fork to be
+        // merged when the other copy is reachable.
         if found.unwrap_or(0) < latest && latest >= ended && !is_last_attempt {
             return false;
         }
@@ -136,9 +144,12 @@ impl State {
             return self.sessions.contains_key(&client);
         }
         let Some((mut session, gaps)) = self.load_copy(client, answer) else { return false };
+        // A later stamp does not imply that the copy has everything: the client may have continued
+        // each copy separately. The local one is then merged in, instead of being discarded.
         let has_other =
             self.sessions.get(&client).is_some_and(|it| !session.lineage.covers(it.lineage));
         let is_early = has_other && !self.lags_behind(session.start_positions()).is_empty();
+        // Give up before the local copy is touched, so that the caller can retry.
         if (is_early || !gaps.is_empty()) && !accepts_gaps {
             return false;
         }
@@ -162,13 +173,18 @@ impl State {
     ) -> Option<(Box<Session>, BTreeSet<AgentId>)> {
         let Commit { wall_ms, owed_age_ms, positions, .. } = pop_commit(&mut copy.records)?;
         let mut session = self.load(copy.records, wall_ms).remove(&client)?;
+        // The session may itself be ahead of its previous agent, after an earlier move. The greater
+        // position keeps it from being offered those messages twice.
         for position in &positions {
             let next = session.ahead.entry(position.run).or_default();
             *next = position.next.max(*next);
         }
+        // The replay reads the history, which lacks this agent's latest messages until their batch
+        // is sealed. They have been routed already, so the session would never get them.
         self.seal_batch();
         self.excuse_failed_fetches();
         let mut gaps = self.verify_queue(&mut session, may_publish);
+        // The session also needs the messages of streams that neither agent has discovered yet.
         let since_ms = self.clock.before(owed_age_ms);
         self.owed_since_ms = self.owed_since_ms.min(since_ms);
         self.replay_history(&mut session, since_ms, &mut gaps);
@@ -208,6 +224,7 @@ impl State {
         since_ms: i64,
         gaps: &mut BTreeSet<AgentId>,
     ) {
+        // Keyed by arrival, so that the streams are interleaved as they were at this agent.
         let mut batches = BTreeMap::new();
         let is_subscribed = !session.filters.is_empty();
         for &run in self.streams.keys().filter(|_| is_subscribed) {
@@ -246,6 +263,8 @@ impl State {
                 let plain = (!matches.is_empty()).then(|| {
                     Queued::new(self.hold_once(&envelope, Some(id)), matches.iter().map(|it| it.1))
                 });
+                // Shared subscriptions normally get their messages as jobs. Replay only those for
+                // which the publisher's agent made no job, since it did not know the group.
                 let missed = shares.iter().filter(|it| batch.has_missed(it.0, sequence, topic));
                 let missed = missed.map(|(_, options)| {
                     Queued::new(Held::new(&envelope, None, &self.account), [*options].into_iter())
@@ -317,6 +336,8 @@ impl State {
             queued.extend(held.id);
             true
         });
+        // The position from which the local session has been offered the messages that match its
+        // filters. `u64::MAX` assumes none were: a duplicate is better than a loss.
         let subscribed_at = |run: RunId| match &session.subscribed_at {
             _ if may_lack_any => u64::MAX,
             Some(positions) => positions.get(&run).copied().unwrap_or(0),
@@ -325,6 +346,8 @@ impl State {
         };
         session.queue.prepend(queue, |held| {
             index.find(&held.message.topic, &mut matches);
+            // Skip a message if the stream is yet to deliver it here, if it is queued already, or
+            // if the local session was subscribed when it was delivered.
             let is_offered = held.id.is_some_and(|(run, sequence)| {
                 self.streams.get(&run).and_then(|it| it.next) <= Some(sequence)
                     || queued.contains(&(run, sequence))

@@ -99,6 +99,8 @@ impl State {
     ) -> Result<Option<Envelope>, Refusal> {
         let session = sessions::of(&mut self.sessions, link)?;
         let packet_id = packet_id.filter(|_| message.qos == 2);
+        // A client resends a QoS 2 message until it gets PUBREC. The repeat was accepted before, so
+        // it must succeed even if rights or quotas have changed since.
         if packet_id.is_some_and(|id| session.queue.is_unreleased(id)) {
             return Ok(None);
         }
@@ -111,16 +113,25 @@ impl State {
             let (connection, mut client, agent) = (session.connection, link.client, self.agent);
             self.check_room_to_retain(client, &message)?;
             let current = self.retained.version(&message.topic);
+            // The greatest version wins, so the write must outrank the value that it replaces, even
+            // if that came from an agent whose clock is ahead.
             let stamp = self.clock.after(current.stamp.max(connection));
+            // A later connection of this client has written the topic, so this packet is stale
+            // input from an abandoned connection. With its fresh stamp, it would undo that write.
             if current.is_after(client, connection) {
                 if current.connection <= self.clock.latest() {
                     return Err(Refusal::TakenOver);
                 }
-                // That connection only seems later, by a wrong clock.
+                // The clock has not followed that connection's stamp, so it only seems later, by a
+                // wrong clock. Refusing would lock the client out until real time catches up.
+                // Client 0 matches no client in `Version::is_after`, which keeps `store` from
+                // rejecting the write as stale, here and at other agents.
                 client = 0;
             }
             version = Version { stamp, cause: Cause::Publish, connection, client, agent };
         }
+        // Record the packet id only after the last check. Otherwise the retry of a refused message
+        // would be acknowledged as a repeat, and never published.
         if let Some(id) = packet_id {
             sessions::of(&mut self.sessions, link)?.queue.set_unreleased(id, true);
         }
@@ -164,6 +175,7 @@ impl State {
         let size = |it: &Message| if it.payload.is_empty() { 0 } else { it.bytes() };
         let old = self.retained.get(&message.topic).map_or(0, |it| size(&it.message));
         let sum = (*bytes + size(message)).saturating_sub(old);
+        // A user above its limit may still shrink or delete messages, to get back below it.
         if sum > limit.max(*bytes) {
             return Err(Refusal::Quota("a user's retained messages (max_retained_bytes)"));
         }
@@ -206,6 +218,8 @@ impl State {
             if self.store(envelope, true) || self.corrections.contains_key(topic) {
                 origin.published_ms = i64::MAX;
             }
+            // Concurrent writes arrive in any order, and the loser is delivered too. If it comes
+            // last, subscribers are left with a stale value, so the winner is sent again later.
             if self.retained.get(topic).is_some_and(|it| it.message.payload != payload) {
                 self.corrections.insert(Arc::clone(topic), self.clock.ms + CORRECTION_DELAY_MS);
             } else {
@@ -234,6 +248,8 @@ impl State {
         if envelope.version <= self.retained.version(topic) {
             return false;
         } else if self.retained.check_room(&envelope.message, 2).is_err() {
+            // The writer's agent has checked the limit already. Twice as much is allowed here, so
+            // that concurrent writes near the limit do not leave agents with different topics.
             self.problems.insert(Problem::RetainedFull, topic.to_string());
             return false;
         }
@@ -244,6 +260,7 @@ impl State {
             it.version.agent == self.agent && it.version.is_after(client, connection)
         };
         if let Some(mut later) = self.retained.get(topic).filter(is_later).cloned() {
+            // Other agents may have stored the stale write. A higher stamp replaces it there too.
             later.version.stamp = stamp.saturating_add(1);
             self.retained.set(later, false, &self.clock);
             return false;
@@ -278,6 +295,7 @@ impl State {
             return;
         }
         let (held, wall_ms) = (Held::new(envelope, origin.id, &self.account), self.clock.wall_ms());
+        // A client with overlapping subscriptions gets the message once.
         for matches in self.matches.chunk_by(|one, other| one.0 == other.0) {
             if let Some(session) = self.sessions.get_mut(&matches[0].0)
                 && session.is_owed(origin)
