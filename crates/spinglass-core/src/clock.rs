@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_the_one_ahead_moves_and_of_more_the_minority() {
+    fn the_minority_corrects_its_clocks_or_of_two_members_the_one_ahead() {
         for (off_ms, expected) in [
             (&[0, 300_000][..], &[0, 0][..]),
             (&[-300_000, 0], &[-300_000, -300_000]),
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn members_that_are_gone_lose_their_votes_unless_nobody_else_is_there() {
+    fn clock_votes_of_departed_members_expire_unless_no_neighbour_remains() {
         for (neighbours, expected) in [(2, 0), (0, 90_000)] {
             let mut clock = Clock::default();
             for gone in 10..20 {
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_set_right_needs_no_correction_at_once() {
+    fn the_correction_ends_as_soon_as_the_host_clock_is_fixed() {
         let mut group = Group::new(&[0, 300_000, 0]);
         group.run(10);
         assert_eq!(group.clocks[1].correction_ms(), -300_000);
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_of_an_older_version_that_is_ahead_is_followed_in_the_end() {
+    fn the_fast_clock_of_an_older_version_is_followed_after_30_seconds() {
         let (mut clock, other) = (Clock::default(), member(1));
         for second in 1..60 {
             let now = clock.date(host(second, 0));
@@ -434,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_that_were_underway_for_long_move_nobody() {
+    fn delayed_rows_cause_no_clock_correction() {
         let mut clock = Clock::default();
         for second in 1..600 {
             let now = clock.date(host(second, 0));
@@ -447,7 +447,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_counts_once_and_only_if_it_was_asked_for() {
+    fn unsolicited_and_duplicate_time_answers_are_ignored() {
         let (mut clock, now) = (Clock::default(), host(1, 0));
         let far_ms = now.wall_ms + 300_000;
         clock.on_answer(member(1), 0, far_ms, now);
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn no_time_is_beyond_reckoning() {
+    fn extreme_timestamps_do_not_overflow() {
         let mut clock = Clock::default();
         for (second, reported_ms) in [0, u64::MAX, 1, u64::MAX / 2].into_iter().enumerate() {
             for wall_ms in [0, u64::MAX, START_MS] {

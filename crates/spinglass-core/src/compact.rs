@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_found_by_their_bits() {
+    fn the_index_finds_positions_by_hash_bits() {
         let mut index = Index::new();
         for (position, bits) in [7, 3, 7, 9, 3, 7].into_iter().enumerate() {
             index.insert(bits, position);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_are_a_list() {
+    fn a_chunked_list_behaves_like_a_vec() {
         let (mut pieces, mut list, mut seed) = (Pieces::new(), Vec::new(), 1_usize);
         for item in 0..1000 {
             seed = seed.wrapping_mul(25_214_903_917).wrapping_add(11);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_has_little_to_spare() {
+    fn list_growth_bounds_spare_capacity() {
         let mut list = Vec::new();
         for item in 0..1000 {
             make_room(&mut list);

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_gives_one_sequence_and_labels_give_others() {
+    fn a_seed_is_deterministic_and_its_forks_differ() {
         let mut first = Prng::new(7);
         let mut again = Prng::new(7);
         let mut fork = Prng::new(7).fork("digest");
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn below_stays_below_and_reaches_every_value() {
+    fn bounded_random_numbers_cover_exactly_their_range() {
         let mut rng = Prng::new(1);
         let mut seen = [false; 7];
         for _ in 0..1000 {

@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_as_large_as_it_says_and_within_each_larger_one() {
+    fn trace_samples_have_the_requested_size_and_are_nested() {
         assert_eq!(followed(1, 1000).len(), 4000);
         let tenth = followed(10, 5000);
         assert!((1800..2200).contains(&tenth.len()), "{} of 20000", tenth.len());
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_follows_unasked_and_what_nobody_takes_is_bounded() {
+    fn tracing_is_off_by_default_and_its_queue_is_bounded() {
         let mut tracer = Tracer::default();
         tracer.note_lost(Instant::START, stream(1), 0, u64::MAX);
         assert_eq!(tracer.poll(), None);

@@ -300,17 +300,17 @@ fn everybody_hears(config: &Config, count: usize, loss_ppm: u32, sizes: &[usize]
 }
 
 #[test]
-fn a_clean_group_hears_everything() {
+fn a_lossless_group_receives_every_message() {
     everybody_hears(&Config::lan(), 12, 0, &[0, 1, 100, 1000, 5000, 200_000, 3]);
 }
 
 #[test]
-fn a_lossy_group_hears_everything_by_trees() {
+fn a_lossy_group_receives_every_message_over_trees() {
     everybody_hears(&Config::lan(), 12, 200_000, &[100; 200]);
 }
 
 #[test]
-fn a_lossy_group_hears_everything_by_multicast() {
+fn a_lossy_group_receives_every_message_over_ip_multicast() {
     let mut config = Config::lan();
     config.multicast.dissemination = Dissemination::Multicast;
     config.link.datagram_bytes = 9000;
@@ -318,7 +318,7 @@ fn a_lossy_group_hears_everything_by_multicast() {
 }
 
 #[test]
-fn a_message_with_none_after_it_is_heard_all_the_same() {
+fn the_last_message_of_a_stream_is_delivered_despite_loss() {
     for seed in 0..500 {
         let mut group = Group::new(3, &Config::lan(), 200_000);
         group.rng = Prng::new(seed);
@@ -341,7 +341,7 @@ fn a_message_with_none_after_it_is_heard_all_the_same() {
 }
 
 #[test]
-fn a_leaver_is_gone_at_once() {
+fn a_leaving_member_is_removed_within_a_second() {
     let mut group = Group::new(6, &Config::lan(), 0);
     group.run(Duration::from_secs(2));
     let now = group.now();

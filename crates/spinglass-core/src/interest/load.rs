@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_byte_encodes_any_load_to_a_fifth() {
+    fn a_load_encodes_in_one_byte_within_20_percent() {
         for bytes in [1, 2, 3, 1_000, 48_000, 125_000_000, u64::MAX / 2] {
             let reported = Load::of(bytes).bytes_per_second();
             assert!(
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_is_twice_as_busy_half_is_left() {
+    fn twice_the_load_ceiling_halves_the_share() {
         let ceiling = Load::of(1_024);
         let left = |times: u64| ceiling.leaves(Load::of(1_024 * times), 1_000_000);
         assert_eq!([left(1), left(2), left(32)], [1_000_000, 500_000, 31_250]);
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_load_is_that_of_the_last_tenth_of_a_second() {
+    fn the_load_meter_covers_the_last_100_ms() {
         let mut meter = LoadMeter::default();
         let mut note =
             |bytes, ms: u64| meter.note(bytes, false, Instant::from_nanos(ms * 1_000_000));
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_message_has_one_load_and_what_follows_it_a_higher_one() {
+    fn the_reported_load_rises_only_between_messages() {
         let mut meter = LoadMeter::default();
         let first = meter.note(1_000, false, Instant::START);
         assert!((0..100).all(|_| meter.note(1_000, true, Instant::START) == first));

@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_lists_the_rating_of_each_topic() {
+    fn a_row_lists_the_share_of_each_topic() {
         let taken = [(topic(1), Rating::ALL), (topic(2), share(0.01)), (topic(3), Rating::NONE)];
         let row = row(of_topics(taken.into_iter()));
         let read = [1, 2, 3, 4].map(|number| of(&row, number));
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_says_nothing_takes_all_and_so_does_one_that_cannot_be_read() {
+    fn missing_or_malformed_interest_subscribes_to_everything() {
         assert_eq!(of(&Row::default(), 1), Rating::ALL);
         for bytes in [&b""[..], b"?", b"F", b"F\x00\x00\x01", b"L\x00\x01abcd"] {
             let mut builder = RowBuilder::default();
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_takes_the_most_that_anybody_in_it_takes() {
+    fn a_zone_subscribes_to_the_largest_share_of_its_members() {
         let one = row(of_topics([(topic(1), share(0.2)), (topic(2), share(0.5))].into_iter()));
         let other = row(of_topics([(topic(1), share(0.3))].into_iter()));
         let zone = row(Interest::of_rows([&one, &other].into_iter()));
@@ -409,7 +409,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_bears_what_the_one_in_it_does_that_bears_most() {
+    fn a_zone_has_the_highest_load_ceiling_of_its_members() {
         let bearing = |ceiling| row(Interest::of([(topic(1), share(0.2))].into_iter(), ceiling));
         let rows = [bearing(Load(40)), bearing(Load(60)), bearing(Load(20))];
         let zone = row(Interest::of_rows(rows.iter()));
@@ -457,7 +457,7 @@ mod tests {
     }
 
     #[test]
-    fn little_room_makes_it_shorter_and_none_makes_it_all() {
+    fn interest_shrinks_to_a_filter_or_is_omitted_when_space_is_short() {
         let taking = |topics: u32| of_topics((0..topics).map(|it| (topic(it), Rating::ALL)));
         let bytes =
             |interest: Interest, capacity| interest.encode(capacity).map(|it| it.encoded_bytes());

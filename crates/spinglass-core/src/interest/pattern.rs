@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plus_is_one_level_and_a_hash_all_that_are_left() {
+    fn plus_matches_one_level_and_hash_all_remaining_levels() {
         assert!(matches("grid/ny/+/hz", "grid/ny/7/hz") && matches("grid/ny/+/hz", "grid/ny//hz"));
         assert!(!matches("grid/ny/+/hz", "grid/ny/hz") && !matches("grid/ny/+/hz", "grid/ny/7/mw"));
         assert!(matches("grid/#", "grid/ny/7/hz") && matches("grid/#", "grid"));
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_pattern_says_why() {
+    fn invalid_topic_patterns_return_specific_errors() {
         let why = |text: &str| Pattern::new(text).unwrap_err();
         assert_eq!(why(""), PatternError::Length);
         assert_eq!(why(&"x".repeat(256)), PatternError::Length);

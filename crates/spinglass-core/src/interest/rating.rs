@@ -252,14 +252,14 @@ mod tests {
     }
 
     #[test]
-    fn every_million_numbers_have_every_rank() {
+    fn a_million_consecutive_sequence_numbers_cover_every_rank() {
         let mut seen = alloc::vec![false; ONE as usize];
         (7..7 + u64::from(ONE)).for_each(|number| seen[rank(number) as usize] = true);
         assert!(seen.iter().all(|seen| *seen));
     }
 
     #[test]
-    fn a_fifth_is_every_fifth() {
+    fn a_share_selects_evenly_spaced_packets() {
         for (share, apart) in [(0.2, 5), (0.1, 10), (0.02, 50), (0.01, 100), (0.001, 1_000)] {
             assert!(gaps(share, 20_000).iter().all(|gap| *gap == apart), "{share}");
         }
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_taken_of_any_run() {
+    fn a_share_selects_its_fraction_of_any_sequence_range() {
         for share in [0.01, 0.05, 0.1, 0.2, 0.25, 0.5, 0.75, 0.9, 1.0] {
             let sieve = sieve(share);
             for start in [0, 17, 123_456, 1 << 60] {
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn who_takes_less_takes_a_part_of_what_one_takes_who_takes_more() {
+    fn a_smaller_share_selects_a_subset_of_a_larger_one() {
         let (less, more) = (sieve(0.37), sieve(0.62));
         assert!((0..10_000).all(|number| !less.takes(number) || more.takes(number)));
         assert!((0..10_000).all(|number| !sieve(0.0).takes(number) && sieve(1.0).takes(number)));
@@ -287,7 +287,7 @@ mod tests {
 
     /// As defined in docs/reference/wire.md.
     #[test]
-    fn a_rank_is_made_of_decimal_digits() {
+    fn packet_ranks_match_the_documented_formula() {
         for number in [0_u32, 5, 123_456, 999_999, 700_001] {
             let digit = |at: u32| number / 10_u32.pow(at) % 10;
             let worth = |at: u32| 10_u32.pow(PAIRS - 1 - at);
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rating_takes_what_is_not_too_much_for_it() {
+    fn a_packet_is_selected_exactly_if_the_share_exceeds_its_rank() {
         let stream = StreamId::default();
         let sieve = sieve(0.3);
         for number in 0..1_000 {
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_stream_busier_than_one_bears_a_part_of_ones_share_is_left() {
+    fn a_stream_above_the_load_ceiling_is_thinned_within_the_share() {
         let ceiling = Load::of(8_192);
         let share = Share { rating: Rating::new(0.5).unwrap(), ceiling };
         let sieve = Sieve::new(share, &StreamId::default());
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn only_shares_are_ratings() {
+    fn shares_outside_zero_to_one_are_rejected() {
         for text in ["-0.1", "1.01", "NaN", "inf", "", "half"] {
             assert_eq!(text.parse::<Rating>(), Err(NoShare), "{text}");
         }

@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_bufferer_goes_with_every_doubling_and_two_stay() {
+    fn bufferers_decrease_by_one_per_two_doublings_down_to_two() {
         let in_two_packets =
             |count, doublings| (0..2).map(|packet| bufferers_of(packet, count, doublings)).sum();
         let all: Vec<u32> = (0..12).map(|doublings| in_two_packets(6, doublings)).collect();

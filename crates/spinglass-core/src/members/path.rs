@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_answer_to_the_last_question_counts_and_a_proof_is_anothers() {
+    fn path_answers_must_match_the_last_request_and_proofs_need_a_third_party() {
         let (seed, other) = (address("192.0.2.1:1"), address("192.0.2.2:2"));
         let answer = |number, is_try| PathAnswer { number, is_try, address: address("[::1]:3") };
         let mut paths = Paths::new(Prng::new(1));

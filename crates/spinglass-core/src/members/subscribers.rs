@@ -241,7 +241,7 @@ mod tests {
 
     /// Above the load that all subscribers bear, another load has other subscribers.
     #[test]
-    fn who_takes_what_is_the_same_up_to_the_load_that_all_bear() {
+    fn a_subscriber_set_is_valid_up_to_the_lowest_load_ceiling() {
         let at = |load| Subscribers {
             load: Load(load),
             borne: Load(50),

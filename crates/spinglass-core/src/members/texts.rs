@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_asked_for_now_and_then_until_it_is_known() {
+    fn a_topic_text_is_requested_with_backoff_until_it_is_known() {
         let (mut texts, topic) = (Texts::default(), TopicId([1; 8]));
         let asked: Vec<u32> =
             (1..=200).filter(|round| texts.ask(topic, *round).is_some()).collect();
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_is_remembered_than_may_be() {
+    fn the_topic_text_cache_and_its_send_budget_are_bounded() {
         let mut texts = Texts::default();
         for number in 0..10_000_u64 {
             let topic = TopicId(number.to_be_bytes());
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_stays_while_it_is_named_or_used() {
+    fn a_topic_text_is_not_evicted_while_named_or_in_use() {
         let (mut texts, topic) = (Texts::default(), |number: u64| TopicId(number.to_be_bytes()));
         let fill = |texts: &mut Texts, is_used: bool| {
             for number in 10..10_000 {

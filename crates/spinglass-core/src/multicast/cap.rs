@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_storms_alone_gets_what_the_others_leave() {
+    fn a_single_busy_stream_gets_the_unused_part_of_the_cap() {
         let storm = Load::of(1_000_000);
         let mut streams = alloc::vec![(ALL, Load::of(1_000)); 9];
         streams.push((ALL, storm));
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn storms_that_look_calm_for_a_moment_do_not_lift_the_ceiling() {
+    fn brief_lulls_in_busy_streams_do_not_raise_the_load_ceiling() {
         let mut cap = Cap::new(100_000);
         for check in 1..60 {
             let mut streams = [(ALL, Load::of(if check % 3 == 0 { 1_000 } else { 50_000 })); 10];
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn less_is_borne_at_once_where_more_comes_than_was_said() {
+    fn the_receive_cap_holds_when_streams_understate_their_load() {
         let streams = [(ALL, Load::of(50_000)); 10];
         let doubled = |ceiling: Load| 10 * ceiling.min(Load::of(50_000)).bytes_per_second() * 2;
         let ceilings = after(60, &streams, doubled);

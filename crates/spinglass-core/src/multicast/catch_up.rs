@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn the_budget_follows_the_answers() {
+    fn the_catch_up_budget_scales_with_the_repairs_received() {
         let mut catch_up = CatchUp::default();
         let mut round = |asked, budget, came| {
             catch_up.note(came);

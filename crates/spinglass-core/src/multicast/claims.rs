@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_claim_ends_the_patience_and_the_first_ones_repeated_does_not() {
+    fn only_a_claim_from_a_second_member_triggers_an_immediate_request() {
         let (stream, wait) = (StreamId::default(), Duration::from_millis(45));
         let (mut claims, now) = (Claims::default(), Instant::START);
         let mut due = |port| claims.add(stream, 1, 0, source(port, now), now, wait);
@@ -329,12 +329,12 @@ mod tests {
     }
 
     #[test]
-    fn one_is_asked_at_first_and_two_when_no_answer_came() {
+    fn a_repair_request_goes_to_one_member_and_its_retry_to_two() {
         assert_eq!(asked(Duration::from_millis(10)), [1, 2, 2, 1, 0]);
     }
 
     #[test]
-    fn one_more_is_asked_over_wide_links() {
+    fn repair_requests_go_to_one_more_member_on_long_paths() {
         assert_eq!(asked(Duration::from_millis(60)), [2, 3, 1, 0, 0]);
     }
 }

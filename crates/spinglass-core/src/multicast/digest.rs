@@ -246,7 +246,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn digests_come_back(
+        fn digests_round_trip(
             round: u32,
             missing in prop::collection::btree_set(0_u64..500, 0..40),
             kept in 0_u64..500,
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn falling_numbers_become_ranges() {
+    fn descending_sequence_numbers_merge_into_ranges() {
         assert_eq!(ranges_of([13, 11, 10, 9, 5]), [13..14, 9..12, 5..6]);
         assert_eq!(ranges_of([]), []);
     }

@@ -554,7 +554,7 @@ mod tests {
         }
 
         #[test]
-        fn after_a_loss_only_whole_messages_come(
+        fn only_complete_messages_are_delivered_after_packet_loss(
             sizes in prop::collection::vec(0_usize..700, 1..40),
             capacity in 1_usize..300,
             lost in prop::collection::btree_set(0_usize..60, 0..20),
@@ -600,7 +600,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_that_nobody_sends_are_refused() {
+    fn empty_malformed_or_oversized_headers_are_rejected() {
         let row = Draft::default().header("name", "x".repeat(HEADERS_BYTES_MAX).as_str()).unwrap();
         let mut large = Vec::new();
         row.headers.encode(&mut large);

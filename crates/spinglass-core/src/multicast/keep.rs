@@ -363,7 +363,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_many_packets_are_kept_as_the_last_messages_are_in() {
+    fn retention_covers_the_packets_of_the_last_messages() {
         let mut keeper = Keeper::default();
         assert_eq!([keeper.note(0, 1), keeper.note(1, 5)], [0, 0], "nothing unless it is wished");
         keeper.set(Keep::Last(3));
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_is_kept_than_may_be() {
+    fn retained_packets_are_bounded() {
         for keep in [Keep::Last(usize::MAX), Keep::Latest(b' ')] {
             let mut keeper = Keeper::default();
             keeper.set(keep);
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_reaches_back_to_the_oldest_of_the_latest_values() {
+    fn retention_covers_the_latest_value_of_every_key() {
         let mut keeper = Keeper::default();
         keeper.set(Keep::Latest(b'='));
         let mut kept = |sequence, messages: &[&str]| {

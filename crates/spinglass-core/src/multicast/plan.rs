@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crowd_is_what_chance_hardly_brings_together() {
+    fn the_multicast_repair_threshold_is_rarely_reached_by_chance() {
         // By hand, at 5 %: 5.3e-3 times at most; P(2 or more) = 1.2e-3, P(3 or more) = 2.0e-5.
         assert_eq!((crowd(4, 5), crowd(8, 5), crowd(200, 5)), (2, 3, 3));
         // P(4 or more) = 2.5e-7, so 5.1e-4 times with 2,048 members; 100,000 need five askers.
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn pull_repair_matches_the_table() {
+    fn the_pull_repair_model_matches_reference_values() {
         let table = [
             (0.01, 0.0, [3.7e-3, 5.1e-4, 6.8e-5, 4.6e-7, 3.1e-9, 2.1e-11]),
             (0.05, 0.05, [2.2e-2, 4.1e-3, 7.4e-4, 1.0e-5, 1.4e-7, 1.9e-9]),
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn gossip_once_matches_the_table() {
+    fn the_gossip_once_model_matches_reference_values() {
         let table = [
             (1.0, 2.8e-1, 5.0),
             (2.0, 7.0e-1, 28.3),
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn the_histogram_is_u_shaped() {
+    fn the_gossip_delivery_distribution_is_bimodal() {
         let counts = gossip_once(50, 5.0, 0.05, 0.001, 10);
         let printed = [
             (1, 7.6e-3),
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn more_nines_take_more_rounds() {
+    fn higher_reliability_or_loss_needs_more_rounds() {
         let ask = |nines, loss_percent| {
             give_up_rounds(&Question { members: 100, loss_percent, nines, fanout: 1 })
         };

@@ -443,7 +443,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_pace_is_kept_to_the_byte() {
+    fn the_pacer_admits_exactly_its_rate_plus_its_burst() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
         let mut sent = 0;
         for ms in 0..10_000_u64 {
@@ -456,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_after_a_quiet_time_leaves_fast_and_once() {
+    fn the_pacer_allows_one_fast_burst_after_idling() {
         let mut pacer = Pacer::new(1 << 20, 64 << 10, Instant::START);
         pacer.hurry(1 << 20, u64::MAX);
         let mut sent = |ms: u64| {
@@ -491,7 +491,7 @@ mod tests {
 
     /// Its publisher sends each message only after an answer to the one before.
     #[test]
-    fn messages_that_wait_in_vain_soon_leave_at_once() {
+    fn the_pacer_rarely_delays_messages_when_batching_gains_nothing() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
         let (mut now, mut waits) = (Instant::START, 0);
         for _ in 0..1000 {
@@ -530,7 +530,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wait_ends_when_the_bytes_are_there() {
+    fn the_pacer_waits_exactly_until_enough_bytes_are_available() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
         pacer.spend(100);
         assert_eq!(pacer.wait(50), Duration::from_millis(50));

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_source_that_fails_is_looked_at_less_and_others_are_not() {
+    fn only_sources_of_forged_signatures_are_throttled() {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let mut limiter = ForgeryLimiter::new(Prng::new(1));
         let admitted =
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_from_everywhere_are_bounded_too() {
+    fn signature_checks_are_bounded_for_forgeries_from_many_sources() {
         let mut limiter = ForgeryLimiter::new(Prng::new(1));
         let mut checked = 0;
         for port in 1..=50_000 {

@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_are_forgotten_in_time_and_the_oldest_when_there_are_too_many() {
+    fn reply_ports_expire_and_the_oldest_is_evicted_when_full() {
         let address = |host: usize| SocketAddr::from(([127, 0, 0, 1], 1000 + host as u16));
         let port = ReplyPort { port: NonZeroU16::MAX, has_met: true };
         let (mut ports, start) = (ReplyPorts::default(), Instant::START);

@@ -277,7 +277,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directives_come_back_from_their_rows() {
+    fn directives_round_trip_through_rows() {
         let who = NamePattern::parse("spiffe://example.org/usa/**").unwrap();
         let directives = [
             Directive::Rekey { epoch: 70_000, hash: Hash([7; 16]) },

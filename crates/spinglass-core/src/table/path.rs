@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_has_one_form() {
+    fn zone_paths_are_normalized_and_validated() {
         for text in ["usa/ithaca", "/usa/ithaca", "/USA/Ithaca/"] {
             assert_eq!(ZonePath::parse(text).unwrap().as_str(), "/usa/ithaca");
         }

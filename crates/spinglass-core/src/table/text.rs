@@ -175,7 +175,7 @@ mod tests {
 
     /// Agents compute a zone's summary anew only after a change.
     #[test]
-    fn a_text_that_comes_or_goes_is_a_change() {
+    fn adding_or_pruning_a_function_text_counts_as_a_change() {
         let mut texts = Texts::default();
         let object = ObjectName::new(Hash::default(), 10).unwrap();
         let at_first = texts.changes();

@@ -213,7 +213,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_encoded_as_it_was_read(body in prop::collection::vec(0_u8..2, 0..100)) {
+        fn parsed_frames_encode_to_the_same_bytes(body in prop::collection::vec(0_u8..2, 0..100)) {
             let (mut request, mut ack) = (Vec::new(), Vec::new());
             AckRequest::parse(&body).iter().for_each(|it| it.encode(&mut request));
             Ack::parse(&body).iter().for_each(|it| it.encode(&mut ack));

@@ -518,7 +518,7 @@ mod tests {
     }
 
     #[test]
-    fn repairs_that_keep_coming_late_are_believed_bit_by_bit() {
+    fn repeated_late_repairs_gradually_raise_the_expected_time() {
         let mut member = Member::new();
         assert_eq!([90, 700, 730].map(|ms| member.repair(1, MS(ms)).as_millis()), [90, 90, 166]);
         assert!((0..40).map(|_| member.repair(1, MS(700))).last() > Some(MS(690)));

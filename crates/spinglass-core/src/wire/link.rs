@@ -546,7 +546,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_come_back() {
+    fn datagram_headers_round_trip() {
         let boot = Boot { sender: MemberId([3; 16]), salt: Salt([4; 16]), generation: 5 };
         for boot in [HeaderBoot::Short(BootName([9; 8])), HeaderBoot::Long(boot)] {
             let header = Header { epoch: Epoch(2), boot, counter: (1 << 48) - 1 };

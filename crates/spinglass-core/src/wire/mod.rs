@@ -256,7 +256,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn varints_come_back(value: u64) {
+        fn varints_round_trip(value: u64) {
             let mut bytes = Vec::new();
             bytes.put_varint(value);
             prop_assert_eq!(bytes.len(), varint_bytes(value));
@@ -266,7 +266,7 @@ mod tests {
         }
 
         #[test]
-        fn varints_have_one_form(bytes: [u8; 11]) {
+        fn varints_parse_only_in_canonical_form(bytes: [u8; 11]) {
             let mut reader = Reader::new(&bytes);
             if let Ok(value) = reader.varint() {
                 let mut again = Vec::new();
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_come_back() {
+    fn addresses_round_trip() {
         for text in ["127.0.0.1:7710", "[::1]:1"] {
             let address: SocketAddr = text.parse().unwrap();
             let mut bytes = Vec::new();

@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_alone_go_to_the_port_that_the_asker_named() {
+    fn only_replies_go_to_the_reply_port_of_the_requester() {
         let port = Some(ReplyPort { port: NonZeroU16::MAX, has_met: true });
         let asker = Peer { id: MemberId::default(), address: address(1), port };
         let mut outbox = Outbox::default();
@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_waits_until_all_of_it_was_sent() {
+    fn a_run_of_packets_stays_queued_until_fully_sent() {
         let mut outbox = Outbox::default();
         let stream = StreamId::default();
         outbox.post(None).packets(stream, Way::Multicast, 3, 5);

@@ -80,7 +80,7 @@ fn mutate(bytes: &mut Vec<u8>, rng: &mut Prng) {
 }
 
 #[test]
-fn the_corpus_is_what_the_encoders_write() {
+fn the_fuzz_corpus_matches_the_encoders() {
     let bless = std::env::var_os("SPINGLASS_BLESS").is_some();
     for (target, name, bytes) in seeds::seeds() {
         assert!(TARGETS.iter().any(|(known, ..)| *known == target), "{target}");
@@ -100,7 +100,7 @@ fn the_corpus_is_what_the_encoders_write() {
 }
 
 #[test]
-fn no_body_minds_the_corpus_or_its_mutations() {
+fn no_fuzz_target_panics_on_the_corpus_or_its_mutations() {
     for (target, body, mutations) in TARGETS {
         let mut rng = Prng::new(2026).fork(target);
         for (name, file) in files(target) {
@@ -116,13 +116,13 @@ fn no_body_minds_the_corpus_or_its_mutations() {
 }
 
 #[test]
-fn the_peer_of_a_life_is_heard() {
+fn the_member_fuzz_seed_delivers_the_messages_of_its_peer() {
     let life = fs::read(corpus().join("member/seed-a-life")).expect("a seed");
     assert_eq!(member::member_messages(&life), 4, "the seed reaches behind every check");
 }
 
 #[test]
-fn random_bytes_are_no_trouble_either() {
+fn random_bytes_cause_no_parser_panic() {
     let mut rng = Prng::new(11);
     for _ in 0..MUTATIONS {
         let bytes: Vec<u8> = (0..rng.index(200)).map(|_| rng.next_u64() as u8).collect();

@@ -172,7 +172,7 @@ fn fast_streams_take_long_turns_only_if_all_announce_them() {
 }
 
 #[test]
-fn jumbo_datagrams_follow_the_path_and_starve_nobody() {
+fn jumbo_datagrams_follow_the_path_mtu_and_starve_no_receiver() {
     for seed in 0..4 {
         let mut stream = Stream::new(3, 256);
         (stream.group.rng, stream.group.loss_ppm) = (Prng::new(seed), seed as u32 * 3000);

@@ -178,14 +178,14 @@ mod tests {
     }
 
     #[test]
-    fn who_was_alone_for_long_is_not_kept_away_for_longer() {
+    fn long_isolation_resets_the_rejoin_penalty() {
         assert_eq!(after_silence(20).sick, 20);
         assert_eq!(after_silence(CUT_OFF_TICKS - 1).sick, 30);
         assert_eq!(after_silence(CUT_OFF_TICKS).sick, 0);
     }
 
     #[test]
-    fn nobody_left_to_probe_is_silence() {
+    fn having_no_probe_targets_counts_as_isolation() {
         let mut health = Health::default();
         (0..30).for_each(|_| health.judge(3, 1));
         // The only agent that answered has left; the others are gone from the table.
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_well_before_it_fell_sick_waits_all_the_same() {
+    fn earlier_health_does_not_let_a_removed_agent_rejoin_at_once() {
         let mut health = Health::default();
         (0..100).for_each(|_| health.judge(1, 1));
         (0..10).for_each(|_| health.judge(2, 0));
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn who_flaps_stays_sick() {
+    fn a_flapping_agent_keeps_the_maximum_rejoin_penalty() {
         let mut health = Health::default();
         health.on_removed();
         for _ in 0..10 {

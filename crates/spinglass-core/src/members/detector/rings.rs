@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn observers_and_subjects_are_two_sides_of_one_relation() {
+    fn the_observer_and_subject_relations_are_inverse() {
         let agents = agents(40);
         for subject in &agents {
             let observers = observers(*subject, agents.iter().copied(), RINGS);
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quorum_stays_one_when_others_go() {
+    fn a_quorum_of_accusers_survives_the_departure_of_other_observers() {
         let agents = agents(40);
         let subject = agents[7];
         let observers = observers(subject, agents.iter().copied(), RINGS);

@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn somebody_speaks_every_ten_seconds_however_many_there_are() {
+    fn announcements_come_about_every_ten_seconds_at_any_group_size() {
         for agents in [1, 10, 100, 1000] {
             let mean = mean_turns(agents, agents);
             assert!((5.0..14.0).contains(&mean), "{agents} agents: every {mean} turns");
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_of_those_who_hear_a_stranger_try_it() {
+    fn about_three_agents_contact_an_unknown_announcer() {
         let config = DiscoveryConfig { turn: Duration::from_secs(1) };
         let mut agent = Discovery::new(config, Prng::new(1));
         let tries = (0..10_000).filter(|_| agent.on_announcement(100, false)).count();

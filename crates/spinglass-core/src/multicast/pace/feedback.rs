@@ -395,7 +395,7 @@ mod tests {
     }
 
     #[test]
-    fn those_that_hand_packets_on_count_for_those_they_feed() {
+    fn forwarder_votes_are_weighted_by_their_subtrees() {
         assert!(!votes(&[1, 2], 2).are_overloaded(), "two may sleep");
         let all = votes(&[1, 2, 3], 2);
         assert!(all.are_overloaded());
@@ -406,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_is_a_strain_without_a_level_until_an_answer_comes() {
+    fn an_unanswered_pace_request_counts_as_overload_without_a_rate() {
         let mut feedback = Feedback::new(Prng::new(1));
         feedback.note_subscribers(1, 1);
         let ask =

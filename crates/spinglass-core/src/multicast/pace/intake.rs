@@ -219,7 +219,7 @@ mod tests {
     const CALM: Arrival = Arrival { expected: 1, missed: 0, is_late: false };
 
     #[test]
-    fn what_is_left_by_modest_senders_is_shared_evenly() {
+    fn capacity_unused_by_slow_senders_is_shared_evenly() {
         assert_eq!(fill(90, alloc::vec![u64::MAX; 3]), 30);
         assert_eq!(fill(90, alloc::vec![u64::MAX, 10, u64::MAX]), 40);
         assert_eq!(fill(90, alloc::vec![u64::MAX, 10, 50]), 40);
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_what_comes_in_shared_among_those_that_want_more() {
+    fn the_fair_rate_divides_the_intake_among_backlogged_senders() {
         let mut intake = Intake::new(10);
         let ask = |rate, wants_more| PaceAsk { mark: 0, rate, wants_more };
         intake.on_ask(id(1), &ask(500, true), 10);
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_senders_are_measured_than_have_room() {
+    fn the_number_of_measured_senders_is_bounded() {
         let mut intake = Intake::new(1);
         for round in 1..=u8::MAX {
             intake.note(id(round), 1, CALM, round.into());

@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_more_is_lost_than_can_be_repaired() {
+    fn the_rate_ceiling_keeps_loss_within_the_repair_budget() {
         let mut loss = Loss::default();
         assert!(loss.ceiling(2_621_440) > 1 << 30);
         (0..200).for_each(|_| loss.on_round(51));

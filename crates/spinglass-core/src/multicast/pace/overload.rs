@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn sockets_that_are_never_empty_for_a_while_are_a_strain() {
+    fn a_persistent_receive_backlog_counts_as_overload() {
         let mut overload = Overload::default();
         (0..500).for_each(|ms| overload.arrived(at(ms), None));
         assert_eq!(overload.reasons(at(500)), 0, "this host never reports");
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_slept_is_strained_until_it_has_caught_up() {
+    fn a_paused_member_is_overloaded_until_it_has_caught_up() {
         let mut overload = Overload::default();
         overload.emptied(at(0));
         overload.arrived(at(700), Some(at(100)));
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn datagrams_that_always_wait_to_leave_are_a_strain() {
+    fn a_persistent_send_backlog_counts_as_overload() {
         let mut overload = Overload::default();
         (0..=200).for_each(|ms| overload.sends(at(ms), ms % 50 != 49));
         assert_eq!(overload.reasons(at(200)), 0, "it comes to rest");

@@ -219,7 +219,7 @@ fn found(seen: &[Seen], capacity: u64) -> f64 {
 }
 
 #[test]
-fn a_sender_finds_what_its_receivers_take() {
+fn the_send_rate_converges_to_the_capacity_of_the_receivers() {
     for seed in 0..20 {
         for (capacity, within) in [(20 * MB, 4.5), (4 * MB, 3.0), (60 * MB, 5.5)] {
             let capacities: [(u64, Capacity); 3] =
@@ -236,7 +236,7 @@ fn a_sender_finds_what_its_receivers_take() {
 }
 
 #[test]
-fn receivers_far_away_only_delay_the_search() {
+fn the_send_rate_converges_despite_delayed_feedback() {
     for seed in 0..20 {
         let seen = run(&Setup { delay: 3, seed, ..Setup::default() }, 30 * SECOND);
         assert!(found(&seen, 20 * MB) <= 7.0, "{}", found(&seen, 20 * MB));
@@ -246,7 +246,7 @@ fn receivers_far_away_only_delay_the_search() {
 }
 
 #[test]
-fn a_minority_of_receivers_slows_nobody() {
+fn a_slow_minority_of_receivers_does_not_slow_the_sender() {
     let groups: [(usize, Capacity); 4] =
         [
             // 30 % are ten times slower, or take next to nothing.
@@ -299,7 +299,7 @@ fn a_sender_follows_a_capacity_that_falls_and_returns() {
 }
 
 #[test]
-fn members_that_do_not_know_the_question_have_no_vote() {
+fn members_without_pace_support_do_not_affect_the_rate() {
     let late = |receivers, is_old, capacity| {
         let setup = Setup { receivers, is_old, capacity, ..Setup::default() };
         used(&run(&setup, 20 * SECOND)[5 * SECOND as usize..], 20 * MB)
@@ -311,7 +311,7 @@ fn members_that_do_not_know_the_question_have_no_vote() {
 }
 
 #[test]
-fn a_sender_with_one_receiver_begins_at_the_ceiling_and_heeds_it() {
+fn a_sender_starts_at_the_ceiling_and_adapts_to_its_only_receiver() {
     let setup = Setup { receivers: 1, capacity: |_, _| 80 * MB, ..Setup::default() };
     assert!(run(&setup, 10 * SECOND).iter().all(|it| it.rates == [CEILING]));
     let slow = Setup { capacity: |_, _| 20 * MB, ..setup };
@@ -383,7 +383,7 @@ fn loss_that_is_repaired_in_time_slows_no_sender() {
 }
 
 #[test]
-fn a_thin_link_sets_the_rate() {
+fn the_send_rate_converges_to_the_capacity_of_a_narrow_link() {
     let capacity = 5 * MB;
     let rates = rates_under_loss(CEILING, |rate, _| {
         ((rate.saturating_sub(capacity) * 255 / rate) as u8, if rate > capacity { 3 } else { 0 })

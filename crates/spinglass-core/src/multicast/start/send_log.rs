@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_omit_no_packet_and_are_exact_for_the_newest() {
+    fn send_log_lookups_omit_no_packet_and_are_exact_for_the_newest() {
         let at = |second: u64| Instant::default() + Duration::from_secs(second);
         let mut log = SendLog::default();
         (0..10_000).for_each(|packet| log.record(packet, packet as u32, at(packet)));

@@ -144,7 +144,7 @@ mod tests {
     use alloc::vec;
 
     #[test]
-    fn what_is_kept_of_certificates_comes_back() {
+    fn recorded_certificate_results_round_trip() {
         let claims = Claims {
             name: SpiffeId::parse("spiffe://example.org/usa/n1").unwrap(),
             public_key: PublicKey([1; 32]),

@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_configuration_comes_back() {
+    fn a_recorded_configuration_round_trips() {
         let mut changed = Config::wan();
         changed.multicast.dissemination = Dissemination::Both;
         changed.multicast.rounds_aligned = true;

@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_contradicts_itself_is_not_certified() {
+    fn certificates_outside_their_scope_or_validity_are_rejected() {
         let chain = Chain::new(vec![vec![1]]).unwrap();
         let verify = |scope, at| Certified::verify(&chain, at, &Says(claims(scope)));
         assert!(verify("spiffe://example.org/usa", 10).is_ok());
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn chains_come_back_within_their_bounds() {
+    fn certificate_chains_round_trip_and_invalid_ones_are_rejected() {
         let chain = Chain::new(vec![vec![1; 400], vec![2; 300]]).unwrap();
         let mut bytes = Vec::new();
         chain.encode(&mut bytes);

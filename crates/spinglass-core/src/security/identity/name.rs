@@ -265,7 +265,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_name_is_its_domain_its_zone_and_its_node() {
+    fn a_spiffe_id_parses_into_domain_zone_and_node() {
         let name = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").unwrap();
         assert_eq!(name.domain().as_str(), "example.org");
         assert_eq!((name.zone().as_str(), name.node()), ("/usa/ithaca", "n1"));
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_name_is_refused_for_its_reason() {
+    fn invalid_spiffe_ids_return_specific_errors() {
         let check = |text: &str, error| {
             assert_eq!(SpiffeId::parse(text), Err(error), "{text}");
         };
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scope_covers_what_lies_in_it() {
+    fn a_scope_covers_only_names_within_its_zone() {
         let scope = Scope::parse("spiffe://example.org/usa").unwrap();
         let all = Scope::parse("spiffe://example.org").unwrap();
         let covers = |name| scope.covers(&SpiffeId::parse(name).unwrap());
@@ -322,7 +322,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn names_have_one_form(text in "(spiffe://)?[a-z./]{0,3}[a-zA-Z0-9._%/-]{0,40}") {
+        fn spiffe_ids_and_scopes_parse_only_in_canonical_form(text in "(spiffe://)?[a-z./]{0,3}[a-zA-Z0-9._%/-]{0,40}") {
             if let Ok(name) = SpiffeId::parse(&text) {
                 prop_assert_eq!(name.to_string(), text.clone());
                 prop_assert!(text.len() <= SPIFFE_BYTES_MAX);

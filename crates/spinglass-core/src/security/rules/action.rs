@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_action_is_refused_for_its_reason() {
+    fn invalid_actions_return_specific_errors() {
         let check = |text, error| {
             assert_eq!(ActionPattern::parse(text), Err(error), "{text}");
             assert_eq!(Action::parse(text), Err(error), "{text}");

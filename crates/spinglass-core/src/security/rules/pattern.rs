@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn zones_and_topics_have_tails_that_may_be_empty() {
+    fn a_trailing_double_star_also_matches_zero_segments() {
         let zone = |pattern: &str, zone| {
             ZonePattern::parse(pattern).unwrap().matches(&ZonePath::parse(zone).unwrap())
         };
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_pattern_is_refused_for_its_reason() {
+    fn invalid_rule_patterns_return_specific_errors() {
         let name = |text| NamePattern::parse(text).unwrap_err();
         assert_eq!(name("usa/**"), RuleError::Who);
         assert_eq!(name("spiffe://example.org"), RuleError::Who);
@@ -279,7 +279,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_name_matches_itself_and_its_tails(path in "([a-z]{1,3}/){0,4}[a-zA-Z0-9]{1,3}") {
+        fn a_name_matches_itself_and_wildcards_on_its_prefixes(path in "([a-z]{1,3}/){0,4}[a-zA-Z0-9]{1,3}") {
             let text = format!("spiffe://example.org/{path}");
             let name = SpiffeId::parse(&text).unwrap();
             prop_assert!(NamePattern::parse(&text).unwrap().matches(&name));

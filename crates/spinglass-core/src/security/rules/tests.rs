@@ -18,7 +18,7 @@ fn decide(policy: &Policy, who: &str, action: &str) -> Decision {
 }
 
 #[test]
-fn the_first_rule_decides_and_none_denies() {
+fn the_first_matching_rule_decides_and_the_default_is_deny() {
     let policy = Policy::new(vec![
         rule(Effect::Deny, "/usa/bad", "publish **"),
         rule(Effect::Allow, "/usa/**", "publish grid/**"),
@@ -40,7 +40,7 @@ fn the_first_rule_decides_and_none_denies() {
 }
 
 #[test]
-fn rules_about_nothing_and_too_many_are_refused() {
+fn empty_rules_and_oversized_policies_are_rejected() {
     let good = rule(Effect::Allow, "/**", "rotate");
     let nobody = Rule { who: vec![], ..good.clone() };
     assert_eq!(Policy::new(vec![nobody]), Err(RuleError::Empty));
@@ -55,7 +55,7 @@ fn rules_about_nothing_and_too_many_are_refused() {
 }
 
 #[test]
-fn other_forms_of_the_same_policy_are_malformed() {
+fn non_canonical_policy_encodings_are_rejected() {
     let bytes = |what: &str| {
         let mut bytes = vec![VERSION, 1, 1];
         bytes.put_text("spiffe://example.org/**");
@@ -91,7 +91,7 @@ fn any_action() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn policies_come_back(
+    fn policies_round_trip(
         rules in proptest::collection::vec((any::<bool>(), any_action(), "(/[a-c*]){1,3}"), 0..9),
     ) {
         let effect = |allow| if allow { Effect::Allow } else { Effect::Deny };

@@ -132,7 +132,7 @@ mod tests {
     use alloc::vec;
 
     #[test]
-    fn a_relay_lets_pass_what_a_rule_could_allow() {
+    fn a_relay_forwards_topics_that_a_rule_might_allow() {
         let rule = |effect, who, what| Rule {
             effect,
             who: vec![NamePattern::parse(who).unwrap()],

@@ -135,7 +135,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn names_come_back(root: [u8; 16], bytes in 0..=OBJECT_BYTES_MAX as u32) {
+        fn object_names_round_trip(root: [u8; 16], bytes in 0..=OBJECT_BYTES_MAX as u32) {
             let name = ObjectName::new(Hash(root), bytes).unwrap();
             prop_assert_eq!(ObjectName::parse(&name.to_string()), Some(name));
             let whole: usize = (0..name.pieces()).filter_map(|at| name.piece_bytes(at)).sum();
@@ -143,7 +143,7 @@ mod tests {
         }
 
         #[test]
-        fn a_text_has_one_form(text in "(object:[0-9a-fA-F]{30,34}:[+0-9]{0,9}|.{0,60})") {
+        fn object_names_parse_only_in_canonical_form(text in "(object:[0-9a-fA-F]{30,34}:[+0-9]{0,9}|.{0,60})") {
             if let Some(name) = ObjectName::parse(&text) {
                 prop_assert_eq!(name.to_string(), text);
             }
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn no_object_is_larger_than_any_may_be() {
+    fn object_names_above_the_size_limit_are_rejected() {
         let limit = OBJECT_BYTES_MAX as u32;
         assert!(ObjectName::new(Hash::default(), limit + 1).is_none());
         let zeros = "0".repeat(32);

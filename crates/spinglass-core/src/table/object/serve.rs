@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn without_spare_capacity_only_the_base_is_open() {
+    fn without_spare_capacity_only_the_base_budget_is_granted() {
         let bytes = granted(&mut Server::new(LIMIT), 0, false);
         assert!((1..=BASE_BYTES_PER_ROUND / 2).contains(&bytes), "{bytes}");
     }
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn fetchers_take_turns_and_a_piece_waits_once() {
+    fn fetchers_take_turns_and_duplicate_requests_are_queued_once() {
         let mut server = Server::new(LIMIT);
         let ask = Ask { pieces: alloc::vec![0, 1], ..Ask::default() };
         for port in [1, 2, 3, 1] {

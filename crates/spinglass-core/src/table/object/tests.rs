@@ -51,7 +51,7 @@ fn objects(store_bytes_max: usize) -> Objects {
 }
 
 #[test]
-fn every_piece_verifies_alone_and_as_nothing_else() {
+fn each_piece_verifies_alone_and_only_for_its_own_object() {
     let sizes = [0, 1, PIECE_BYTES, PIECE_BYTES + 1, 2 * PIECE_BYTES, 5 * PIECE_BYTES + 7];
     for size in sizes {
         let bytes = content(size, 0);
@@ -76,7 +76,7 @@ fn every_piece_verifies_alone_and_as_nothing_else() {
 }
 
 #[test]
-fn what_is_in_use_is_kept_and_the_rest_goes_by_age() {
+fn the_oldest_unused_objects_are_evicted_first() {
     let mut store = Store::new(10_000);
     let put = |store: &mut Store, salt| {
         let bytes = content(3000, salt);
@@ -99,7 +99,7 @@ fn what_is_in_use_is_kept_and_the_rest_goes_by_age() {
 }
 
 #[test]
-fn what_is_too_large_is_refused() {
+fn oversized_objects_are_rejected() {
     let mut objects = objects(1 << 30);
     let bytes = Bytes::from(vec![0; OBJECT_BYTES_MAX + 1]);
     let limit = OBJECT_BYTES_MAX;
@@ -112,7 +112,7 @@ fn what_is_too_large_is_refused() {
 }
 
 #[test]
-fn requests_have_one_form() {
+fn piece_requests_round_trip_and_invalid_ones_are_rejected() {
     let name = ObjectName::new(Hash([3; 16]), 5000).unwrap();
     let ask = Ask { name, pieces: vec![0, 1, 5] };
     let mut body = Vec::new();

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_goes_when_there_is_no_room() {
+    fn the_oldest_cached_answer_is_evicted_when_full() {
         let mut kept = Kept::default();
         (0..20).for_each(|number| keep(&mut kept, number, KEPT_BYTES_MAX / 8, Instant::START));
         assert_eq!((kept.count(ASKER, Instant::START), kept.bytes), (8, KEPT_BYTES_MAX));
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_arrived_or_is_old_is_forgotten() {
+    fn delivered_or_expired_answers_leave_the_cache() {
         let mut kept = Kept::default();
         keep(&mut kept, 1, 10, Instant::START);
         keep(&mut kept, 2, 10, Instant::START);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_are_of_one_size_but_the_last() {
+    fn answers_split_into_equal_pieces_except_the_last() {
         let mut kept = Kept::default();
         keep(&mut kept, 1, 2000, Instant::START);
         let (_, pieces) = kept.pieces((ASKER, 1), 0..8, 900).unwrap();

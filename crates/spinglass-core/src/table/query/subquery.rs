@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn the_silent_are_left_for_the_next_and_all_in_the_end() {
+    fn a_subquery_rotates_through_silent_contacts_and_then_gives_up() {
         let mut subquery = subquery(3);
         let mut asked = Vec::new();
         for number in 8.. {
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_heard_is_given_several_chances() {
+    fn a_contact_that_acknowledged_a_subquery_gets_several_retries() {
         let mut subquery = subquery(2);
         assert_eq!(subquery.on_due(8, Instant::START), Next::Ask);
         subquery.on_heard(Instant::START);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_comes_together_whatever_is_lost() {
+    fn an_answer_is_reassembled_despite_lost_pieces() {
         let mut subquery = subquery(1);
         for index in [0, 1, 3] {
             assert_eq!(subquery.on_piece(piece(index, 20), 5, Instant::START), Taken::Kept);

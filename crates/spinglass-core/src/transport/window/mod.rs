@@ -824,7 +824,7 @@ mod tests {
 
     /// The receiver answers late, out of order or never, and reports any counts.
     #[test]
-    fn no_answers_make_a_window_grow_by_more_than_was_sent() {
+    fn arbitrary_acks_never_grow_the_window_by_more_than_was_sent() {
         for seed in 0..200 {
             let (mut rng, mut now) = (Prng::new(seed), Instant::START);
             let mut common = CommonLoss::default();

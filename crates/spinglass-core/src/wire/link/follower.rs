@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_follows_others_that_go_on_under_the_newer_key() {
+    fn a_member_switches_to_a_newer_key_that_others_keep_using() {
         let (mut follower, mut own) = (Follower::default(), OLD);
         for round in 1..200 {
             follower.hear(OLD);
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_only_tries_the_newer_key_moves_nobody() {
+    fn sporadic_use_of_a_newer_key_causes_no_switch() {
         let mut follower = Follower::default();
         for round in 1..1000 {
             if round % 150 == 0 {
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lone_member_tries_its_keys_and_goes_by_the_answer() {
+    fn a_lone_member_alternates_keys_until_one_is_answered() {
         let (mut follower, mut own, mut moves) = (Follower::default(), OLD, 0);
         for round in 1..=100 {
             let moved = follower.on_round((round, own), || true, || Some(other(own)));

@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn strays_replays_and_floods_are_not_reported_and_hide_nobody() {
+    fn strays_replays_and_floods_are_not_reported_and_mask_no_persistent_sender() {
         let mut strangers = Strangers::default();
         strangers.note(refused(7, 0), address(7), 0);
         for round in 0..100 {

@@ -145,7 +145,7 @@ mod tests {
         /// Compares the window with a set of all counters: those that it calls new were never
         /// inserted, and those that it refuses were inserted or are old.
         #[test]
-        fn a_window_never_accepts_twice(
+        fn the_replay_window_never_accepts_a_counter_twice(
             steps in prop::collection::vec((0_u64..40, 0_u64..9000), 1..400),
         ) {
             let mut window = Window::default();
