@@ -475,7 +475,7 @@ mod tests {
         };
         for topics in [0, 1, 80, 200] {
             let interest = Interest::of((0..topics).map(|it| (topic(it), Rating::ALL)), Load::ANY);
-            let plain = interest.encode(600).expect("it fits");
+            let plain = interest.encode(600).expect("the interest fits in 600 bytes");
             assert_eq!(with_features(plain.clone(), plain.encoded_bytes()), plain);
             let both = [plain.clone(), with_features(plain, 600)].map(bytes);
             assert_eq!(both.each_ref().map(|it| has_long_turns(Some(it))), [false, true]);

@@ -176,7 +176,7 @@ mod tests {
             let selected = select(&ring, |key| *key, |_| true, points.iter().copied());
             for (own, key) in ring.iter().enumerate() {
                 let before = ring.iter().skip(own + 1).chain(ring.iter().take(own)).rev().copied();
-                let arcs = Arcs::new(*key, before, 8).expect("few enough");
+                let arcs = Arcs::new(*key, before, 8).expect("the count is within the limit");
                 let is_selected = arcs.are_selected(points.iter().copied());
                 assert_eq!(is_selected, selected.contains(&own), "{own} of {ring:?}, {points:?}");
             }

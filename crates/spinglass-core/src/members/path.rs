@@ -218,7 +218,7 @@ mod tests {
     use super::*;
 
     fn address(text: &str) -> SocketAddr {
-        text.parse().expect("an address")
+        text.parse().expect("the address parses")
     }
 
     #[test]

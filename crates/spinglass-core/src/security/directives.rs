@@ -173,7 +173,7 @@ pub type OrderError = DirectiveError;
 pub const ORDERS_MAX: usize = DIRECTIVES_MAX;
 
 fn name(text: &str) -> Name {
-    Name::new(text).expect("a legal name")
+    Name::new(text).expect("the name is valid")
 }
 
 /// The name of one of several directives of a kind, distinguished by the front of a hash.

@@ -172,9 +172,9 @@ impl Summaries {
         builder.set(name_id(), id);
         // The function that yields each attribute. No function may set the name, the proof or the
         // topics.
-        let proof = Name::new(PROVED).expect("a legal name");
+        let proof = Name::new(PROVED).expect("the name is valid");
         let mut makers = BTreeMap::from([(name_id(), usize::MAX), (proof.clone(), usize::MAX)]);
-        makers.insert(Name::new(TOPICS).expect("a legal name"), usize::MAX);
+        makers.insert(Name::new(TOPICS).expect("the name is valid"), usize::MAX);
         let mut errors = Vec::new();
         let functions = self.in_force(levels, depth);
         let mut proved = Vec::new();
@@ -209,7 +209,7 @@ impl Summaries {
         let tags = proved.into_iter().filter_map(|index| functions.get(index)?.tag);
         let tags: Vec<u8> = tags.take(PROVED_MAX).flatten().collect();
         // Without this attribute, others assume that the zone takes every topic.
-        let topics = Name::new(TOPICS).expect("a legal name");
+        let topics = Name::new(TOPICS).expect("the name is valid");
         let capacity = left.saturating_sub(attribute_bytes(&topics, 0));
         let encoded = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(capacity);
         // A released agent would compute the row without the features, and report it as false.
@@ -276,5 +276,5 @@ pub(super) fn attribute_bytes(name: &Name, value_bytes: usize) -> usize {
 }
 
 pub(crate) fn name_id() -> Name {
-    Name::new("id").expect("a legal name")
+    Name::new("id").expect("the name is valid")
 }

@@ -562,7 +562,7 @@ impl Table {
     /// All attributes of this agent's row.
     fn own_attributes(&self, set: &Row) -> Row {
         let row = self.own_attributes_but_topics(set);
-        let topics = Name::new(TOPICS).expect("a legal name");
+        let topics = Name::new(TOPICS).expect("the name is valid");
         let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
         let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
         // Without this attribute, others assume that the agent subscribes to every topic.
@@ -578,7 +578,7 @@ impl Table {
     fn own_attributes_but_topics(&self, set: &Row) -> Row {
         let mut builder = RowBuilder::default();
         set.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        let reserved = |name| Name::new(name).expect("a legal name");
+        let reserved = |name| Name::new(name).expect("the name is valid");
         builder.set(name_id(), Value::text(&self.name));
         let address = Value::text(&alloc::format!("{}", self.address));
         builder.set(reserved("contacts"), Value::list([address]));

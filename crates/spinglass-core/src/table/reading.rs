@@ -192,5 +192,5 @@ pub(crate) fn regions_below(zone: &ZonePath) -> Range {
 }
 
 fn region_column() -> Name {
-    Name::new(REGION_COLUMN).expect("a legal name")
+    Name::new(REGION_COLUMN).expect("the name is valid")
 }

@@ -43,7 +43,7 @@ impl NewFunction<'_> {
     /// it.
     pub(super) fn attributes(&self, name: &str, object: Option<ObjectName>) -> Row {
         let mut builder = RowBuilder::default();
-        let legal = |name| Name::new(name).expect("a legal name");
+        let legal = |name| Name::new(name).expect("the name is valid");
         builder.set(name_id(), Value::text(name));
         match object {
             Some(object) => builder.set(legal(OBJECT), object.to_value()),

@@ -253,7 +253,7 @@ pub fn identity(bytes: &[u8]) {
 
 /// A policy, and the bytes as an action and as a pattern of one.
 pub fn policy(bytes: &[u8]) {
-    let me = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").expect("a name");
+    let me = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").expect("the name is valid");
     if let Ok(policy) = Policy::parse(bytes) {
         let mut again = Vec::new();
         policy.encode(&mut again);

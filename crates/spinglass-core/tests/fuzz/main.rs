@@ -49,10 +49,11 @@ fn corpus() -> PathBuf {
 /// part of the repository; a fuzzer that runs locally leaves others.
 fn files(target: &str) -> Vec<(String, Vec<u8>)> {
     let directory = fs::read_dir(corpus().join(target)).expect("each target has a corpus");
-    let mut paths: Vec<PathBuf> = directory.map(|entry| entry.expect("an entry").path()).collect();
+    let mut paths: Vec<PathBuf> =
+        directory.map(|entry| entry.expect("the corpus is listable").path()).collect();
     paths.sort();
     let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    paths.iter().map(|path| (name(path), fs::read(path).expect("a file"))).collect()
+    paths.iter().map(|path| (name(path), fs::read(path).expect("the seed is readable"))).collect()
 }
 
 /// Applies a few random mutations to some bytes.
@@ -86,14 +87,15 @@ fn the_fuzz_corpus_matches_the_encoders() {
         assert!(TARGETS.iter().any(|(known, ..)| *known == target), "{target}");
         let path = corpus().join(target).join(format!("seed-{name}"));
         if bless {
-            fs::create_dir_all(corpus().join(target)).expect("a directory");
-            fs::write(&path, &bytes).expect("a file");
+            fs::create_dir_all(corpus().join(target)).expect("the corpus is writable");
+            fs::write(&path, &bytes).expect("the seed is writable");
         }
         let stored = fs::read(&path).expect("run once with SPINGLASS_BLESS=1 to write it");
         // This one begins with the default settings, which may change. Its other entries must not:
         // recordings of earlier versions have them.
         let is_recording = (target, name) == ("recording", "every-entry");
-        let settings = if is_recording { Entry::decode(&bytes).expect("an entry").1 } else { 0 };
+        let settings =
+            if is_recording { Entry::decode(&bytes).expect("the entry decodes").1 } else { 0 };
         let is_same = stored.len() == bytes.len() && stored[settings..] == bytes[settings..];
         assert!(is_same, "{target}/seed-{name} has changed: SPINGLASS_BLESS=1 rewrites it");
     }
@@ -117,7 +119,7 @@ fn no_fuzz_target_panics_on_the_corpus_or_its_mutations() {
 
 #[test]
 fn the_member_fuzz_seed_delivers_the_messages_of_its_peer() {
-    let life = fs::read(corpus().join("member/seed-a-life")).expect("a seed");
+    let life = fs::read(corpus().join("member/seed-a-life")).expect("the seed is readable");
     assert_eq!(member::member_messages(&life), 4, "the seed reaches behind every check");
 }
 

@@ -124,11 +124,11 @@ impl Run {
             region: ZonePath::root(),
             name: String::new(),
         };
-        let config = Config::lan().check().expect("the default is good");
+        let config = Config::lan().check().expect("the default configuration is valid");
         let crypto = Box::new(Gullible(1));
         let node = Node::new(config, identity, crypto, 1, Vec::new(), Now::default());
         let driver = Driver::new(node.expect("every epoch has a key"));
-        let link = Link::new(Epoch(0), peer_boot(), &mut Gullible(2)).expect("as above");
+        let link = Link::new(Epoch(0), peer_boot(), &mut Gullible(2)).expect("epoch 0 has a key");
         let mut run = Self { driver, host: Nowhere::default(), link, elapsed: Duration::ZERO };
         let mut introduction = Vec::new();
         frame::put_record(|buffer| peer_record().encode(buffer), &mut introduction);

@@ -63,7 +63,7 @@ fn stream() -> StreamId {
 /// A message of this length; an empty one has headers.
 fn draft(length: usize) -> Draft {
     let draft = Draft::from(vec![b'm'; length]);
-    if length > 0 { draft } else { draft.header("price", 12.5).expect("a name") }
+    if length > 0 { draft } else { draft.header("price", 12.5).expect("the name is valid") }
 }
 
 /// A burst of packets that carry a few messages.
@@ -77,7 +77,7 @@ fn burst() -> Vec<Vec<u8>> {
         let mut content = Vec::new();
         let (first, _) = framer.fill(100, &mut content);
         let sequence = packets.len() as u64;
-        let recent = u32::try_from(sequence).expect("a small burst");
+        let recent = u32::try_from(sequence).expect("the sequence number fits in u32");
         let (stream, sequence, load) = (stream(), Sequence(sequence), Load(40));
         let kept = recent as u16;
         let header = PacketHeader { stream, sequence, recent, first, kept, load };
@@ -93,7 +93,8 @@ fn burst() -> Vec<Vec<u8>> {
 fn a_digest() -> Digest {
     let missing = vec![8..9, 2..6];
     let sample = Some(Sample { sequence: 9, print: [1, 2, 3, 4] });
-    let share = Share { rating: Rating::new(0.5).expect("a share"), ceiling: Load(60) };
+    let share =
+        Share { rating: Rating::new(0.5).expect("0.5 is a valid share"), ceiling: Load(60) };
     let (stream, high, low, quiet) = (stream(), 10, 1, 30);
     let entry = DigestEntry { stream, high, low, missing, sample, share, quiet };
     let bare = DigestEntry { sample: None, ..entry.clone() };
@@ -105,14 +106,14 @@ fn a_solicit() -> Solicit {
 }
 
 fn a_record(address: &str, region: &str) -> MemberRecord {
-    let address: SocketAddr = address.parse().expect("an address");
-    let region = ZonePath::parse(region).expect("a path");
+    let address: SocketAddr = address.parse().expect("the address parses");
+    let region = ZonePath::parse(region).expect("the zone path parses");
     MemberRecord::sign(&peer_boot(), Incarnation(3), address, (region, None), &mut Gullible(2))
 }
 
 /// A row of any kind, with a value of every kind.
 fn a_row(kind: u8, zone: &str, incarnation: u64) -> Vec<u8> {
-    let name = |name| Name::new(name).expect("a legal name");
+    let name = |name| Name::new(name).expect("the name is valid");
     let mut attributes = RowBuilder::default();
     attributes.set(name("id"), Value::text("n1"));
     attributes.set(name("contacts"), Value::list([Value::text("127.0.0.1:9")]));
@@ -167,7 +168,7 @@ fn detector_frames(buffer: &mut Vec<u8>) {
     frame::put_doubt(RowKey(4), buffer);
     frame::put_accusations(&verdict, buffer);
     frame::put_announce(buffer);
-    let passed = "[::1]:1".parse().expect("an address");
+    let passed = "[::1]:1".parse().expect("the address parses");
     for task in [Task::Look, Task::Try, Task::Pass(passed)] {
         frame::put_path_question(&PathQuestion { number: 7, task }, buffer);
     }
@@ -177,11 +178,11 @@ fn detector_frames(buffer: &mut Vec<u8>) {
 /// A report of every kind, by the name of its seed.
 fn reports() -> Vec<(&'static str, Report)> {
     let reach = Reach { age_ms: 1500, asked: 3, answered: 2, ruled_out: 300, is_cut: true };
-    let name = Name::new("load").expect("a legal name");
+    let name = Name::new("load").expect("the name is valid");
     let host = RowBuilder::default().with(name, Value::float(0.5)).build();
     let place = Value::list([Value::Int(1)]);
     let rows = vec![(0, a_row(1, "/usa", 0)), (700, a_row(2, "/", 0))];
-    let chain = Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("a small chain");
+    let chain = Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("the chain is valid");
     vec![
         ("rows", Report { reach, found: Found::Rows { rows, chains: vec![chain] } }),
         ("hosts", Report { reach, found: Found::Hosts(vec![(place, host)]) }),
@@ -193,13 +194,13 @@ fn reports() -> Vec<(&'static str, Report)> {
 
 /// A message of every kind about queries, by the name of its seed.
 fn about_questions() -> Vec<(&'static str, About)> {
-    let zone = ZonePath::parse("/usa").expect("a path");
+    let zone = ZonePath::parse("/usa").expect("the zone path parses");
     let ask = |number, sql: Option<&str>| {
         let sql = sql.map(String::from);
         About::Ask(Ask { number, zone: zone.clone(), depth: 1, within_ms: 900, sql }.into())
     };
     let bytes = bytes(|buffer| {
-        reports().first().expect("there are some").1.encode(buffer);
+        reports().first().expect("a sample report exists").1.encode(buffer);
         buffer.truncate(100);
     });
     vec![
@@ -223,8 +224,8 @@ fn about_bytes(message: &About) -> Vec<u8> {
 fn an_object() -> (ObjectName, Vec<u8>, Tree) {
     let content: Vec<u8> = (0..2 * PIECE_BYTES + 100).map(|at| at as u8).collect();
     let tree = Tree::of(&content, &mut Gullible(1));
-    let size = u32::try_from(content.len()).expect("a small object");
-    let name = ObjectName::new(tree.root(size, &mut Gullible(1)), size).expect("as above");
+    let size = u32::try_from(content.len()).expect("the object size fits in u32");
+    let name = ObjectName::new(tree.root(size, &mut Gullible(1)), size).expect("the size is valid");
     (name, content, tree)
 }
 
@@ -270,7 +271,7 @@ fn proof_frames(buffer: &mut Vec<u8>) {
 fn all_frames() -> Vec<u8> {
     bytes(|buffer| {
         frame::put_record(|buffer| peer_record().encode(buffer), buffer);
-        let port = NonZeroU16::new(40_123).expect("it is not zero");
+        let port = NonZeroU16::new(40_123).expect("the port is not zero");
         frame::put_reply_port(ReplyPort { port, has_met: true }, buffer);
         for packet in burst() {
             frame::put_packet(PacketKind::Spread, &packet, buffer);
@@ -283,7 +284,7 @@ fn all_frames() -> Vec<u8> {
         frame::put_what_topic(&[TopicId([1; 8]), TopicId([2; 8])], buffer);
         frame::put_topic("grid/ny/hz", buffer);
         frame::put_whose(&[MemberId([9; 16]), peer_boot().sender], buffer);
-        let chain = Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("a small chain");
+        let chain = Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("the chain is valid");
         frame::put_certificate(&chain, buffer);
         let (offer, signature) = (Offer([7; 32]), Signature([8; 64]));
         frame::put_key_ask(&KeyAsk { epoch: 258, offer, signature }, buffer);
@@ -305,7 +306,7 @@ fn all_frames() -> Vec<u8> {
 fn a_life() -> Vec<u8> {
     let frames = |frames: &[u8], buffer: &mut Vec<u8>| {
         buffer.put_u8(FRAMES);
-        buffer.put_u16(u16::try_from(frames.len()).expect("a datagram's worth"));
+        buffer.put_u16(u16::try_from(frames.len()).expect("the length fits in u16"));
         buffer.put(frames);
     };
     let one = |frame: Frame<'_>| bytes(|buffer| frame.encode(buffer));
@@ -326,7 +327,7 @@ fn table_entries() -> Vec<Entry<'static>> {
     vec![
         Entry::SetAttributes {
             now,
-            attributes: vec![(Name::new("load").expect("a legal name"), Value::Int(7))].into(),
+            attributes: vec![(Name::new("load").expect("the name is valid"), Value::Int(7))].into(),
         },
         Entry::SetSummary {
             now,
@@ -338,7 +339,7 @@ fn table_entries() -> Vec<Entry<'static>> {
         Entry::SetSummary { now, zone: ZonePath::root(), name: "x".into(), sql: None, lasts: None },
         Entry::PutObject {
             now,
-            name: Name::new("doc").expect("a legal name"),
+            name: Name::new("doc").expect("the name is valid"),
             bytes: Bytes::from_static(b"x"),
         },
         Entry::FetchObject { now, object: an_object().0 },
@@ -350,7 +351,7 @@ fn table_entries() -> Vec<Entry<'static>> {
         Entry::Order {
             now,
             order: NewDirective::Quarantine {
-                who: NamePattern::parse("spiffe://example.org/usa/*").expect("a pattern"),
+                who: NamePattern::parse("spiffe://example.org/usa/*").expect("valid pattern"),
                 lasts: Some(Duration::from_secs(3)),
             },
         },
@@ -373,7 +374,7 @@ fn table_entries() -> Vec<Entry<'static>> {
 
 fn entries() -> Vec<Entry<'static>> {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
-    let address: SocketAddr = "127.0.0.1:7710".parse().expect("an address");
+    let address: SocketAddr = "127.0.0.1:7710".parse().expect("the address parses");
     let (id, incarnation, rating) = (MemberId([5; 16]), Incarnation(3), Rating::NONE);
     let message = Message {
         stream: stream(),
@@ -391,12 +392,12 @@ fn entries() -> Vec<Entry<'static>> {
                 incarnation,
                 salt: Salt([1; 16]),
                 address,
-                region: ZonePath::parse("/a").expect("a path"),
+                region: ZonePath::parse("/a").expect("the zone path parses"),
                 name: "n1".into(),
             },
             public_key: PublicKey([2; 32]),
             seed: 7,
-            seeds: vec![address, "[::1]:1".parse().expect("an address")],
+            seeds: vec![address, "[::1]:1".parse().expect("the address parses")],
             now,
         })),
         Entry::Datagrams { now, datagrams: vec![(address, (&[7; 44][..]).into(), 900)] },
@@ -482,8 +483,8 @@ fn contents() -> Vec<u8> {
 fn a_policy() -> Policy {
     let rule = |effect, who: &[&str], what: &[&str]| Rule {
         effect,
-        who: who.iter().map(|who| NamePattern::parse(who).expect("a pattern")).collect(),
-        what: what.iter().map(|what| ActionPattern::parse(what).expect("a pattern")).collect(),
+        who: who.iter().map(|who| NamePattern::parse(who).expect("valid pattern")).collect(),
+        what: what.iter().map(|what| ActionPattern::parse(what).expect("valid pattern")).collect(),
     };
     let usa = ["spiffe://example.org/usa/**", "spiffe://example.org/*/ops"];
     let does = ["join /usa/**", "write net.* in /usa/*", "publish grid/ny", "door http"];
@@ -492,7 +493,7 @@ fn a_policy() -> Policy {
         rule(Effect::Allow, &usa, &does),
         rule(Effect::Allow, &usa[1..], &["install load* in /usa/** below 1", "subscribe **"]),
     ];
-    Policy::new(rules).expect("within bounds")
+    Policy::new(rules).expect("the size is within limits")
 }
 
 fn strange(message: &Strange) -> Vec<u8> {
@@ -505,7 +506,7 @@ fn a_petition() -> Petition {
         cookie: Hash([8; 16]),
         rank: Rank { is_shared: true, epoch: 258, hash: Hash([9; 16]) },
         offer: Offer([10; 32]),
-        chain: Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("a small chain"),
+        chain: Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("the chain is valid"),
         signature: Signature([11; 64]),
     }
 }
@@ -538,7 +539,7 @@ pub(crate) fn seeds() -> Vec<Seed> {
         ("frames", "all", all_frames()),
         // Not in a life, since its peer must not be quarantined.
         ("frames", "proofs", bytes(proof_frames)),
-        ("packet", "of-a-burst", packets.last().expect("as above").clone()),
+        ("packet", "of-a-burst", packets.last().expect("a burst has a packet").clone()),
         ("packet", "alone", single.remove(0)),
         ("digest", "ranges", bytes(|to| a_digest().encode(to))),
         ("digest", "empty", bytes(|to| Digest::default().encode(to))),
@@ -557,13 +558,18 @@ pub(crate) fn seeds() -> Vec<Seed> {
         ("object", "piece", a_piece()),
         ("object", "name", an_object().0.to_string().into_bytes()),
         ("values", "varint", bytes(|to| to.put_varint(1 << 40))),
-        ("values", "address", bytes(|to| to.put_address("[::1]:7710".parse().expect("one")))),
+        (
+            "values",
+            "address",
+            bytes(|to| to.put_address("[::1]:7710".parse().expect("valid address"))),
+        ),
         ("values", "text", bytes(|to| to.put_text("text"))),
         ("messages", "with-a-loss", contents()),
         ("recording", "every-entry", recording),
         ("recording", "version", bytes(|to| Entry::Version("0.1.0".into()).encode(to))),
         ("identity", "chain", {
-            let chain = Chain::new(vec![vec![48; 40], vec![49; 30]]).expect("within bounds");
+            let chain =
+                Chain::new(vec![vec![48; 40], vec![49; 30]]).expect("the size is within limits");
             bytes(|to| chain.encode(to))
         }),
         ("identity", "name", b"spiffe://example.org/usa/ithaca/n1".to_vec()),

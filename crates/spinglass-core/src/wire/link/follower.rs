@@ -124,7 +124,7 @@ mod tests {
             own = moved.unwrap_or(own);
         }
         assert_eq!((moves, own), (2, OLD));
-        own = follower.on_round((150, own), || true, || Some(NEW)).expect("it tries the other one");
+        own = follower.on_round((150, own), || true, || Some(NEW)).expect("the new key is tried");
         follower.hear(OLD);
         assert_eq!(follower.on_round((151, own), || false, || None), Some(OLD));
         // A member that knows others keeps its key, however quiet they are.
