@@ -1,5 +1,5 @@
 //! Sixteen members in one process. One of them publishes while the network loses a fifth of all
-//! datagrams, and all others hear everything, in order.
+//! datagrams, and all others receive everything, in order.
 
 use spinglass::{Event, Node};
 
@@ -39,7 +39,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Counts what a member hears until the last number, checking the order.
+/// Counts what a member receives until the last number, checking the order.
 fn listen(node: &Node) -> tokio::task::JoinHandle<u32> {
     let mut numbers = node.group("numbers").subscribe();
     tokio::spawn(async move {

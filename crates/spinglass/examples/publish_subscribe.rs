@@ -1,4 +1,4 @@
-//! Two members: one publishes, the other hears it.
+//! Two members: one publishes, the other receives it.
 
 use spinglass::{Event, Node};
 
@@ -13,7 +13,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     for number in 1..=5 {
         alice.group("news").publish(format!("message {number}")).await?;
     }
-    // Sends the waiting messages, and says good-bye, which bob hears.
+    // Sends the waiting messages, and says good-bye, which bob receives.
     alice.close().await?;
 
     while let Some(event) = news.next().await {

@@ -79,7 +79,7 @@ pub enum StartError {
          address that other machines reach, with a group key (`bind`, or --bind)"
     )]
     SeedsBeyondLoopback {
-        /// The address that it is bound to.
+        /// The address that the node is bound to.
         bind: SocketAddr,
         /// One of its seeds.
         seed: String,
@@ -103,7 +103,7 @@ pub enum StartError {
     /// A socket can't be made.
     #[error("cannot make a socket on {address}: {source}")]
     Socket {
-        /// The address to bind it to.
+        /// The address to bind the socket to.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,

@@ -42,9 +42,9 @@ pub(crate) type Path = Vec<(ZonePath, Vec<Arc<TableRow>>)>;
 /// A zone as this agent sees it.
 #[derive(Debug, Clone)]
 pub struct Zone {
-    /// Its path.
+    /// The zone's path.
     pub path: ZonePath,
-    /// Its agents, if it is a region, or its child zones; by name. All of them are verified.
+    /// The zone's agents, if it is a region, or its child zones; by name. All of them are verified.
     pub rows: Vec<ZoneRow>,
     /// The results of the summary functions over these rows, as this agent evaluates them.
     pub summary: Summary,
@@ -77,13 +77,13 @@ pub struct ZoneRow {
 /// A summary function that is in force in a zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SummaryFunction {
-    /// Its name.
+    /// The function's name.
     pub name: String,
     /// The zone in which it was installed, and below which it holds; `None` if it is built in.
     pub since: Option<ZonePath>,
-    /// Its text.
+    /// The function's SQL text.
     pub sql: String,
-    /// Its steps per row; an evaluation may take 250,000 in all.
+    /// The function's steps per row; an evaluation may take 250,000 in all.
     pub steps_per_row: u32,
     /// The time until it lapses; `None` if it stays until it is removed.
     pub left: Option<Duration>,
@@ -316,7 +316,7 @@ impl Table {
         self.query_in(&ZonePath::root(), sql, WITHIN).await
     }
 
-    /// The same for the hosts of one zone, waiting for `within`, at most a minute.
+    /// Runs a query on the hosts of one zone, waiting for `within`, at most a minute.
     ///
     /// # Errors
     /// As [`query`](Self::query); or there is no such zone, or no agent on the way there answers.
@@ -458,8 +458,8 @@ impl Table {
     }
 }
 
-/// Whether a member hears nobody, or has just lost several of the members that it probes. That
-/// shows some seconds earlier.
+/// Whether a member has no contact with any other, or has just lost several of the members that it
+/// probes. That shows some seconds earlier.
 pub(crate) fn seems_cut_off(node: &CoreNode) -> bool {
     node.hears_nobody() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
 }

@@ -1,5 +1,5 @@
 //! Certified mode on real sockets: files reach the core, and the group's key alone is not enough to
-//! be heard.
+//! take part.
 
 use std::fs;
 use std::path::PathBuf;
@@ -50,7 +50,7 @@ impl Papers {
         self.keyless(name).group_key(GroupKeys::from_key(GROUP_KEY))
     }
 
-    /// The same, with its certificate alone.
+    /// A member of this name with its own certificate, and without the group's key.
     fn keyless(&self, name: &str) -> Builder {
         let key = SigningKey::generate();
         let path = self.folder.join(name.replace('/', "-"));
@@ -93,7 +93,7 @@ async fn certified_members_talk_and_the_groups_key_alone_is_not_heard() {
         node.stats().await;
     }
     let done = async {
-        // Until each node has heard both others. The first messages may be lost.
+        // Until each node has received messages from both others. The first messages may be lost.
         for (at, heard) in heard.iter_mut().enumerate() {
             let mut from = std::collections::BTreeSet::new();
             while from.len() < 2 {

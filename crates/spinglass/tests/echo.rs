@@ -1,4 +1,4 @@
-//! Subscriptions that hear what their own member publishes.
+//! Subscriptions that receive what their own member publishes.
 
 use spinglass::{Draft, Event, Keep, Node, Rating, Subscription, Wanted};
 
@@ -11,8 +11,8 @@ async fn hear(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
     subscription
 }
 
-/// A subscription that wants its own member's messages hears them once and in order, among those of
-/// others. Other subscriptions hear only other members.
+/// A subscription that wants its own member's messages receives them once and in order, among those
+/// of others. Other subscriptions receive only those of other members.
 #[tokio::test]
 async fn own_messages_are_heard_by_those_who_want_them() {
     let nodes = members(2, |_, builder| builder).await;

@@ -22,8 +22,8 @@ fn the_readme_shows_this_program() {
     assert!(program(readme).is_some_and(|shown| shown.starts_with(example)));
 }
 
-/// Two copies of the program, with nothing else on the network and no agent: each hears itself and
-/// the other. After the first has gone, the second hears a third one.
+/// Two copies of the program, with nothing else on the network and no agent: each receives its own
+/// messages and the other's. After the first has gone, the second receives those of a third one.
 #[test]
 fn copies_of_the_program_hear_one_another() {
     if !require(&[Need::UserNamespaces]) {

@@ -22,7 +22,7 @@ async fn subscribe(node: &Node) -> Subscription {
     subscribe_to(node, "news").await
 }
 
-/// Every member publishes, and every other one hears it.
+/// Every member publishes, and every other one receives it.
 async fn everybody_hears_everybody(nodes: &[Node]) {
     let mut subscriptions = Vec::new();
     for node in nodes {
@@ -235,7 +235,7 @@ async fn a_slow_subscriber_hears_of_its_gap_and_others_hear_everything() {
     for number in 0..1000_u32 {
         assert_eq!(next_message(&mut healthy).await, number.to_string());
     }
-    // The slow subscriber's node has heard everything, too; only the subscriber has not read it.
+    // The slow subscriber's node has received everything, too; only the subscriber has not read it.
     patiently(async {
         while nodes[1].stats().await.protocol.messages_delivered < 1000 {
             tokio::task::yield_now().await;
@@ -424,7 +424,7 @@ async fn what_cannot_work_does_not_start() {
     assert!(Node::builder().check().is_ok());
 }
 
-/// A member counts the traffic to and from another one. A member that drops all datagrams hears
+/// A member counts the traffic to and from another one. A member that drops all datagrams receives
 /// nothing, until it drops none again.
 #[tokio::test]
 async fn a_member_knows_whom_it_hears() {

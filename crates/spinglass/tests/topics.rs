@@ -6,7 +6,7 @@ use spinglass::{Draft, Event, Filter, Keep, PublishError, Rating, Start, Subscri
 
 use crate::common::{members, next_message, patiently, subscribe_to};
 
-/// A member that takes a fifth hears every fifth message, without losses; another one takes all.
+/// A member that takes a fifth receives every fifth message, without losses; another one takes all.
 #[tokio::test]
 async fn a_share_is_taken() {
     let nodes = members(3, |_, builder| builder).await;
@@ -28,13 +28,13 @@ async fn a_share_is_taken() {
         got.extend(next_message(&mut some).await);
     }
     assert!(got.windows(2).all(|pair| pair[1] - pair[0] == 5), "{got:?}");
-    // A member that takes all from now on hears the next message.
+    // A member that takes all from now on receives the next message.
     fifth.group("news").set_rating(Rating::ALL);
     fifth.stats().await;
     news.publish(vec![count]).await.expect("it runs");
     let last = got.last().copied().expect("some");
     let mut next = next_message(&mut some).await;
-    // It may also hear messages that it left out before, if others announce them now.
+    // It may also receive messages that it left out before, if others announce them now.
     while next[0] < count {
         assert!(next[0] > last, "{next:?} after {last}");
         next = next_message(&mut some).await;
@@ -54,7 +54,7 @@ async fn what_nobody_reads_any_more_does_not_come() {
     assert_eq!(*next_message(&mut some).await, [0]);
     assert_eq!(*next_message(&mut every).await, [0]);
     drop(some);
-    // With the next message, the node notices that its subscriber is gone. Then it tells the
+    // With the next message, the node notices that its subscriber is gone. Then it notifies the
     // others.
     let mut sent = 0_u8;
     let received = loop {
@@ -215,8 +215,8 @@ async fn who_comes_later_gets_the_last_messages() {
     assert!(got[0] <= 7 && got.is_sorted_by(|one, next| one + 1 == *next), "{got:?}");
 }
 
-/// Several subscriptions at one member, one after the other: those that ask for kept messages hear
-/// these first, and the others hear each message once.
+/// Several subscriptions at one member, one after the other: those that ask for kept messages
+/// receive these first, and the others receive each message once.
 #[tokio::test]
 async fn whoever_asks_gets_what_is_kept_also_where_others_have_it() {
     let nodes = members(3, |_, builder| builder).await;

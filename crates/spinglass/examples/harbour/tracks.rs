@@ -12,9 +12,9 @@ pub(super) type Tracks = BTreeMap<u32, Vec<Position>>;
 pub(super) struct Position {
     pub(super) lat: f64,
     pub(super) lon: f64,
-    /// In knots, if known.
+    /// Speed in knots, if known.
     pub(super) speed: Option<f64>,
-    /// In degrees clockwise from north, if known.
+    /// Course in degrees clockwise from north, if known.
     pub(super) course: Option<f64>,
 }
 

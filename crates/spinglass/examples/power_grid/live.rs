@@ -33,7 +33,7 @@ struct Plant {
     is_storm: Arc<AtomicBool>,
 }
 
-/// The events that all nodes of one kind have heard.
+/// The events that all nodes of one kind have received.
 #[derive(Default)]
 struct Heard {
     readings: AtomicU64,
@@ -70,7 +70,7 @@ impl Plant {
         }
     }
 
-    /// A producer: hears its region's frequency and its contract's load, and acts upon them.
+    /// A producer: receives its region's frequency and its contract's load, and acts upon them.
     async fn produce(
         self,
         at: usize,
@@ -114,7 +114,7 @@ async fn listen(mut topic: Subscription, heard: Arc<Heard>) {
     }
 }
 
-/// All nodes, and the events that they have heard.
+/// All nodes, and the events that they have received.
 struct Cast {
     nodes: Vec<Arc<Node>>,
     producers: Arc<Heard>,

@@ -27,9 +27,9 @@ pub(crate) struct Region {
     pub(crate) hz: f64,
     angle: f64,
     made: f64,
-    /// The power that its consumers use.
+    /// The power that the region's consumers use.
     pub(crate) used: f64,
-    /// The power that its producer wants to make.
+    /// The power that the region's producer wants to make.
     pub(crate) wanted: f64,
 }
 
@@ -78,7 +78,7 @@ impl Grid {
     }
 }
 
-/// The power that a producer wants to make, by the readings that it has heard: the load of its
+/// The power that a producer wants to make, by the readings that it has received: the load of its
 /// contract, and its region's frequency.
 pub(crate) fn wanted(load: f64, hz: f64) -> f64 {
     (load - (hz - NOMINAL_HZ) / NOMINAL_HZ / DROOP).clamp(0.0, 1.0)

@@ -127,7 +127,7 @@ impl Carrier {
         )
     }
 
-    /// The last error, and what to do about it.
+    /// Takes the last error, with advice on how to fix it.
     pub(super) fn take_fault(&mut self) -> Option<(String, &'static str)> {
         let error = self.fault.take()?;
         Some(match Errno::from_io_error(&error) {

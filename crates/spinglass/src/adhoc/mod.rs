@@ -72,13 +72,13 @@ pub struct AdHoc {
 /// A metric of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Figure {
-    /// Its name.
+    /// The metric's name.
     pub name: &'static str,
-    /// Its meaning.
+    /// A description of the metric.
     pub about: &'static str,
-    /// Its value.
+    /// The metric's value.
     pub value: u64,
-    /// Whether it only grows.
+    /// Whether the metric is a counter, which only increases.
     pub is_counter: bool,
 }
 
@@ -97,7 +97,8 @@ impl AdHoc {
         self.publish_for(None, topic, payload.as_ref()).await
     }
 
-    /// The same for a bridge, which names the member of the fleet that sent the message.
+    /// Publishes a message on behalf of a bridge, which names the member of the fleet that sent the
+    /// message.
     ///
     /// # Errors
     /// As [`publish`](Self::publish).
@@ -133,7 +134,7 @@ impl AdHoc {
         self.subscription(pattern, false)
     }
 
-    /// The same without the messages that this node has already.
+    /// Subscribes to a topic or a pattern, skipping the messages that this node already has.
     ///
     /// # Errors
     /// The pattern is malformed.
@@ -188,7 +189,7 @@ impl AdHoc {
         })
     }
 
-    /// The troubles that a person can mend.
+    /// The active alarms: problems that an operator can fix.
     #[must_use]
     pub fn alarms(&self) -> Vec<Alarm> {
         self.shared.alarms.active()

@@ -8,7 +8,7 @@ use crate::env::{self, Instant};
 const LINK_LOSS: &str = "link_loss";
 /// The time for which the loss must last. The death of many members looks the same for less.
 const RAISED_AFTER: Duration = Duration::from_secs(10);
-/// The time for which the alarm outlasts it.
+/// How long the alarm stays raised after the packet loss has ended.
 const RAISED_FOR: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]

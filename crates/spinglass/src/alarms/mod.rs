@@ -21,7 +21,7 @@ pub struct Alarm {
     pub kind: &'static str,
     /// The problem, in one sentence.
     pub says: String,
-    /// The advice on how to solve it.
+    /// Advice on how to solve the problem.
     pub advice: String,
     /// Whether this member can't do its work until the problem is over, and so is not ready.
     pub severe: bool,

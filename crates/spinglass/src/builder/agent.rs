@@ -25,8 +25,8 @@ pub(super) struct Agent {
     pub(super) region: String,
     /// Addresses to join by.
     pub(super) seeds: Vec<SocketAddr>,
-    /// Whether its group uses the public development key; `None` if the agent is too old to report
-    /// it.
+    /// Whether the agent's group uses the public development key; `None` if the agent is too old to
+    /// report it.
     pub(super) development: Option<bool>,
     /// The path of its socket, for messages to people.
     pub(super) socket: String,

@@ -54,8 +54,8 @@ use crate::{rpc, services};
 pub const MULTICAST_GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 10), 7711);
 /// The default size of the largest datagram, which every path carries.
 pub const DATAGRAM_BYTES_PATH: usize = 1200;
-/// The same for loopback, whose packets may have 64 KiB: fewer, larger datagrams cost less per
-/// byte.
+/// The default maximum datagram size on loopback, whose packets may have 64 KiB: fewer, larger
+/// datagrams cost less per byte.
 pub const DATAGRAM_BYTES_LOOPBACK: usize = 60_000;
 
 /// The length of a turn in which members may announce themselves by IP multicast. One of them does
@@ -171,8 +171,8 @@ impl Builder {
         self
     }
 
-    /// The same as text, such as `agents.example.org:7710`. The start fails if a text is neither an
-    /// address nor a name.
+    /// Adds seeds given as text, such as `agents.example.org:7710`. The start fails if a text is
+    /// neither an address nor a name.
     pub fn seed_names<'a>(mut self, seeds: impl IntoIterator<Item = &'a str>) -> Self {
         for seed in seeds {
             match seed.parse() {

@@ -64,7 +64,7 @@ impl Packet {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// With the number and the time of its last packet.
+    /// Sent and not yet acknowledged, with the number and the time of its last packet.
     InFlight(u64, Instant),
     Lost,
     Acknowledged,
@@ -87,7 +87,7 @@ pub(crate) struct Channel {
     timed: VecDeque<(u64, Instant)>,
     /// The path's round trip, continued with samples that include both hosts' delays.
     rtt: Option<Rtt>,
-    /// When it last had a segment to send, and its path no room.
+    /// When the channel last had a segment to send while its path had no capacity.
     blocked_at: Option<Instant>,
     timeouts: u32,
     has_reordered: bool,
@@ -319,7 +319,7 @@ impl Channel {
         self.in_flight
     }
 
-    /// Whether it waits for room on its path.
+    /// Whether the channel is waiting for capacity on its path.
     pub(crate) const fn is_blocked(&self) -> bool {
         self.blocked_at.is_some()
     }

@@ -17,7 +17,8 @@ use crate::env;
 
 /// Hellos, a timeout apart, after which a member counts as unavailable.
 const HELLOS: u32 = 3;
-/// The same on a path that has not been measured. The wait begins with this time, and doubles.
+/// Unanswered hellos after which a member on an unmeasured path counts as unavailable. The wait
+/// between them starts at `HELLO_WAIT_INITIAL` and doubles.
 const HELLOS_UNMEASURED: u32 = 4;
 const HELLO_WAIT_INITIAL: Duration = Duration::from_millis(100);
 /// The next attempt comes after so many times the failed one's duration, within these bounds.

@@ -68,7 +68,7 @@ impl Connections {
 pub(crate) struct Call {
     connections: Arc<Connections>,
     server: MemberId,
-    /// `None` once it has ended.
+    /// The call's id; `None` once the call has ended.
     id: Option<CallId>,
     result: oneshot::Receiver<Result<Bytes, CallError>>,
 }

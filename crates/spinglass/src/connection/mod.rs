@@ -41,9 +41,9 @@ const IDLE_MAX: Duration = Duration::from_secs(300);
 /// The two lanes of a connection. Neither waits for the other's lost segments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Priority {
-    /// It leaves before the topics on its path. A large message gets normal priority.
+    /// Sent ahead of topic traffic on the same path. A large message gets normal priority.
     High,
-    /// It takes turns with them.
+    /// Takes turns with topic traffic on the same path.
     Normal,
 }
 
@@ -51,7 +51,7 @@ pub(crate) enum Priority {
 #[derive(Debug, Clone)]
 pub(crate) struct Request {
     pub(crate) to: MemberId,
-    /// The name under which that member listens.
+    /// The name under which the called member listens.
     pub(crate) service: TopicId,
     /// The rules must let that member publish on this topic, or its answer is refused.
     pub(crate) answer_topic: Arc<str>,

@@ -19,9 +19,10 @@ const MEMBER_CONNECTIONS_MAX: usize = 4;
 const CONNECTIONS_MAX: usize = 8192;
 /// A connection's calls that wait for their answers. Further ones are refused.
 const CALLS_MAX: usize = 8192;
-/// The same for the bytes of their requests, and for those of its answers that wait to be sent.
+/// The byte limit for one connection's unanswered requests, and for its unsent answers.
 const CONNECTION_BYTES_MAX: usize = 32 << 20;
-/// The same for the answers of all connections. If their buffers hold more, the largest are reset.
+/// The byte limit for the answers of all connections. If their buffers hold more, the largest are
+/// reset.
 const TOTAL_BYTES_MAX: usize = 256 << 20;
 /// An answer of this size needs no room, and no announcement in an idle lane.
 const SMALL_ANSWER_BYTES: usize = 512;
@@ -109,7 +110,7 @@ pub(super) struct Server {
     connections: BTreeMap<ConnectionId, Connection>,
     /// Connections that may have something to send.
     active: BTreeSet<ConnectionId>,
-    /// Those that clients have used since the last poll, and that are not known here.
+    /// Connections that clients have used since the last poll, and that are not known here.
     unknown: BTreeSet<ConnectionId>,
     /// Bytes of all answers that wait to be sent, at most.
     queued_bytes: usize,

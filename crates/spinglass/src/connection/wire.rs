@@ -29,9 +29,9 @@ pub(super) enum Role {
 pub(super) enum Step {
     /// The client asks for a connection.
     Hello,
-    /// The server accepts it.
+    /// The server accepts the connection.
     Welcome,
-    /// The server does not know it.
+    /// The server does not know the connection.
     Reset,
 }
 
@@ -152,7 +152,7 @@ impl Datagram {
 pub(super) enum Kind {
     /// A part of a request or an answer. An empty one says that an answer waits for its turn.
     Part,
-    /// Its last part.
+    /// The last part of a request or an answer.
     Last,
     /// The client has cancelled the call, or the server has refused it.
     Abort,

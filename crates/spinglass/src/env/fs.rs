@@ -46,7 +46,7 @@ pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
     unless_missing(fs::read(path))
 }
 
-/// The same, but only its first `limit` bytes.
+/// Reads at most the first `limit` bytes of a file; `None` if there is no such file.
 pub(crate) fn read_start(path: &Path, limit: u64) -> io::Result<Option<Vec<u8>>> {
     if_simulated!(Ok(read(path)?.map(|bytes| bytes.into_iter().take(limit as usize).collect())));
     let Some(file) = unless_missing(fs::File::open(path))? else { return Ok(None) };
@@ -65,7 +65,7 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_by(path, bytes, |path, bytes| write_file(path, bytes, 0o600, Former::IsReplaced))
 }
 
-/// The same by another function, which decides on the file's owner and mode.
+/// Replaces a whole file through the given function, which decides on the file's owner and mode.
 pub fn replace_by(
     path: &Path,
     bytes: &[u8],

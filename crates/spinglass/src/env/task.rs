@@ -16,7 +16,8 @@ pub fn spawn(future: impl Future<Output = ()> + Send + 'static) {
     }
 }
 
-/// The same for a future with a result, which is missing if the runtime shuts down.
+/// Runs a future in the background and returns a receiver for its result, which is missing if the
+/// runtime shuts down.
 pub fn spawn_with_result<T: Send + 'static>(
     future: impl Future<Output = T> + Send + 'static,
 ) -> oneshot::Receiver<T> {
@@ -93,7 +94,7 @@ pub fn blocking<T: Send + 'static>(
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Worked {
     Done,
-    /// The same batch is tried again after this time.
+    /// The attempt failed. The batch is retried after this delay.
     Failed(Duration),
     /// The worker ends.
     Stop,

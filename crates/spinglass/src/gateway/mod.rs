@@ -36,7 +36,7 @@ pub struct Gateway {
 
 /// A client's message, in the two forms in which it is forwarded.
 pub trait Forward {
-    /// Its topic.
+    /// The message's topic.
     fn topic(&self) -> &Arc<str>;
     /// The form for subscribers and ordinary queue groups.
     fn plain(&self) -> Draft;
@@ -85,7 +85,7 @@ impl Gateway {
         !matches!(dispatch(&self.shared, outgoing, Caller::Blocking), Err(Refused::Full(_)))
     }
 
-    /// The same, but waits for room.
+    /// Publishes a message like `try_forward`, but waits while a queue is full.
     pub async fn forward(&self, message: &impl Forward) {
         loop {
             let space = self.shared.inbox.space();
@@ -146,7 +146,7 @@ impl Gateway {
         !self.has_rules() || self.shared.rules.check(&Action::Publish(topic)).is_ok()
     }
 
-    /// Whether they let it subscribe.
+    /// Whether the rules let this member subscribe to a topic.
     #[must_use]
     pub fn may_subscribe(&self, topic: &str) -> bool {
         !self.has_rules() || self.shared.rules.check(&Action::Subscribe(topic)).is_ok()
@@ -178,7 +178,7 @@ impl Gateway {
         self.shared.alarms.raise(alarm);
     }
 
-    /// Clears it.
+    /// Clears the node's alarm of this kind.
     pub fn clear_alarm(&self, kind: &str) {
         self.shared.alarms.clear(kind);
     }

@@ -56,7 +56,7 @@ pub(super) fn identify(driver: &mut Driver, now: Now, claimed: &Credentials) -> 
     Some(Author { publisher, credentials: Credentials { key: claimed.key, name, chain } })
 }
 
-/// The same, and that the rules let it publish on the topic.
+/// Checks a publisher's certificate, and that the rules let it publish on the topic.
 pub(super) fn authorize(
     driver: &mut Driver,
     now: Now,

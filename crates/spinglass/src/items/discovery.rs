@@ -18,7 +18,7 @@ const HELLO_PART: u64 = 4;
 /// A congested link delays a discovery for this long at most. By then, holders have also announced
 /// their digests five times unasked.
 const CONGESTION_DELAY_MAX_MS: u64 = 30_000;
-/// The same if the calls for inventories fail.
+/// The longest that failing inventory calls can delay a discovery.
 const CALLS_MAX_MS: u64 = 120_000;
 /// The round trips in which a subscription becomes known and a hello is answered, with repairs.
 const DISCOVERY_ROUND_TRIPS: u32 = 16;
@@ -27,14 +27,14 @@ const HOLDERS_MAX: usize = 256;
 /// A holder counts as gone after so many failed calls in a row without a message from it.
 const FAILURES_MAX: u8 = 3;
 
-/// The members that a node hears.
+/// Whether a node is in contact with other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reach {
     /// None, although there are others.
     CutOff,
-    /// It is the only member.
+    /// The node is the only member.
     Alone,
-    /// It has started a moment ago, and is still meeting others.
+    /// The node has started a moment ago, and is still meeting others.
     Joining,
     Region,
     Regions,
@@ -57,7 +57,7 @@ enum Call {
     Due,
     Open,
     Done,
-    /// Its holder may be gone, or a released agent, which accepts no connection.
+    /// The call failed. The holder may be gone, or a released agent, which accepts no connection.
     Failed,
 }
 
@@ -152,7 +152,7 @@ impl Discovery {
         is_due
     }
 
-    /// Notes a message on one of its topics.
+    /// Notes a message on one of the discovery's topics.
     pub(super) fn on_message(
         &mut self,
         from: MemberId,

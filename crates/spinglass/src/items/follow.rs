@@ -144,7 +144,8 @@ impl Follows {
         Ok(follow.discovery.is_over(self.reach, now_ms))
     }
 
-    /// The same for any pattern. It is `false` unless a follow has all of its topics.
+    /// Whether all sources of a pattern's topics are known. It is `false` unless a follow has all
+    /// of its topics.
     pub(super) fn knows_sources(&self, pattern: &Pattern, now_ms: u64) -> bool {
         self.covering(pattern)
             .is_some_and(|it| self.follows[&it].discovery.is_over(self.reach, now_ms))

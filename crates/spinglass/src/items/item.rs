@@ -12,9 +12,9 @@ use super::record::Record;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Publisher {
-    /// Its member id.
+    /// The publisher's member id.
     pub id: MemberId,
-    /// Its name. Without certificates, any member can claim any name.
+    /// The publisher's name. Without certificates, any member can claim any name.
     pub name: String,
     /// The SPIFFE ID in its certificate, if the fleet uses certificates.
     pub certified: Option<String>,
@@ -62,13 +62,13 @@ impl Item {
         self.record.payload()
     }
 
-    /// When it was put, by its publisher's corrected clock.
+    /// When the item was put, by its publisher's corrected clock.
     #[must_use]
     pub fn updated(&self) -> SystemTime {
         UNIX_EPOCH + Duration::from_millis(self.record.header.written_ms)
     }
 
-    /// When it expires. Compare it with [`Items::now`](super::Items::now).
+    /// When the item expires. Compare it with [`Items::now`](super::Items::now).
     #[must_use]
     pub fn expires(&self) -> SystemTime {
         UNIX_EPOCH + Duration::from_millis(self.record.header.expires_ms)

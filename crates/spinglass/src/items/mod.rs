@@ -51,17 +51,17 @@ pub use self::watch::{ItemEvent, ItemWatch};
 use crate::env;
 use crate::node::{NodeStatus, Shared};
 
-/// Live items of one publisher on one topic.
+/// Maximum number of live items of one publisher on one topic.
 pub const ITEMS_MAX: usize = 10_000;
 /// Bytes of their keys, fields and payloads.
 pub const PUBLISHER_BYTES_MAX: usize = 4 << 20;
-/// Bytes of one item's fields and payload.
+/// Maximum bytes of one item's fields and payload.
 pub const ITEM_BYTES_MAX: usize = 64 << 10;
 /// Bytes of a key.
 pub const KEY_BYTES_MAX: usize = 255;
 /// The longest TTL: seven days.
 pub const TTL_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
-/// Memory of all items that a node holds.
+/// The memory limit for all items that a node holds.
 const INDEX_BYTES_MAX: usize = 64 << 20;
 /// Topics and patterns that a node follows, and how many of them may be patterns.
 const FOLLOWS_MAX: usize = 256;
@@ -74,7 +74,7 @@ pub struct Answer {
     /// The matching items, sorted by topic, key and publisher.
     pub items: Vec<Item>,
     /// Whether this node had everything that the members it can reach have announced. It is `false`
-    /// while the node still fetches items, hears no other member, or has a full index.
+    /// while the node still fetches items, is in contact with no other member, or has a full index.
     pub complete: bool,
 }
 

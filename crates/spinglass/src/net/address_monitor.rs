@@ -50,7 +50,7 @@ const KIND: &str = "address";
 /// The settings for a member's address.
 #[derive(Debug, Clone)]
 pub(crate) struct AddressMonitor {
-    /// The address that its socket is bound to.
+    /// The address that the member's socket is bound to.
     pub(crate) bound: SocketAddr,
     /// Whether the advertised address was set by `advertise`, and so stays.
     pub(crate) is_given: bool,

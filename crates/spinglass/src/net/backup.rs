@@ -92,7 +92,7 @@ pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAdd
     }
 }
 
-/// Whether no other member is heard, or most of them advertise addresses on another network.
+/// Whether no other member is reachable, or most of them advertise addresses on another network.
 async fn is_alone_on(shared: &Shared, network: IpAddr) -> Option<bool> {
     let others = |node: &CoreNode| node.members().skip(1).take(CANDIDATES_MAX).collect::<Vec<_>>();
     let others = shared.inspect(others).await?;

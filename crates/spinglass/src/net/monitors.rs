@@ -16,9 +16,9 @@ use crate::node::Shared;
 pub(crate) enum Reachability {
     /// Directly, at its machine's address.
     Direct(AddressMonitor),
-    /// By a relay, or directly if others get through.
+    /// Reachable through a relay, or directly where possible.
     Either,
-    /// By a relay.
+    /// Reachable only through a relay.
     ByRelay,
 }
 

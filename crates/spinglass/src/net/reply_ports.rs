@@ -29,7 +29,7 @@ pub enum ReplyPorts {
 /// Refused datagrams per second that count as a flood: far more than strays, damage and other
 /// groups cause, and a hundredth of what a member can refuse.
 const FLOOD_PER_SECOND: f64 = 1000.0;
-/// How often they are counted.
+/// How often refused datagrams are counted.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// Time without a flood after which the member counts it as over.
 const CALM_AFTER: Duration = Duration::from_secs(30);
@@ -50,16 +50,16 @@ pub(crate) struct ReplySockets {
     host: IpAddr,
     /// The advertised socket, and the one before it.
     pub(crate) sockets: [Option<BatchedSocket>; 2],
-    /// The time when they last changed.
+    /// The time when the sockets last changed.
     renewed_at: Option<Instant>,
-    /// Datagrams that arrived at either since then.
+    /// Datagrams received on either socket since `renewed_at`.
     pub(crate) received_count: u64,
     last_check: Option<(Instant, u64)>,
     flooded_at: Option<Instant>,
 }
 
 impl ReplySockets {
-    /// For a member that receives at an address of `host`.
+    /// Creates the reply sockets of a member that receives at an address of `host`.
     pub(crate) const fn new(mode: ReplyPorts, host: IpAddr) -> Self {
         let sockets = [const { None }; 2];
         Self {

@@ -122,7 +122,7 @@ impl BatchedSocket {
         self.socket.options()?.set_multicast_if_v4(&interface)
     }
 
-    /// The address that it is bound to.
+    /// The address that the socket is bound to.
     pub(crate) fn local_addr(&self) -> io::Result<SocketAddr> {
         self.socket.local_addr()
     }

@@ -25,13 +25,13 @@ pub struct Traffic {
     pub sent_bytes: u64,
     /// Bytes of UDP's payload received from there.
     pub received_bytes: u64,
-    /// Time since the first datagram to it.
+    /// Time since the first datagram to this address.
     pub since: Duration,
     /// Time since the last datagram from it; `None` if there never was one.
     pub heard: Option<Duration>,
 }
 
-/// All addresses that are followed.
+/// Traffic counters for all tracked addresses.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     entries: HashMap<SocketAddr, Entry>,
@@ -50,9 +50,9 @@ pub(crate) struct Entry {
     pub(crate) large_sent: Option<Instant>,
     /// The time of the last datagram from it, or from its member's local address.
     pub(crate) heard: Option<Instant>,
-    /// The same without the local address.
+    /// The time of the last datagram from the advertised address itself, not from the local one.
     pub(crate) heard_from_address: Option<Instant>,
-    /// The number of sends since it was heard.
+    /// The number of sends since the last datagram from this peer.
     pub(crate) unanswered: u32,
 }
 

@@ -70,7 +70,7 @@ pub(crate) struct Shared {
     pub(crate) causes: Causes,
     /// The services that this node offers, and those of others.
     pub(crate) services: services::Shared,
-    /// The file for the fleet's store, if this node remembers who it is.
+    /// The file for the fleet's store, if this node has a persistent identity.
     pub(crate) store_file: Option<PathBuf>,
     /// How many members this node knew before its start.
     pub(crate) remembered: usize,
@@ -124,7 +124,7 @@ impl Shared {
         self.act(self.fast_rejoin_change(is_wanted)).await;
     }
 
-    /// The same, as a call for the node's task to make.
+    /// Returns a call for the node's task that adds or removes a layer that wants fast rejoin.
     pub(crate) fn fast_rejoin_change(
         &self,
         is_wanted: bool,
@@ -176,7 +176,7 @@ impl Shared {
 pub(crate) struct NodeInfo {
     pub(crate) id: MemberId,
     pub(crate) development: bool,
-    /// Whether its key was generated for this run.
+    /// Whether the node's key was generated for this run.
     pub(crate) is_ephemeral: bool,
 }
 
@@ -225,7 +225,7 @@ impl Node {
         self.handle().topic(name)
     }
 
-    /// The same as [`topic`](Self::topic).
+    /// A topic to publish and subscribe to; an alias of [`topic`](Self::topic).
     #[must_use]
     pub fn group(&self, topic: &str) -> Group {
         self.topic(topic)
@@ -297,7 +297,7 @@ impl Node {
         self.node_status.borrow().address
     }
 
-    /// Whether it runs under the development key, which keeps nothing secret.
+    /// Whether the node runs under the development key, which keeps nothing secret.
     #[must_use]
     pub const fn is_development(&self) -> bool {
         self.known.development
@@ -453,7 +453,7 @@ impl Node {
         self.close_within(CLOSE_DEADLINE).await
     }
 
-    /// As [`close`](Self::close), with another deadline.
+    /// Shuts the node down like [`close`](Self::close), with another deadline.
     ///
     /// # Errors
     /// Not everything could be sent within that time; the node has stopped all the same.
@@ -461,8 +461,8 @@ impl Node {
         self.leave(within).await
     }
 
-    /// As [`close_within`](Self::close_within), for a node to which others still hold a reference:
-    /// they find it gone.
+    /// Shuts the node down like [`close_within`](Self::close_within), for a node to which others
+    /// still hold a reference: they find it gone.
     ///
     /// # Errors
     /// Not everything could be sent within that time; the node has stopped all the same.

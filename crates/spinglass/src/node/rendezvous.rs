@@ -27,7 +27,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 type Members = [(MemberId, SocketAddr)];
 
 impl Node {
-    /// For programs that take turns at a seed's address. Call it once in each, after the start.
+    /// Helps programs that take turns at a seed's address to find each other. Call it once in each,
+    /// after the start.
     ///
     /// A new seed knows nobody, and others take seconds to find it. With this, they probe their
     /// seeds a few times a second, and a node that is alone waits 0.7 s for such a probe.

@@ -77,7 +77,7 @@ impl Node {
         self.wait(count).await
     }
 
-    /// As [`wait_for_members`](Self::wait_for_members), with a time limit.
+    /// Waits for members like [`wait_for_members`](Self::wait_for_members), with a time limit.
     ///
     /// # Errors
     /// Too few members arrived in time, for the reasons in the error; or the node is gone.

@@ -19,7 +19,7 @@ pub enum OrderedEvent {
     /// No sequencer is reachable, so nothing new is ordered: this member may be cut off from the
     /// others.
     Paused,
-    /// There is one again.
+    /// A sequencer is reachable again, and ordering continues.
     Resumed,
     /// This member was away for longer than the others keep messages: some were left out here.
     Skipped {
@@ -33,11 +33,11 @@ pub enum OrderedEvent {
 /// A message with its position in the total order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OrderedMessage {
-    /// Its position.
+    /// The message's position in the group's total order.
     pub position: Position,
-    /// The member that sent it.
+    /// The member that sent the message.
     pub from: MemberId,
-    /// Its content.
+    /// The message's content.
     pub payload: Bytes,
 }
 
@@ -46,11 +46,11 @@ pub struct OrderedMessage {
 pub struct OrderedView {
     /// The position of the last message before the view.
     pub position: Position,
-    /// Its number, which rises by one from view to view.
+    /// The view's number, which rises by one from view to view.
     pub number: u64,
     /// The members. The first one has been there for the longest time.
     pub members: Vec<MemberId>,
-    /// Those that keep the group's log: members, and perhaps a witness.
+    /// The voting replicas that keep the group's log: members, and perhaps a witness.
     pub keepers: Vec<MemberId>,
 }
 
@@ -70,7 +70,7 @@ pub(super) type Snapshot = Box<dyn FnOnce() -> Bytes + Send>;
 pub(super) trait Application: Send {
     /// Applies the next message. Returns the caller's result, if this member sent it.
     fn message(&mut self, message: &OrderedMessage, is_own: bool) -> Option<Answer>;
-    /// Whether it reads messages at all.
+    /// Whether the application reads messages at all.
     fn reads(&self) -> bool {
         true
     }
@@ -80,7 +80,7 @@ pub(super) trait Application: Send {
     fn paused(&mut self, is_paused: bool);
     /// A snapshot of the state, for another member.
     fn save(&mut self) -> Bytes;
-    /// The same as work for another thread, if the state is quick to copy.
+    /// A snapshot to be encoded on another thread, if the state is quick to copy.
     fn snapshot(&mut self) -> Option<Snapshot> {
         None
     }
@@ -91,7 +91,7 @@ pub(super) trait Application: Send {
 /// The application of a group that has only readers: it has no state.
 #[derive(Debug)]
 pub(super) struct Stateless {
-    /// Whether it must not replace a state machine, whose state would be lost.
+    /// Whether this application must not replace a state machine, whose state would be lost.
     pub(super) is_strict: bool,
 }
 

@@ -21,7 +21,7 @@ use crate::pubsub::group::Group;
 
 /// Prefix of the topics for the log and for control messages. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";
-/// Calls that wait for the task.
+/// Maximum number of calls that wait for the task.
 const CALLS_MAX: usize = 64;
 /// A busy sender's messages wait to commit anyway, so they leave in larger bursts. At this size, 32
 /// processes on two cores get a message up to 0.2 s late (`order.rate`).

@@ -14,7 +14,7 @@ use super::snapshot_transfer::core_id;
 use crate::connection::{CallError, Incoming, Listener, Priority, Request};
 use crate::pubsub::group::Group;
 
-/// Calls of others that one turn answers.
+/// Maximum number of incoming calls that are answered in one turn.
 const SERVED_MAX: usize = 16;
 
 type Answer = Pin<Box<dyn Future<Output = Result<Bytes, CallError>> + Send>>;

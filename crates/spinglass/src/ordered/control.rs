@@ -35,9 +35,9 @@ pub(crate) enum ControlMessage {
     Protocol(Life, Message, Signature),
     /// The sender lacks these packets.
     Lacks(Life, Packets),
-    /// One of them.
+    /// One of the payloads that `Lacks` requested.
     Payload(Life, u64, Bytes),
-    /// All of them that the sender has are sent.
+    /// The sender has sent all of the requested payloads that it has.
     End(Life, Packets),
     /// The sender requests a snapshot.
     Wants([u8; 16]),

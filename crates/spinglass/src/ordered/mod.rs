@@ -1,4 +1,5 @@
-//! Ordered groups: all members get the same messages in the same order, and agree on who is there.
+//! Ordered groups: all members get the same messages in the same order, and agree on the
+//! membership.
 //!
 //! ```no_run
 //! use spinglass::{Founders, Node, OrderedEvent};
@@ -188,11 +189,12 @@ pub enum OrderedError {
 pub struct OrderedStatus {
     /// Whether this node is a member, a learner or a witness of the group.
     pub is_member: bool,
-    /// Whether it is a [learner](OrderedBuilder::follow), which receives the log but is in no view.
+    /// Whether this node is a [learner](OrderedBuilder::follow), which receives the log but is in
+    /// no view.
     pub is_follower: bool,
-    /// Whether it only keeps the log, as a [witness](OrderedBuilder::witness).
+    /// Whether this node only keeps the log, as a [witness](OrderedBuilder::witness).
     pub is_lent: bool,
-    /// Whether it was restored from its file, and the group does not know yet.
+    /// Whether this member was restored from its file, and the group does not know yet.
     pub is_returning: bool,
     /// The last view. It has no members while this member is outside.
     pub view: OrderedView,
@@ -309,7 +311,8 @@ impl Ordered {
         self.end_with(Command::Stop).await;
     }
 
-    /// The same after the application has got the whole log, for a group that is abandoned.
+    /// Stops this member like `stop`, after the application has got the whole log, for a group that
+    /// is abandoned.
     pub(crate) async fn salvage(&self) {
         self.end_with(Command::Salvage).await;
     }

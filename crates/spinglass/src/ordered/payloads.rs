@@ -12,8 +12,9 @@ use super::snapshot_transfer::STATE_BYTES_MAX;
 /// Bytes of messages held at most. Beyond it, the oldest delivered ones go first; then new ones
 /// count as lost, and are fetched once it is their turn.
 pub(super) const HELD_BYTES_MAX: usize = 64 << 20;
-/// The same for those that a member with a file has fetched. After a restart of all, nothing is
-/// delivered until a quorum holds the whole log, which may have twice its snapshot's size.
+/// The byte limit for messages that a member with a file has fetched. After a restart of all,
+/// nothing is delivered until a quorum holds the whole log, which may have twice its snapshot's
+/// size.
 pub(super) const FETCHED_BYTES_MAX: usize = HELD_BYTES_MAX + 2 * STATE_BYTES_MAX;
 /// Bytes of delivered messages held at most.
 const KEPT_BYTES_MAX: usize = 16 << 20;
@@ -35,7 +36,7 @@ pub(super) struct Payloads {
 struct Sender {
     /// The number after the last message that arrived.
     next: u64,
-    /// That number at the last view, if the sender was gone then.
+    /// The value of `next` at the last view, if the sender was gone then.
     gone_at: Option<u64>,
     messages: Runs,
 }
@@ -44,7 +45,7 @@ struct Sender {
 #[derive(Debug)]
 pub(super) struct Run {
     pub(super) sender: Life,
-    /// The number of the first one.
+    /// The number of the first message.
     pub(super) first: u64,
     pub(super) messages: Vec<Bytes>,
 }

@@ -12,7 +12,7 @@ use super::task::Committed;
 /// Maximum number of uncommitted messages. Further calls wait: more messages would only take
 /// longer.
 const MESSAGES_MAX: usize = 16_384;
-/// Bytes in them. One message always fits.
+/// Maximum bytes of uncommitted messages. One message always fits.
 const BYTES_MAX: usize = 6 << 20;
 /// Beyond this many bytes, the time between the first and the last of them has a limit, too. In a
 /// slow group they would only wait in queues. Long links need them all.
@@ -21,7 +21,8 @@ const SPAN_MAX: Duration = Duration::from_millis(30);
 
 #[derive(Debug, Default)]
 pub(super) struct PendingCalls {
-    /// By number, with their bytes and times. Nearly all are answered in this order.
+    /// Uncommitted calls by number, with their bytes and times. Nearly all are answered in this
+    /// order.
     calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Committed>)>,
     bytes: usize,
     is_wide: bool,

@@ -23,7 +23,7 @@ pub(super) struct Readers(Vec<Reader>);
 
 #[derive(Debug)]
 struct Reader {
-    /// It is bounded by `waiting`.
+    /// The reader's queue, which is bounded by `waiting`.
     batches: mpsc::UnboundedSender<Batch>,
     waiting: Arc<Waiting>,
 }

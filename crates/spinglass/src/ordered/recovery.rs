@@ -20,11 +20,11 @@ const WORKS_WITHIN: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Survivors {
-    /// The members, this one included.
+    /// The surviving members, this one included.
     pub left: Vec<MemberId>,
-    /// How many there were.
+    /// The number of members that the group had.
     pub members: usize,
-    /// Whether they surely have everything that was ever delivered.
+    /// Whether the survivors are certain to have everything that was ever delivered.
     pub is_complete: bool,
 }
 

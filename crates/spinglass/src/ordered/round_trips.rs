@@ -35,7 +35,7 @@ pub(super) struct Reading {
 /// The members that one member waits for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Peers {
-    /// Whether it has yet to join. The keepers may then be anywhere.
+    /// Whether this member has yet to join. The keepers may then be anywhere.
     is_outside: bool,
     leader: Option<MemberId>,
     /// The other keepers, and how many of them make a quorum with this member.

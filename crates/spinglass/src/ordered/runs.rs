@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// They hold what a map of single messages does.
+        /// Runs hold the same content as a map of single messages does.
         #[test]
         fn runs_are_like_a_map(
             steps in prop::collection::vec((any::<bool>(), 0..40_u64, 0..9_u64), 0..60),

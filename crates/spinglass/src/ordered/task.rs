@@ -45,8 +45,8 @@ use crate::pubsub::subscription::Subscription;
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// The time that a departing member has to announce it.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
-/// The same for a keeper that the others can't do without yet: they may have to replace a dead
-/// sequencer first.
+/// The time to leave for a keeper that the others can't do without yet: they may have to replace a
+/// dead sequencer first.
 const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 /// Round trips that either time has at least: the request, the view's commit, and one repair.
 const LEAVE_ROUND_TRIPS: u32 = 4;
@@ -66,7 +66,7 @@ pub(super) enum Command {
     Publish(Bytes, oneshot::Sender<Committed>),
     /// Confirm that the application is up to date, without a log entry.
     Read(Reader),
-    /// Use this application, unless there is one.
+    /// Use this application, unless one is attached already.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
     Subscribe(oneshot::Sender<OrderedEvents>),
@@ -80,7 +80,7 @@ pub(super) enum Command {
     Survey { is_new: bool, answer: oneshot::Sender<Result<(), OrderedError>> },
     /// Have the members that are left vote for a recovery.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
-    /// Found the group again with them.
+    /// Found the group again with the surviving members.
     Recover(oneshot::Sender<Result<(), OrderedError>>),
     /// Leave the group, though there are handles.
     Leave,
@@ -161,7 +161,7 @@ pub(super) struct Task {
     position: Position,
     /// Whether the application has had a view or a snapshot: a later snapshot leaves messages out.
     has_begun: bool,
-    /// Whether readers were told of skipped messages since the last view.
+    /// Whether readers were notified of skipped messages since the last view.
     has_skipped: bool,
     pacing: SnapshotPacing,
     /// When the next snapshot chunk may be sent.
@@ -635,7 +635,7 @@ impl Task {
         true
     }
 
-    /// Tells readers if a view is of another group than the last one. That may have reached the
+    /// Notifies readers if a view is of another group than the last one. That may have reached the
     /// same position, with other messages.
     fn report_other_group(&mut self, generation: Generation) {
         let former = self.status.borrow().generation;

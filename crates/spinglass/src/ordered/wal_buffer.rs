@@ -19,7 +19,7 @@ pub(super) enum Write {
 #[derive(Debug, Default)]
 pub(super) struct WalBuffer {
     frames: Frames,
-    /// The number of the last record in them.
+    /// The number of the last record in the buffered frames.
     last: Option<u64>,
     /// The record that begins a new file, until the application's state is there.
     begins: Option<u64>,

@@ -34,7 +34,7 @@ impl Frames {
         self.add(0, &[&position.0.to_le_bytes(), state]);
     }
 
-    /// A message that came.
+    /// Appends a frame for a received message.
     pub(super) fn message(&mut self, sender: Life, number: u64, message: &[u8]) {
         let incarnation = sender.incarnation.0.to_le_bytes();
         self.add(1, &[&sender.member.0, &incarnation, &number.to_le_bytes(), message]);
@@ -92,9 +92,9 @@ pub(super) struct Content {
 /// Why a file can't be used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unreadable {
-    /// It is something else, or of a later version.
+    /// The file has another format, or a later version.
     Foreign,
-    /// It lacks something that was on disk.
+    /// The file has lost data that was on disk.
     Damaged,
 }
 

@@ -30,7 +30,7 @@ const AGAIN_AFTER: Duration = Duration::from_secs(1);
 pub(crate) const ALARM: &str = "group_file";
 /// The alarm after a file was set aside.
 const SET_ASIDE_ALARM: &str = "group_log";
-/// Files that are set aside at most.
+/// Maximum number of files that are set aside.
 const SET_ASIDE_MAX: u32 = 100;
 /// Timeout for the last writes at shutdown.
 const FINISH_WITHIN: Duration = Duration::from_secs(3);

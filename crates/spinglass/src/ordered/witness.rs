@@ -37,7 +37,8 @@ const COMES: &str = "lend.comes";
 
 /// The time for which a group has two members before the older one calls: a third may be coming.
 const FIRST_CALL: Duration = Duration::from_secs(1);
-/// The same for the other one, whose region may have an agent to spare.
+/// The time before the newer of two members calls for a witness. Its region may have an agent to
+/// spare.
 const SECOND_CALL: Duration = Duration::from_secs(8);
 /// The time between two calls: it doubles from the first to the second.
 const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));

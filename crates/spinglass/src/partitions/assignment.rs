@@ -29,7 +29,7 @@ pub struct Layout {
     pub partitions: u16,
     /// Servers that hold each partition, its owner included: 1 to 5.
     pub copies: u8,
-    /// Whether they are in different regions, as far as there are enough.
+    /// Whether a partition's copies are in different regions, as far as there are enough.
     pub spreads: bool,
     /// Whether partitions hold data. Then only a server that has copied one may own it.
     pub has_data: bool,
@@ -54,22 +54,22 @@ impl Layout {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// It fetches the data.
+    /// The server fetches the data.
     Copying,
-    /// It has the data.
+    /// The server has the data.
     Copy,
-    /// It is about to serve the partition.
+    /// The server is about to serve the partition.
     Taking,
-    /// It serves the partition.
+    /// The server serves the partition.
     Owner,
-    /// It is about to stop serving.
+    /// The server is about to stop serving.
     Releasing,
-    /// It is about to delete the data.
+    /// The server is about to delete the data.
     Dropping,
 }
 
 impl Role {
-    /// Its name, such as `owner`.
+    /// The role's name, such as `owner`.
     #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
@@ -102,7 +102,7 @@ impl Role {
 pub struct Server {
     /// The instance's [name](crate::Instance::name).
     pub name: String,
-    /// Where clients reach it.
+    /// Where clients reach the server.
     pub address: SocketAddr,
 }
 
@@ -125,11 +125,11 @@ pub struct Assignment {
 pub struct Route {
     /// The key's partition.
     pub partition: u16,
-    /// The number of the assignment that says so.
+    /// The number of the assignment that this route comes from.
     pub number: u64,
     /// The server that serves it; none while it changes hands.
     pub owner: Option<Server>,
-    /// The other servers that have its data.
+    /// The other servers that have the partition's data.
     pub copies: Vec<Server>,
 }
 
@@ -163,7 +163,7 @@ impl Assignment {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// Its number, which rises with each change.
+    /// The assignment's number, which rises with each change.
     #[must_use]
     pub const fn number(&self) -> u64 {
         self.number

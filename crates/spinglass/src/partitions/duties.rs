@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::assignment::{Assignment, Role};
 
-/// For so long after it asked the store, a server may serve what the answer assigns to it.
+/// How long a server may serve its assigned partitions, counted from its request to the store.
 pub(super) const LEASE: Duration = Duration::from_secs(5);
 
 /// A change of a server's role for a partition. Each may be asked for more than once.

@@ -26,7 +26,7 @@ use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};
 use crate::store::{Store, StoreError};
 
-/// For so long an assignment is used for routes before the store is asked again.
+/// How long an assignment is used for routes before the store is asked again.
 const FRESH: Duration = Duration::from_millis(250);
 /// The wait for the store if there is no older assignment to use.
 const WITHIN: Duration = Duration::from_secs(8);

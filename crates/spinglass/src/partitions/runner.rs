@@ -62,7 +62,7 @@ pub(super) struct Runner<'a, H> {
     name: String,
     layout: Layout,
     known: watch::Sender<Known>,
-    /// They begin with the first assignment.
+    /// This server's duties; `None` until the first assignment.
     duties: watch::Sender<Option<Duties>>,
     /// Partitions whose hooks failed, and when.
     failed: watch::Sender<BTreeMap<u16, Instant>>,

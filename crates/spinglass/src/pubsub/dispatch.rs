@@ -13,7 +13,8 @@ pub(crate) struct Outgoing<'a> {
     /// The topic's id for the multicast; `None` if the message is only for queue groups.
     pub(crate) stream: Option<TopicId>,
     pub(crate) draft: Draft,
-    /// Its form for [transient](crate::rpc::QueuePolicy::Transient) queue groups, if that differs.
+    /// The message's form for [transient](crate::rpc::QueuePolicy::Transient) queue groups, if that
+    /// differs.
     pub(crate) for_transient: Option<Draft>,
 }
 

@@ -17,7 +17,7 @@ pub enum Event {
     MemberDown {
         /// The member.
         id: MemberId,
-        /// Its incarnation.
+        /// The member's incarnation.
         incarnation: Incarnation,
         /// The reason.
         reason: DownReason,
@@ -27,7 +27,7 @@ pub enum Event {
     Quarantined {
         /// The member.
         id: MemberId,
-        /// Its offence.
+        /// The member's offence.
         offence: Offence,
     },
     /// The summary row of a zone on this node's path does not match the zone's rows.
@@ -49,7 +49,7 @@ pub struct Lagged {
     pub stream: StreamId,
     /// Messages dropped.
     pub messages: u64,
-    /// Their bytes.
+    /// Bytes of the dropped messages.
     pub bytes: u64,
     /// Packets of dropped [`Gap`]s.
     pub gap_packets: u64,

@@ -74,10 +74,12 @@ impl Group {
         self.topic
     }
 
-    /// The same topic, to publish messages for all of its subscribers, whatever their
-    /// [ratings](Self::set_rating): an alarm among readings. Such messages are separate streams,
-    /// [named](TopicId::is_for_all) so, and leave before others, so they may overtake this member's
-    /// other messages. Subscriptions and ratings apply to the topic as before.
+    /// A handle that publishes messages for all of the topic's subscribers, whatever their
+    /// [shares](Self::set_rating): an alarm among readings.
+    ///
+    /// Such messages are separate streams, [named](TopicId::is_for_all) so, and leave before
+    /// others, so they may overtake this member's other messages. Subscriptions and shares apply to
+    /// the topic as before.
     #[must_use]
     pub fn for_all(&self) -> Self {
         Self { topic: self.topic.for_all(), ..self.clone() }
@@ -233,8 +235,8 @@ impl Group {
     /// [pattern](crate::Node::groups), they get that, too.
     ///
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
-    /// ones at all members with that rating. The others are not reported as gaps. A message is
-    /// taken whole or not at all; messages that share a packet are taken together.
+    /// ones at all members with that share. The others are not reported as gaps. A message is taken
+    /// whole or not at all; messages that share a packet are taken together.
     pub fn set_rating(&self, rating: Rating) {
         // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::Rate { topic: self.topic.plain(), rating });

@@ -47,8 +47,8 @@ impl Groups {
         self.subscribe_from(Start::Live)
     }
 
-    /// The same, but begins with [kept](crate::Group::keep) messages of topics that this member
-    /// does not subscribe to already.
+    /// Subscribes to the pattern, beginning with [kept](crate::Group::keep) messages of topics that
+    /// this member does not subscribe to already.
     #[must_use]
     pub fn subscribe_from(&self, start: Start) -> Subscription {
         self.subscribe_to(start.into())

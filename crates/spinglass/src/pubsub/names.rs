@@ -1,8 +1,8 @@
 //! The texts of the topics that a member uses.
 //!
 //! A text is known while a [`Name`] of it exists: in a handle, a subscription, or beside a queued
-//! event. The last few thousand others are cached. The event loop tells the core about the texts
-//! that the application has named, since rules and patterns need them.
+//! event. The last few thousand others are cached. The event loop passes to the core the texts that
+//! the application has named, since rules and patterns need them.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -107,7 +107,8 @@ impl Names {
         self.lock().changes.as_mut().map(|it| std::mem::take(&mut it.named)).unwrap_or_default()
     }
 
-    /// Whether the application uses a topic, or the core has yet to be told that it no longer does.
+    /// Whether the application uses a topic, or the core has yet to be notified that it no longer
+    /// does.
     pub(crate) fn is_named(&self, topic: TopicId) -> bool {
         let State { known, changes, .. } = &*self.lock();
         known.get(&topic).is_some_and(|entry| entry.is_named)

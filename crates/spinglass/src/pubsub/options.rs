@@ -17,14 +17,14 @@ type KeyOf = Box<dyn Fn(&Message) -> Bytes + Send + Sync>;
 
 /// The messages that a [`Group::subscribe_to`](crate::Group::subscribe_to) wants.
 ///
-/// It chooses among the messages that this member receives by its rating: it saves reading
-/// messages, not sending them.
+/// It chooses among the messages that this member receives by its share: it saves reading messages,
+/// not sending them.
 #[derive(Default)]
 pub struct Wanted {
     pub(crate) start: Start,
-    /// Whether it wants this member's own messages, too.
+    /// Whether the subscription wants this member's own messages, too.
     pub(crate) own: bool,
-    /// A share of its own, if one was set.
+    /// The subscription's own share, if one was set.
     pub(crate) rating: Option<Rating>,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
@@ -85,7 +85,7 @@ impl Wanted {
         }
     }
 
-    /// Whether it queues only some of the messages that arrive together.
+    /// Whether the subscription queues only some of the messages that arrive together.
     pub(crate) fn is_selective(&self) -> bool {
         self.filter.is_some()
             || self.key_of.is_some()

@@ -42,7 +42,7 @@ type MessageFilter = Box<dyn Fn(&Message) -> bool + Send>;
 pub(crate) struct Queue {
     limits: Limits,
     wanted: Wanted,
-    /// Its topic, unless it is by a pattern.
+    /// The subscription's topic, unless it is by a pattern.
     _topic: Option<Name>,
     state: Mutex<State>,
 }
@@ -87,7 +87,7 @@ impl Queue {
         self.extend_named(events, None)
     }
 
-    /// The same for events of a topic whose text stays known until they have been read.
+    /// Adds events like `extend`, for a topic whose text stays known until they have been read.
     pub(crate) fn extend_named(
         &self,
         events: impl Iterator<Item = impl Into<Delivery>>,

@@ -9,9 +9,9 @@ use spinglass_core::multicast::TopicTally;
 /// A topic, as this member sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Topic {
-    /// Its name on the wire.
+    /// The topic's name on the wire.
     pub id: TopicId,
-    /// Its text, if it is known here.
+    /// The topic's text, if it is known here.
     pub text: Option<Arc<str>>,
     /// The tally of its messages and packets.
     pub tally: TopicTally,

@@ -25,10 +25,11 @@ const LEVELS: usize = 8;
 /// How publishers treat a queue group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum QueuePolicy {
-    /// It outlasts its last worker for a while, and a full queue makes publishers wait.
+    /// The queue group outlasts its last worker for a while, and a full queue makes publishers
+    /// wait.
     Persistent,
-    /// It ends when its last worker withdraws, never slows a publisher, and gives the jobs of a
-    /// lost worker to another one.
+    /// The queue group ends when its last worker withdraws, never slows a publisher, and gives the
+    /// jobs of a lost worker to another one.
     Transient,
 }
 
@@ -49,8 +50,8 @@ impl GroupId {
         Self { hash: (crc32fast::hash(name.as_bytes()) >> 1).max(1), policy }
     }
 
-    /// Whether its jobs arrive without a permit to begin. Requests are spared that round trip, and
-    /// the jobs of a transient group may be repeated anyway.
+    /// Whether the group's jobs arrive without a permit to begin. Requests are spared that round
+    /// trip, and the jobs of a transient group may be repeated anyway.
     pub(super) fn needs_claims(self) -> bool {
         self != Self::RESPONDERS && self.policy == QueuePolicy::Persistent
     }
@@ -103,7 +104,7 @@ impl Entry {
         })
     }
 
-    /// Its form in the header of a probe.
+    /// The entry's form in the header of a probe.
     pub(super) fn to_words(self) -> (u64, u64) {
         (u64::from(self.shape) << 32 | u64::from(self.hash), self.group.encode().into())
     }

@@ -72,11 +72,11 @@ type Pending<T> = Pin<Box<dyn Future<Output = Result<T, RpcError>> + Send>>;
 pub struct RpcStats {
     /// Requests made. One to all members counts once for each.
     pub requests: u64,
-    /// Those that have ended without a reply.
+    /// Requests that have ended without a reply.
     pub requests_failed: u64,
     /// Published messages, once for each of their queue groups.
     pub queued: u64,
-    /// Those that no worker is known to have finished or failed.
+    /// Queued messages that no worker is known to have finished or failed.
     pub queued_lost: u64,
     /// Jobs that were taken from a silent or stopped worker, for another attempt.
     pub failovers: u64,

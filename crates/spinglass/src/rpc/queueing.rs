@@ -17,7 +17,7 @@ use crate::Draft;
 pub(super) struct Published {
     pub(super) topic: Arc<str>,
     draft: Draft,
-    /// Its form for transient groups, if that differs.
+    /// The message's form for transient groups, if that differs.
     for_transient: Option<Draft>,
 }
 

@@ -19,9 +19,9 @@ use crate::{Draft, Group, MemberId, Pattern, Row, env};
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct Responder {
-    /// Its name, or its host's if it has none.
+    /// The member's name, or its host's if it has none.
     pub name: Arc<str>,
-    /// Its id.
+    /// The member's id.
     pub id: MemberId,
 }
 
@@ -33,7 +33,7 @@ pub struct Reply {
     pub worker: Responder,
     /// The reply's headers.
     pub headers: Row,
-    /// Its bytes.
+    /// The reply's payload.
     pub payload: Bytes,
 }
 
@@ -41,7 +41,7 @@ pub struct Reply {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Replies {
-    /// One for each member that has replied.
+    /// One reply from each member that has replied.
     pub replies: Vec<Reply>,
     /// The others, with the reasons.
     pub missing: Vec<(Responder, RpcError)>,

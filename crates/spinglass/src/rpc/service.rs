@@ -272,7 +272,7 @@ impl Layer for RpcLayer {
 }
 
 impl State {
-    /// Passes the results of a turn to those who wait for them.
+    /// Passes the results of a turn to the callers that wait for them.
     fn notify(&mut self, shared: &Shared, now: Instant) {
         let Endpoint { client, server, .. } = &mut self.endpoint;
         for (id, result) in client.finished.drain(..) {

@@ -115,11 +115,11 @@ pub(super) enum Outcome {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Body {
-    /// With the milliseconds for which its sender still waits; zero for no limit.
+    /// A job, with the milliseconds for which its sender still waits; zero for no limit.
     Job(Work, u64),
     Cancel,
-    /// With an attempt above zero it offers permits, or accepts that offer. The attempt then names
-    /// the client's instance. The variants from `Claim` on are only sent after both.
+    /// With an attempt above zero a ping offers permits, or accepts that offer. The attempt then
+    /// names the client's instance. The variants from `Claim` on are only sent after both.
     Ping,
     /// The receipt, with the number of jobs that the worker holds at most.
     Accepted(u64),

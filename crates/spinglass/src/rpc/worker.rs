@@ -211,7 +211,7 @@ impl Worker {
         if let Poll::Ready(job) = self.poll(None) { job } else { None }
     }
 
-    /// For how long its first queued job has waited, without another worker taking it.
+    /// For how long the worker's first queued job has waited, without another worker taking it.
     #[doc(hidden)]
     #[must_use]
     pub fn longest_wait(&self) -> Duration {
@@ -274,9 +274,9 @@ impl fmt::Debug for Worker {
 ///
 /// Dropping a queue group's message finishes it. Dropping a request [abandons](Self::abandon) it.
 pub struct Job {
-    /// The topic that it was sent to.
+    /// The topic that the job was sent to.
     pub topic: Arc<str>,
-    /// The member that has sent it.
+    /// The member that has sent the job.
     pub sender: MemberId,
     /// Identifies the job among those of its sender. All attempts have the same id.
     pub id: u64,
@@ -284,7 +284,7 @@ pub struct Job {
     pub again: bool,
     /// The message's headers.
     pub headers: Row,
-    /// Its bytes.
+    /// The job's payload.
     pub payload: Bytes,
     end: End,
 }

@@ -32,7 +32,7 @@ impl Clock {
         Now { monotonic: self.monotonic(), wall_ms }
     }
 
-    /// The monotonic part of that time.
+    /// The current monotonic time.
     pub(crate) fn monotonic(&self) -> Instant {
         Instant::START + self.start.elapsed()
     }

@@ -36,7 +36,7 @@ pub(crate) struct RuntimeHost {
     pub(crate) tunnel: Option<Tunnel>,
     /// Whether datagrams to members go through the relay.
     pub(crate) by_relay: bool,
-    /// Whether they are to do so as soon as the relay is connected.
+    /// Whether datagrams should go through the relay as soon as it is connected.
     pub(crate) wants_relay: bool,
     pub(crate) replies: ReplySockets,
     pub(crate) hub: Hub,
@@ -137,7 +137,7 @@ impl RuntimeHost {
         self.reached = reached;
     }
 
-    /// The same to a local address, by the member's own socket.
+    /// Sends a datagram that is not the core's to a local address, by the member's own socket.
     pub(crate) fn send_local(&mut self, to: SocketAddr, datagram: &[u8]) {
         let _ = self.send(to, datagram.len(), datagram);
     }

@@ -64,7 +64,7 @@ pub(crate) enum Command {
     Rate { topic: TopicId, rating: Rating },
     /// Subscribe a queue to a pattern.
     SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
-    /// Take a share of them.
+    /// Set the share to receive of the topics that match a pattern.
     RatePattern { pattern: Pattern, rating: Rating },
     /// Ends one of a subscription's patterns.
     UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
@@ -169,9 +169,9 @@ impl State {
 /// Whether a caller waits when the queue is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Caller {
-    /// It waits.
+    /// The caller waits while the inbox is full.
     Blocking,
-    /// It may drop the message.
+    /// The caller does not wait, and may drop the message.
     NonBlocking,
 }
 
@@ -232,11 +232,11 @@ pub(crate) struct Capacity {
     /// Whether the send queue is empty, apart from stalled topics: then it accepts a message of any
     /// size.
     pub(crate) empty: bool,
-    /// Maximum bytes that may wait there.
+    /// Maximum bytes that may wait in the send queue.
     pub(crate) most: usize,
     /// Whether messages have waited there for the pace all the time.
     pub(crate) is_slow: bool,
-    /// Bytes that wait there, or are parked.
+    /// Bytes that wait in the send queue, or are parked.
     pub(crate) waiting: usize,
     /// The topic whose messages wait there for each other, and the bytes that may join them.
     pub(crate) gathering: Option<(TopicId, usize)>,
@@ -341,7 +341,7 @@ impl Inbox {
         self.space.notified()
     }
 
-    /// The same for a caller that keeps it.
+    /// Resolves when the inbox may have space again. Unlike `space`, it does not borrow the inbox.
     pub(crate) fn owned_space(&self) -> OwnedNotified {
         Arc::clone(&self.space).notified_owned()
     }

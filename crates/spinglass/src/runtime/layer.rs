@@ -13,7 +13,7 @@ use super::status::NodeStatus;
 
 /// A protocol that takes part in every turn of the event loop.
 pub(crate) trait Layer: fmt::Debug + Send {
-    /// Whether it has work. If not, it wakes the loop once it has.
+    /// Whether the layer has work. If not, it wakes the loop once it has.
     fn poll(&mut self, _cx: &Context<'_>) -> bool {
         false
     }
@@ -37,9 +37,9 @@ pub(crate) struct Turn<'a> {
 /// When a layer needs its next turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// At this time at the latest, if one is given.
+    /// The layer's next turn is due at this time at the latest, if one is given.
     By(Option<Instant>),
-    /// It has ended, and is removed.
+    /// The layer has ended, and is removed.
     Never,
 }
 

@@ -18,11 +18,11 @@ pub struct Directives {
 /// A directive in force.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StandingDirective {
-    /// Its name.
+    /// The directive's name.
     pub name: String,
-    /// Its content.
+    /// The directive's content.
     pub order: Directive,
-    /// The member that gave it.
+    /// The member that gave the directive.
     pub given_by: MemberId,
     /// The time of issue, by that member's clock, in milliseconds since 1970.
     pub given_ms: u64,

@@ -39,7 +39,7 @@ pub enum SecurityError {
     /// The member's own certificates are refused.
     #[error("{path}: {refusal}")]
     Refused {
-        /// Their file.
+        /// The certificate file.
         path: PathBuf,
         /// The reason.
         refusal: Refusal,

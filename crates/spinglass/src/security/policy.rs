@@ -27,7 +27,7 @@ const FILE_BYTES_MAX: usize = 65_536;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PolicyError {
-    /// It can't be read.
+    /// The file can't be read.
     #[error("cannot read {path}")]
     Io {
         /// The file.
@@ -35,10 +35,10 @@ pub enum PolicyError {
         /// The system's error.
         source: io::Error,
     },
-    /// It is larger than any policy.
+    /// The file exceeds the size limit for policies.
     #[error("{0} has more than 65536 bytes: a policy has at most 256 rules")]
     TooLarge(PathBuf),
-    /// It is not TOML, or has other keys than rules have.
+    /// The file is not TOML, or has other keys than rules have.
     #[error("{path}, line {line}: {what}")]
     Syntax {
         /// The file.
@@ -60,7 +60,7 @@ pub enum PolicyError {
         /// The reason.
         error: RuleError,
     },
-    /// Its rules do not make a policy.
+    /// The file's rules do not form a valid policy.
     #[error("{path}: {error}")]
     Policy {
         /// The file.

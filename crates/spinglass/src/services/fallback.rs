@@ -80,9 +80,10 @@ fn has_tag(name: &str) -> bool {
 }
 
 impl Services {
-    /// As [`find`](Self::find), for a proxy that keeps asking. If no instance is usable, those that
-    /// have vanished with their agents in the last minute serve as a fallback. A partial result
-    /// means that this node has just started, and the proxy should keep the list that it has.
+    /// Finds a service's instances like [`find`](Self::find), for a proxy that keeps asking. If no
+    /// instance is usable, those that have vanished with their agents in the last minute serve as a
+    /// fallback. A partial result means that this node has just started, and the proxy should keep
+    /// the list that it has.
     ///
     /// # Errors
     /// The node is gone.
@@ -90,8 +91,8 @@ impl Services {
         self.with_fallback(name, self.lookup(name, None).await?).await
     }
 
-    /// As [`find_for_proxy`](Self::find_for_proxy), for all services of the fleet. `None` means
-    /// that the proxy should keep the lists that it has.
+    /// Finds instances like [`find_for_proxy`](Self::find_for_proxy), for all services of the
+    /// fleet. `None` means that the proxy should keep the lists that it has.
     ///
     /// # Errors
     /// The node is gone.

@@ -11,12 +11,12 @@ use super::service::Service;
 /// Whether a machine answers this agent's probes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Contact {
-    /// It does, or this agent does not probe it.
+    /// The machine answers probes, or this agent does not probe it.
     #[default]
     Answers,
-    /// It missed some. They may have been lost.
+    /// The machine missed some probes. They may have been lost.
     Doubtful,
-    /// It missed more than packet loss explains.
+    /// The machine missed more probes than packet loss explains.
     Silent,
 }
 
@@ -29,11 +29,11 @@ pub struct Instance {
     pub agent: Arc<str>,
     /// The agent's id, if it is of this region.
     pub member: Option<MemberId>,
-    /// The region of that agent.
+    /// The region of the instance's agent.
     pub zone: ZonePath,
-    /// Where clients reach it.
+    /// Where clients reach the instance.
     pub address: SocketAddr,
-    /// Whether its machine answers this agent just now.
+    /// Whether the instance's machine answers this agent just now.
     pub contact: Contact,
     /// Levels of zones up to the one that it shares with this agent; 0 in the same region.
     pub distance: usize,
@@ -52,7 +52,7 @@ pub type Instances = Arc<[Arc<Instance>]>;
 pub struct Lookup {
     /// The instances that were found.
     pub instances: Instances,
-    /// Whether there may be usable ones that are not known yet, as in a region that does not
+    /// Whether there may be usable instances that are not known yet, as in a region that does not
     /// answer. An empty result then does not mean that there are none.
     pub is_partial: bool,
 }
@@ -80,13 +80,13 @@ impl Instance {
         }
     }
 
-    /// Its name in the fleet, which outlasts restarts: `/eu/paris/web1:8080`.
+    /// The instance's name in the fleet, which outlasts restarts: `/eu/paris/web1:8080`.
     #[must_use]
     pub fn name(&self) -> String {
         instance_name(&self.zone, &self.agent, self.service.port)
     }
 
-    /// Whether it works, and the service's policy allows it.
+    /// Whether the instance works, and the service's policy allows it.
     #[must_use]
     pub fn is_allowed(&self) -> bool {
         self.service.health.is_usable() && self.policy_weight != Some(0)

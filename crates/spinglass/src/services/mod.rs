@@ -46,7 +46,7 @@ pub const SERVICES_MAX: usize = 160;
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
     own: Offered,
-    /// The region's services, once somebody has asked for them.
+    /// The region's services, once a caller has asked for them.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     remote: RemoteServices,
     fallback: Fallback,
@@ -60,12 +60,12 @@ pub enum ServiceError {
     /// The service is malformed.
     #[error(transparent)]
     Bad(#[from] BadService),
-    /// This node offers it already.
+    /// This node offers the service already.
     #[error("this agent offers {name} at port {port} already")]
     Offered {
         /// The service's name.
         name: String,
-        /// Its port.
+        /// The service's port.
         port: u16,
     },
     /// A user has set the attribute that advertises services.
@@ -149,8 +149,8 @@ impl Services {
         Ok(self.lookup(name, Some(zone)).await?.instances)
     }
 
-    /// As [`find`](Self::find), or with a zone as [`find_in`](Self::find_in). The result also says
-    /// whether every region that was asked has answered.
+    /// Finds instances like [`find`](Self::find), or with a zone like [`find_in`](Self::find_in).
+    /// The result also says whether every region that was asked has answered.
     ///
     /// # Errors
     /// The node is gone.

@@ -66,7 +66,7 @@ pub struct PolicyInForce {
     pub service: String,
     /// The zone in which it is installed, and its text; `None` for this node's own policy.
     pub installed: Option<(ZonePath, String)>,
-    /// The time until it lapses, if it does.
+    /// The time until the policy expires, if it has a lifetime.
     pub left: Option<Duration>,
 }
 

@@ -17,7 +17,7 @@ use crate::env::Instant;
 use crate::error::TableError;
 use crate::table::Table;
 
-/// For so long an answer is used again.
+/// How long a cached answer is reused.
 const FRESH: Duration = Duration::from_secs(1);
 /// How long a stale answer is used while a refresh is pending or fails.
 const STALE: Duration = Duration::from_secs(10);
@@ -25,7 +25,7 @@ const STALE: Duration = Duration::from_secs(10);
 const WITHIN: Duration = Duration::from_secs(2);
 /// Names whose answers are kept.
 const NAMES_MAX: usize = 256;
-/// Questions that are in flight at a time.
+/// Maximum number of queries in flight.
 const QUESTIONS_MAX: usize = 4;
 
 /// A question about a service.

@@ -61,7 +61,7 @@ fn with_weight(instance: &Arc<Instance>, weight: u8) -> Arc<Instance> {
 
 /// The mean load in percent above which clients go further away.
 const BUSY: f64 = 80.0;
-/// The most of the clients that do.
+/// The largest share of clients that is sent to more distant instances.
 const EXCESS_MAX: f64 = 0.5;
 
 /// The share of the clients that is too much for these instances, if they report their load.

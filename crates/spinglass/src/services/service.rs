@@ -24,14 +24,14 @@ const WEIGHT: u8 = 100;
 /// How an instance of a service does.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    /// It works.
+    /// The instance works.
     #[default]
     Passing,
-    /// It works, but something is wrong.
+    /// The instance works, but something is wrong.
     Warning,
-    /// It gets no new clients, and ends soon.
+    /// The instance gets no new clients, and ends soon.
     Draining,
-    /// It does not work.
+    /// The instance does not work.
     Failing,
 }
 
@@ -43,13 +43,13 @@ impl Health {
         (Self::Failing, "failing"),
     ];
 
-    /// Whether it accepts new clients.
+    /// Whether an instance in this state accepts new clients.
     #[must_use]
     pub const fn is_usable(self) -> bool {
         matches!(self, Self::Passing | Self::Warning)
     }
 
-    /// Its name, such as `passing`.
+    /// The state's name, such as `passing`.
     #[must_use]
     pub fn word(self) -> &'static str {
         Self::WORDS.iter().find(|(health, _)| *health == self).map_or("failing", |(_, word)| word)
@@ -65,21 +65,21 @@ impl fmt::Display for Health {
 /// A service at a port of a machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Service {
-    /// Its name: up to 63 of `a-z`, `0-9` and `-`.
+    /// The service's name: up to 63 of `a-z`, `0-9` and `-`.
     pub name: String,
-    /// Its port.
+    /// The service's port.
     pub port: u16,
-    /// Its address, if that is not the agent's.
+    /// The service's address, if that is not the agent's.
     pub address: Option<IpAddr>,
     /// Marks by which clients choose among instances.
     pub tags: Vec<String>,
-    /// Its share of the clients, relative to that of other instances; 100 by default.
+    /// The instance's share of the clients, relative to that of other instances; 100 by default.
     pub weight: u8,
     /// How busy it is, in percent of what it can do, if it reports it.
     pub load: Option<u8>,
     /// The number of its [partitions](crate::Partitions), if it has any.
     pub partitions: Option<u16>,
-    /// How it does.
+    /// The instance's health.
     pub health: Health,
     /// The reason of its state, if it is not passing.
     pub reason: String,
@@ -95,7 +95,7 @@ pub enum BadService {
     /// A tag can't be part of a DNS name.
     #[error("invalid tag {0:?}: use up to 63 letters, digits, '-' and '_'")]
     Tag(String),
-    /// It has too many tags.
+    /// The service has too many tags.
     #[error("a service has at most {TAGS_MAX} tags")]
     Tags,
     /// Port 0 is invalid.
@@ -113,7 +113,7 @@ impl Service {
     /// The reason of an instance that counts as failing because its first check has not ended.
     pub const NOT_CHECKED: &str = "not checked yet";
 
-    /// A service that works.
+    /// Creates a healthy service with this name and port.
     #[must_use]
     pub fn new(name: &str, port: u16) -> Self {
         Self {
@@ -136,13 +136,13 @@ impl Service {
         self
     }
 
-    /// Whether it has a tag. Capitals do not matter, as in DNS names.
+    /// Whether the service has a tag. Capitals do not matter, as in DNS names.
     #[must_use]
     pub fn has_tag(&self, tag: &str) -> bool {
         self.tags.iter().any(|own| own.eq_ignore_ascii_case(tag))
     }
 
-    /// Checks that others can read and reach it.
+    /// Checks that others can read and reach the service.
     ///
     /// # Errors
     /// A part of it is malformed.
@@ -207,7 +207,7 @@ fn is_tag(tag: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&tag.len()) && tag.bytes().all(is_letter)
 }
 
-/// Its entry in a row.
+/// The service's entry in a row.
 impl fmt::Display for Service {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, port, address, tags, weight, load, partitions, health, reason } = self;

@@ -29,7 +29,7 @@ impl SqlPolicy {
         Ok(Self(query))
     }
 
-    /// Its text.
+    /// The policy's SQL text.
     #[must_use]
     pub fn sql(&self) -> &str {
         self.0.sql()

@@ -44,11 +44,11 @@ pub(super) enum Query {
 pub(super) enum Stage {
     #[default]
     Outside,
-    /// It is a member, and has no contact with a leader.
+    /// The agent is a member, and has no contact with a leader.
     Paused,
-    /// It is in contact with a leader.
+    /// The agent is in contact with a leader.
     Live,
-    /// It also answers calls.
+    /// The agent is in contact with a leader, and answers calls.
     Serving,
 }
 
@@ -58,8 +58,9 @@ pub(super) enum Stage {
 pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
-    /// Whether its replica acknowledges no new write: it is catching up, has no leader, or its disk
-    /// fails. Also set if it would not without the leader, since it does not reach another keeper.
+    /// Whether the agent's replica acknowledges no new write: it is catching up, has no leader, or
+    /// its disk fails. Also set if it would not without the leader, since it does not reach another
+    /// keeper.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
@@ -71,7 +72,7 @@ pub(super) struct Traits {
     pub(super) is_server: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_client: bool,
-    /// Whether it is a program without state.
+    /// Whether the node is a program without state.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_transient: bool,
 }
@@ -100,15 +101,15 @@ pub(super) struct Beacon {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) stage: Stage,
     pub(super) traits: Traits,
-    /// Whether it is about to found a store.
+    /// Whether the agent is about to found a store.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_candidate: bool,
-    /// Whether it needs a store, and may not found one.
+    /// Whether the agent needs a store, and may not found one.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) needs_founder: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_leaving: bool,
-    /// Whether it is expected back with its log.
+    /// Whether the agent is expected back with its log.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_restarting: bool,
     /// The run of its replica, for calls.

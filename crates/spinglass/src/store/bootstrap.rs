@@ -16,10 +16,10 @@ use crate::node::fleet::Fleet;
 
 /// The time in which other agents answer a candidate.
 const CAMPAIGN: Duration = Duration::from_millis(800);
-/// It is longer by so many round trips: for the subscription, the beacon, and their repairs.
+/// Round trips that are added to `CAMPAIGN`: for the subscription, the beacon, and their repairs.
 const CAMPAIGN_ROUND_TRIPS: u32 = 4;
-/// The same if most members do not answer, since they run no store or are unreachable. An agent
-/// notices within this time that it is cut off.
+/// The length of a campaign if most members do not answer, since they run no store or are
+/// unreachable. An agent notices within this time that it is cut off.
 const LONG_CAMPAIGN: Duration = Duration::from_secs(9);
 /// The time for which a beacon of another candidate, or of an agent with a store, holds this back.
 const CANDIDATE_HOLDS: Duration = Duration::from_millis(1_500);

@@ -27,7 +27,8 @@ pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(2);
 /// The time without progress, beside a few timeouts of the path, after which later calls go to
 /// another server. A lease has time for several such changes.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
-/// It grows up to this one while calls take long: another server would wait for the same quorum.
+/// The limit to which `SUSPECT_AFTER` grows while calls take long: another server would wait for
+/// the same quorum.
 const SUSPECT_AFTER_MAX: Duration = SUSPECT_AFTER.saturating_mul(4);
 /// The time for which a change is still sent to its server. No other server may get it.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
@@ -38,9 +39,9 @@ const REPEAT_TIMEOUT: Duration = Duration::from_secs(40);
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Patience {
     pub(super) started: Instant,
-    /// Until its server is suspect.
+    /// The time without progress after which the call's server is suspect.
     pub(super) suspect: Duration,
-    /// Until it fails.
+    /// The time without progress after which the call fails.
     pub(super) fail: Duration,
 }
 

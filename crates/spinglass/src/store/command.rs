@@ -16,9 +16,9 @@ pub struct KeyChange {
     pub key: String,
     /// The revision that it must have, if any; 0 if it must not exist.
     pub expected: Option<Position>,
-    /// Its new value. `None` deletes it.
+    /// The key's new value. `None` deletes it.
     pub value: Option<Bytes>,
-    /// Its time to live (TTL), in whole seconds.
+    /// The key's time to live (TTL), in whole seconds.
     pub lasts: Option<Duration>,
 }
 
@@ -82,7 +82,7 @@ impl From<Extended> for Change {
 /// The result of a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Changed {
-    /// It is done; the key has this revision now, or had it before it was deleted.
+    /// The change was applied; the key has this revision now, or had it before it was deleted.
     Done(Position),
     /// The key has this revision, or none: 0.
     Conflict(Position),

@@ -20,7 +20,7 @@ pub(super) struct Copy {
     pub(super) state: State,
     /// Names the generation of its group.
     pub(super) generation: StoreId,
-    /// Whether its group yielded to another one.
+    /// Whether the copy's group yielded to another one.
     pub(super) is_displaced: bool,
 }
 

@@ -46,7 +46,7 @@ impl fmt::Display for StoreId {
 /// The figures by which stores are compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Rank {
-    /// Its keepers, apart from programs without state.
+    /// The number of the store's keepers, apart from programs without state.
     pub(super) keepers: u8,
     pub(super) writes: u64,
     pub(super) id: StoreId,
@@ -64,9 +64,11 @@ impl Rank {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Absorbed {
     pub(super) id: StoreId,
-    /// Whether it is known to have ended. Otherwise an operator only presumed it dead.
+    /// Whether the former store is known to have ended. Otherwise an operator only presumed it
+    /// dead.
     pub(super) has_ended: bool,
-    /// Its writes that this store took over: none, unless this store was recovered from a copy.
+    /// The former store's writes that this store took over: none, unless this store was recovered
+    /// from a copy.
     pub(super) writes_kept: u64,
     /// Whether other writes of it were saved aside, and the operator has not dismissed the alarm.
     pub(super) is_alarming: bool,

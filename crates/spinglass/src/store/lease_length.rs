@@ -12,7 +12,7 @@ use std::time::Duration;
 /// one, with a failed term and some repairs. [`FAILOVER_MIN`] is the part that depends on no path.
 const FAILOVER_ROUND_TRIPS: u32 = 24;
 const FAILOVER_MIN: Duration = Duration::from_secs(2);
-/// The same in commits, whose time includes the disks and the holder's own path.
+/// The length of a failover in commits, whose time includes the disks and the holder's own path.
 const FAILOVER_COMMITS: u32 = 8;
 /// The time that a lease leaves for the holder's work to end.
 const STOP_TIME: Duration = Duration::from_secs(3);
@@ -23,7 +23,7 @@ pub(super) struct Lease(u64);
 
 impl Lease {
     pub(super) const BASE: Self = Self(10);
-    /// It bounds the time for which a dead holder keeps its lock.
+    /// The longest lease. It bounds the time for which a dead holder keeps its lock.
     pub(super) const MAX: Self = Self(60);
 
     /// The lease for this round trip to the farthest keeper, or to a client's server.

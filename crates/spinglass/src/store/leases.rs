@@ -171,7 +171,7 @@ async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64]) {
 pub enum Locked {
     /// The caller holds it until the guard is dropped or [released](Guard::release).
     Held(Guard),
-    /// Another caller holds it.
+    /// Another caller holds the lock.
     Busy,
     /// The run was done before.
     WasDone,

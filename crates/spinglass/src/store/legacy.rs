@@ -23,7 +23,7 @@ pub(super) const STANDS: &[u8] = b"it stands";
 /// The call of an agent in whose region the rules let no agent keep the store.
 const ANYBODY: &[u8] = b"anybody";
 const MARK: &[u8] = b"beacons";
-/// Released members that are remembered.
+/// Maximum number of released members that are remembered.
 const MEMBERS_MAX: usize = 64;
 /// The number of a generation to which every legacy store yields.
 pub(super) const EVICTING: u16 = u16::MAX;
@@ -31,9 +31,9 @@ pub(super) const EVICTING: u16 = u16::MAX;
 /// The meaning of a control message for agents outside its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sign {
-    /// Its sender leads a group.
+    /// The message's sender leads a group.
     Leads,
-    /// Its sender is about to found one.
+    /// The message's sender is about to found a group.
     Founds,
 }
 

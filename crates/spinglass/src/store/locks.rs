@@ -11,9 +11,9 @@ use spinglass_core::MemberId;
 use super::command::Changed;
 use crate::ordered::Position;
 
-/// Locks that are held at a time.
+/// Maximum number of locks that are held at a time.
 pub(super) const LOCKS_MAX: usize = 10_000;
-/// Callers that may wait for a lock.
+/// Maximum number of callers that may wait for a lock.
 pub(super) const WAITING_MAX: usize = 1_000;
 /// Runs that are remembered, so that they are not repeated. The oldest are forgotten.
 const RUNS_MAX: usize = 10_000;
@@ -21,16 +21,16 @@ const RUNS_MAX: usize = 10_000;
 /// A caller that holds a lock or waits for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Holder {
-    /// The agent that it called.
+    /// The agent through which the lock was requested.
     pub member: MemberId,
-    /// One of that agent's callers.
+    /// The session that identifies the caller at its agent.
     pub session: u64,
 }
 
 /// A lock that is held.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lock {
-    /// Its holder.
+    /// The lock's holder.
     pub holder: Holder,
     /// The fencing token: greater than that of every holder before.
     pub fence: Position,

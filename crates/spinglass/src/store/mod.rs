@@ -79,7 +79,7 @@ use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
 /// The topic of the store's group.
 const STORE: &str = "&store";
-/// Requests that wait for the supervisor.
+/// Maximum number of requests that wait for the supervisor.
 const REQUESTS_MAX: usize = 8;
 /// The time in which a recovered store must serve.
 const RECOVER_WITHIN: Duration = Duration::from_secs(10);
@@ -114,13 +114,13 @@ impl Store {
         Self::with_options(node, StoreOptions::default())
     }
 
-    /// The same with another [`StoreOptions::replicas_max`].
+    /// Starts a node's part in the store like `new`, with the given [`StoreOptions::replicas_max`].
     #[must_use]
     pub fn held_by_all_of(node: &Node, agents: usize) -> Self {
         Self::with_options(node, StoreOptions::default().replicas_max(agents))
     }
 
-    /// The same with options.
+    /// Starts a node's part in the store like `new`, with the given options.
     #[must_use]
     pub fn with_options(node: &Node, options: StoreOptions) -> Self {
         let store = Self::start(node.handle(), options);
@@ -155,7 +155,8 @@ impl Store {
         Ok(self.snapshot(prefix).await?.entries)
     }
 
-    /// The same with the revision as of which they all have these values.
+    /// All keys that begin with a prefix, with their values and the revision at which they were
+    /// read.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -284,8 +285,8 @@ impl Store {
         self.end(false).await;
     }
 
-    /// The same for an agent that is expected to restart. With a disk it keeps its vote if it is a
-    /// [server](VotingRole::Server), or if a quorum remains without it.
+    /// Hands over like `leave`, for an agent that is expected to restart. With a disk it keeps its
+    /// vote if it is a [server](VotingRole::Server), or if a quorum remains without it.
     pub async fn stop(&self) {
         self.end(true).await;
     }

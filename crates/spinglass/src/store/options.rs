@@ -14,12 +14,12 @@ const REPLICAS_LIMIT: usize = 200;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum VotingRole {
-    /// It may get a vote unless the fleet has servers.
+    /// The node may get a vote unless the fleet has servers.
     #[default]
     Auto,
     /// Only servers get votes. One with a disk keeps its vote while it restarts.
     Server,
-    /// It has no replica, never votes and founds no store. Other nodes answer its calls.
+    /// The node has no replica, never votes and founds no store. Other nodes answer its calls.
     Client,
 }
 

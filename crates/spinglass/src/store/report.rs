@@ -12,12 +12,12 @@ use crate::ordered::Position;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Availability {
-    /// It serves.
+    /// The store serves this agent's calls.
     Available,
     /// This agent knows of no store. The first call founds one.
     #[default]
     Unused,
-    /// It is being founded, or this agent is catching up.
+    /// The store is being founded, or this agent is catching up.
     Starting,
     /// This agent does not reach enough others to know that there is no store.
     NoPeers,
@@ -100,13 +100,13 @@ impl fmt::Display for Availability {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StoreRole {
-    /// It has a replica, and counts toward the quorum.
+    /// The agent has a replica, and counts toward the quorum.
     Keeper,
-    /// It has a replica, and does not vote.
+    /// The agent has a replica, and does not vote.
     Replica,
-    /// It sends its calls to an agent with a replica.
+    /// The agent sends its calls to an agent with a replica.
     Client,
-    /// It has no part at present.
+    /// The agent has no role in the store at present.
     #[default]
     None,
 }
@@ -117,7 +117,7 @@ pub enum StoreRole {
 pub struct StoreReport {
     /// The store's id; `None` if there is no store, or it is not upgraded.
     pub id: Option<StoreId>,
-    /// Whether it serves.
+    /// Whether the store serves this agent's calls.
     pub availability: Availability,
     /// This agent's part.
     pub role: StoreRole,
@@ -125,7 +125,7 @@ pub struct StoreReport {
     pub file: Option<PathBuf>,
     /// Agents with a replica.
     pub members: usize,
-    /// Those among them that vote.
+    /// The number of voting replicas.
     pub keepers: usize,
     /// The keepers with a disk. Those that were not seen are taken to be like this agent.
     pub durable_keepers: usize,

@@ -33,7 +33,7 @@ const CALLS_MAX: usize = 4_096;
 /// many, further changes wait.
 const RESULTS_KEPT_FOR: Duration = Duration::from_secs(60);
 const RESULTS_MAX: usize = 1 << 18;
-/// Snapshots that callers read page by page.
+/// Maximum number of snapshots that callers read page by page.
 const PINNED_MAX: usize = 64;
 const PINNED_FOR: Duration = Duration::from_secs(30);
 

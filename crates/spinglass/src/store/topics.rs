@@ -30,7 +30,7 @@ const MEMBERS_ENOUGH: usize = 16;
 /// The time between two attempts to join while an earlier one ends.
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
-/// The ordered topics that somebody uses here.
+/// The ordered topics that are in use on this node.
 pub(super) type Topics = Arc<Mutex<BTreeMap<String, Weak<Ordered>>>>;
 
 impl Store {

@@ -30,7 +30,7 @@ const EARLY_FOR: Duration = Duration::from_secs(30);
 /// Events that may wait, and the bytes of their messages. Further messages are left out.
 const EVENTS_MAX: usize = 65_536;
 const BYTES_MAX: usize = 64 << 20;
-/// Views that may wait for their cuts.
+/// Maximum number of views that may wait for their cuts.
 const VIEWS_MAX: usize = 64;
 
 /// A message's view, and its number among those of its sender in that view.

@@ -70,9 +70,9 @@ pub enum SynchronousEvent {
 /// A message of a [`Synchronous`] group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SynchronousMessage {
-    /// The member that sent it.
+    /// The member that sent the message.
     pub from: MemberId,
-    /// Its content.
+    /// The message's content.
     pub payload: Bytes,
 }
 
@@ -134,7 +134,8 @@ impl OrderedBuilder {
         self.synchronous(incoming, None).await
     }
 
-    /// The same in [causal order](Group::causal): a reply never comes before what it replies to.
+    /// Joins a view-synchronous group like `fifo`, with delivery in [causal order](Group::causal):
+    /// a reply never comes before what it replies to.
     ///
     /// # Errors
     /// See [`OrderedError`].

@@ -58,8 +58,8 @@ impl World {
         }
     }
 
-    /// Its last messages are lost, but for those that a member has, or that it has reported: others
-    /// get these by repair.
+    /// Crashes a member. Its last messages are lost, but for those that a member has, or that it
+    /// has reported: others get these by repair.
     fn kill(&mut self, dead: usize) {
         self.live.remove(&dead);
         let last = self.members[dead].tag().map(|tag| tag.view);

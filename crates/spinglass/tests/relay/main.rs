@@ -84,7 +84,7 @@ fn auto(relay: &Running, tls: &Tls) -> Builder {
     member().relay(&relay.url).relay_trust_file(tls.certificate())
 }
 
-/// Each node publishes `count` numbers, and hears those of all others in order.
+/// Each node publishes `count` numbers, and receives those of all others in order.
 async fn talk(nodes: &[&Node], count: u32) {
     let mut heard: Vec<_> = nodes.iter().map(|node| node.group("news").subscribe()).collect();
     for node in nodes {

@@ -88,7 +88,7 @@ impl Papers {
         self.member_with(name, &SigningKey::generate())
     }
 
-    /// The same with this key. It writes the certificate's file again.
+    /// A certified member with this name and key. It writes the certificate's file again.
     pub(crate) fn member_with(&self, name: &str, key: &SigningKey) -> Builder {
         let path = self.certificate(name);
         let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("a name");

@@ -11,7 +11,7 @@ use super::case39::{BRANCHES, BUSES};
 
 const NOMINAL_HZ: f64 = 60.0;
 const NOMINAL_SPEED: f64 = NOMINAL_HZ * TAU;
-/// From a phase to ground, at 345 kV between phases.
+/// The phase-to-ground voltage, at 345 kV between phases.
 const VOLTS: f32 = 199_186.0;
 /// A generator's inertia constant, and the lag of its governor.
 const INERTIA_S: f64 = 5.0;

@@ -6,7 +6,7 @@ use spinglass_core::crypto::{
 };
 use spinglass_crypto::RealCrypto;
 
-/// It fits only this key and this text, but anybody could compute it.
+/// A fake signature: specific to this key and text, but computable without the private key.
 pub(crate) fn signature(key: &PublicKey, text: &[u8]) -> Signature {
     let mut signature = [0; 64];
     signature[..32].copy_from_slice(&key.0);

@@ -43,7 +43,7 @@ struct ProcessState {
     is_dead: bool,
     /// While it is paused, its tasks that were woken.
     parked: Option<Vec<u64>>,
-    /// How often its tasks were polled.
+    /// How often the process's tasks were polled.
     polls: u64,
     #[cfg(test)]
     fleet: Option<Fleet>,
@@ -52,7 +52,7 @@ struct ProcessState {
 struct Machine {
     disk: Disk,
     ip: IpAddr,
-    /// Its wall clock's reading at time 0.
+    /// The machine's wall-clock time at the start of the simulation.
     wall: SystemTime,
 }
 
@@ -95,7 +95,8 @@ fn with<T>(act: impl FnOnce(&mut World) -> T) -> T {
     WORLD.with_borrow_mut(|world| act(world.as_mut().expect("a simulation runs")))
 }
 
-/// The same for a destructor, which may run after the simulation or while it panics.
+/// Runs `act` on the simulated world if it is accessible. For destructors, which may run after the
+/// simulation or while it panics.
 fn try_with<T>(act: impl FnOnce(&mut World) -> T) -> Option<T> {
     let act = |world: &RefCell<Option<World>>| world.try_borrow_mut().ok()?.as_mut().map(act);
     WORLD.try_with(act).ok()?
@@ -283,7 +284,7 @@ impl Process {
         try_with(|world| world.current)
     }
 
-    /// How often its tasks were polled so far.
+    /// How often the process's tasks were polled so far.
     #[must_use]
     pub fn polls(self) -> u64 {
         with(|world| world.processes[self.0].polls)
@@ -307,7 +308,7 @@ impl Process {
         self.enter(|| drop(tasks));
     }
 
-    /// Whether it was killed, or its power has failed.
+    /// Whether the process was killed, or its power has failed.
     #[must_use]
     pub fn is_dead(self) -> bool {
         with(|world| world.processes[self.0].is_dead)
@@ -322,7 +323,7 @@ impl Process {
         });
     }
 
-    /// Whether it is stopped.
+    /// Whether the process is paused.
     #[must_use]
     pub fn is_paused(self) -> bool {
         with(|world| world.processes[self.0].parked.is_some())

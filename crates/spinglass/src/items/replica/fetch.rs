@@ -18,9 +18,10 @@ pub(super) const RETRY_SLOW_MS: u64 = 20_000;
 /// The size of a page, and the bytes that are requested of one holder and have not arrived.
 const PAGE_BYTES: u64 = 256 << 10;
 pub(in crate::items) const REQUESTED_BYTES_MAX: u64 = 1 << 20;
-/// The same for all holders, so that a few slow ones hold up no others.
+/// The limit on bytes requested from all holders together. It exceeds one holder's limit, so that a
+/// few slow ones hold up no others.
 const ALL_REQUESTED_BYTES_MAX: u64 = 16 << 20;
-/// The least that a call counts for.
+/// The minimum number of bytes that a call is charged.
 const CALL_BYTES_MIN: u64 = 2 << 10;
 /// The first page is small: its holder does not know yet whether others want it too. This is also
 /// all that is requested on the topic, where a page must arrive before the retry.
@@ -32,7 +33,7 @@ const OVERHEAD_BYTES: u64 = 256;
 #[derive(Debug)]
 pub(super) struct Fetch {
     pub(super) from: MemberId,
-    /// The digest that it has announced, and when.
+    /// The digest that the other replica has announced, and when.
     pub(super) theirs: Digest,
     pub(super) heard_at: u64,
     pub(super) overdue_at: u64,
@@ -63,7 +64,8 @@ impl Fetch {
         self.attempts >= ATTEMPTS_FAST
     }
 
-    /// Notes that a holder was heard. A request that a partition has lost is then repeated soon.
+    /// Notes that a message from a holder has arrived. A request that a partition has lost is then
+    /// repeated soon.
     pub(super) fn on_holder_heard(&mut self) {
         if let Some(at) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
             self.request_at = self.request_at.min(at + (RETRY_MS << RETRY_DOUBLINGS_MAX));

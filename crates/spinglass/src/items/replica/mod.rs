@@ -44,13 +44,13 @@ pub(super) struct Now {
 /// The bounds of a replica.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
-    /// Bytes of one item's fields and payload.
+    /// Maximum bytes of one item's fields and payload.
     pub(super) item_bytes: usize,
     pub(super) checkpoint_entries: usize,
     /// Live items of one of this member's sources, and their bytes.
     pub(super) items: usize,
     pub(super) content_bytes: usize,
-    /// Memory of any one source, and of all.
+    /// Memory limits for any one source, and for all together.
     pub(super) source_bytes: usize,
     pub(super) index_bytes: usize,
     /// Memory of dead records below which a publisher writes no checkpoint.
@@ -81,7 +81,8 @@ pub(super) struct Local {
     pub(super) author: Author,
     pub(super) signer: Arc<dyn Signer>,
     pub(super) incarnation: u64,
-    /// Whether its key was generated for this run, so that no earlier run has left records.
+    /// Whether this member's key was generated for this run, so that no earlier run has left
+    /// records.
     pub(super) is_ephemeral: bool,
 }
 
@@ -92,14 +93,14 @@ struct Source {
     records: Records,
     updates: Queue,
     repairs: Queue,
-    /// These leave after the repairs.
+    /// End-of-page markers, which are sent after the repairs.
     page_ends: Vec<PageEnd>,
     /// The last few followers that have called for a page, and when.
     callers: Vec<(MemberId, u64)>,
     /// Present while another replica may have records that this one lacks.
     fetch: Option<Fetch>,
     announce_at: u64,
-    /// Of an own source, the hashes in the latest updates. A replica with one of them only lags.
+    /// For a local source, the hashes in the latest updates. A replica with one of them only lags.
     sent_hashes: VecDeque<u64>,
     /// Until this time, others may yet announce records of this publisher's earlier runs.
     recovering_until: u64,

@@ -9,7 +9,7 @@ use super::{Limits, Now, Replica, Source, SourceId};
 use crate::items::record::{Header, Record};
 use crate::items::{ItemError, TTL_MAX};
 
-/// The time in which a publisher hears of the records of its earlier runs.
+/// The time in which a publisher learns of the records of its earlier runs.
 const RECOVERY_MS: u64 = 15_000;
 
 impl Source {
@@ -23,7 +23,7 @@ impl Source {
 }
 
 impl Replica {
-    /// Notes that this member cannot hear others.
+    /// Notes that this member is cut off from the others.
     pub(in crate::items) fn postpone_checkpoints(&mut self, now: Now) {
         self.sources.values_mut().for_each(|source| source.recovering_until = now.ms + RECOVERY_MS);
     }

@@ -68,10 +68,10 @@ impl Message {
 /// A message, and how to send it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outgoing {
-    /// To an advertised address, by the same route as all other traffic.
+    /// Sent to an advertised address, by the same route as all other traffic.
     Routed(SocketAddr, Message),
-    /// To a local address, from this member's own socket.
+    /// Sent to a local address, from this member's own socket.
     Local(SocketAddr, Message),
-    /// The same for a receiver that may lack this member's certificate.
+    /// Sent like `Local`, to a receiver that may lack this member's certificate.
     Introduced(SocketAddr, Message),
 }

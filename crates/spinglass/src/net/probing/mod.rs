@@ -191,7 +191,7 @@ fn describe(signal: &Signal, node: &CoreNode) -> String {
 struct Budget {
     burst: u32,
     spacing: Duration,
-    /// The time at which it is full again.
+    /// The time at which the budget is full again.
     full_at: Instant,
 }
 

@@ -32,7 +32,7 @@ const SILENT_STEPS_MAX: u32 = 6;
 const STEP_INTERVAL_MIN: Duration = Duration::from_millis(500);
 /// A step whose smaller probes are lost takes this many intervals: the link may be full.
 const LOST_STEP_INTERVALS: u32 = 4;
-/// Only addresses that were heard within this time are tested, and not so soon after the first
+/// Only addresses that were seen within this time are tested, and not so soon after the first
 /// datagram to them: short-lived programs are spared.
 const HEARD_WITHIN: Duration = Duration::from_secs(10);
 const KNOWN_FOR: Duration = Duration::from_secs(3);

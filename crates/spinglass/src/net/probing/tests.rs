@@ -31,7 +31,7 @@ struct Plan {
     preserves_ports: bool,
     /// Whether each destination gets another port.
     is_symmetric: bool,
-    /// Whether it lets in only hosts that were sent to.
+    /// Whether the NAT lets in only hosts that were sent to.
     filters: bool,
     is_lan_down: bool,
     /// The largest datagram, if there is a limit.

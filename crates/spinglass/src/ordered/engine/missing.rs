@@ -46,9 +46,9 @@ struct Lacking {
     packets: Packets,
     /// Members to ask, the next one last, and how often each of them was asked.
     others: Vec<(Life, u8)>,
-    /// The one that was asked last.
+    /// The member that was asked last.
     asked: Option<(Life, u8)>,
-    /// The first payload that it was asked for.
+    /// The first payload that was requested from the member in `asked`.
     first: u64,
     deadline: Duration,
 }
@@ -219,7 +219,7 @@ impl Engine {
         answer.freeze()
     }
 
-    /// The same for a request that has come on the topic.
+    /// Answers a request for missing payloads that has arrived on the topic.
     pub(super) fn respond(&mut self, now: Duration, to: Life, sender: Life, packets: Packets) {
         let (request, start) = ((to, (sender, packets.from)), self.controls.len());
         if !self.responses.admit(now, request) {

@@ -66,7 +66,7 @@ pub(super) struct Engine {
     missing: Missing,
     /// The snapshot that this member needs.
     wanted: Option<Wanted>,
-    /// The member that last offered one.
+    /// The member that last offered a snapshot.
     provider: Life,
     /// Transfers with members that accept no connection.
     chunks: ChunkTransfer,
@@ -93,10 +93,10 @@ type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 #[derive(Debug, Clone)]
 pub(super) struct Fetch {
     pub(super) to: Life,
-    /// It asks for missing payloads, or for a snapshot.
+    /// The request: for missing payloads, or for a snapshot.
     pub(super) request: ControlMessage,
     pub(super) answer_bytes_max: usize,
-    /// The time for which it may make no progress.
+    /// The time for which the fetch may make no progress.
     pub(super) patience: Duration,
 }
 
@@ -112,7 +112,7 @@ pub(super) enum Step {
     View(OrderedView, Generation),
     /// A snapshot as of this entry and position is needed for [`Engine::snapshot_encoded`].
     Save(Index, Position),
-    /// The same for this member's file: [`Engine::begin_file`] takes it.
+    /// A snapshot is needed for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
     /// The application gets this state in place of its own.
     Load(Position, Bytes),
@@ -541,7 +541,7 @@ impl Engine {
         self.chunks.next_part(bytes)
     }
 
-    /// Whether there is such a chunk.
+    /// Whether a snapshot chunk is waiting to be sent.
     pub(super) fn is_sending_snapshot(&self) -> bool {
         self.chunks.is_sending()
     }
@@ -764,7 +764,7 @@ mod tests {
         std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
-    /// Its first group may live on without it.
+    /// The member's first group may live on without it.
     #[test]
     fn a_member_that_founds_again_starts_a_generation_that_yields_to_its_first() {
         let (mut engine, now) = (founder(1, None), Duration::ZERO);

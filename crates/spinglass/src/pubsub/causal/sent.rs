@@ -33,7 +33,7 @@ pub(super) struct Cause {
     pub(super) after: Vec<(Tag, u64)>,
     /// Whether the message has no content of its own.
     pub(super) is_only: bool,
-    /// Whether it was published without a number, so that others can't name it.
+    /// Whether the message was published without a number, so that others can't name it.
     pub(super) is_plain: bool,
 }
 

@@ -17,7 +17,8 @@ use crate::rpc::wire::Body;
 pub(super) const CANDIDATES_MAX: usize = 64;
 /// The silence after which an accepted request with retry goes to another worker.
 const RETRY_SILENCE: Duration = Duration::from_millis(300);
-/// The same for a begun job of a group that allows repeats. Nobody waits for it with a timeout.
+/// The silence after which a begun job goes to another worker, if its group allows repeats. No
+/// caller waits for such a job with a timeout.
 const REPEAT_SILENCE: Duration = Duration::from_secs(2);
 /// The longest pause between two checks of waiting calls.
 const RECHECK: Duration = Duration::from_millis(50);

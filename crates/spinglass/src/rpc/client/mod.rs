@@ -49,7 +49,7 @@ type LaneKey = (Result<Entry, GroupId>, Option<MemberId>);
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Terms {
     pub(super) deadline: Instant,
-    /// When it was made, if it has the default timeout. That follows the round trip.
+    /// When the request was made, if it has the default timeout. That follows the round trip.
     pub(super) default_since: Option<Instant>,
     pub(super) retries: bool,
     pub(super) target: Option<MemberId>,
@@ -69,7 +69,7 @@ struct Call {
     /// A published message has none.
     deadline: Option<Instant>,
     default_since: Option<Instant>,
-    /// How often it goes to another worker after one that has begun it is lost.
+    /// How often the job goes to another worker after one that has begun it is lost.
     repeats: u32,
     target: Option<MemberId>,
     place: Place,
@@ -80,7 +80,7 @@ struct Call {
 struct Lane {
     calls: BTreeSet<CallId>,
     is_busy: bool,
-    /// When it last had a worker.
+    /// When the lane last had a worker.
     staffed: Instant,
 }
 

@@ -16,7 +16,7 @@ use crate::rpc::wire::{Body, Kind};
 const PING_INTERVAL: Duration = Duration::from_millis(200);
 /// After this silence, a connection without open jobs is replaced.
 const STALE_SILENCE: Duration = Duration::from_millis(300);
-/// A member that was not heard for this long must answer a ping before it gets a job.
+/// A member that has been silent for this long must answer a ping before it gets a job.
 const FRESH: Duration = Duration::from_secs(1);
 
 /// The workers behind one entry of a member.
@@ -51,7 +51,7 @@ pub(super) struct Attempt {
     pub(super) is_accepted: bool,
     /// Whether the worker has a permit to begin it, or needs none.
     pub(super) may_run: bool,
-    /// When it was sent, or else accepted.
+    /// When the job was sent, or else accepted.
     pub(super) since: Instant,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct Peer {
     pub(super) attempts: BTreeMap<u64, Attempt>,
     pub(super) slots: BTreeMap<Entry, Slot>,
     pub(super) heard: Instant,
-    /// When it was last a candidate for a job, or had one.
+    /// When the peer was last a candidate for a job, or had one.
     pub(super) used: Instant,
     /// Whether this connection replaces a silent one.
     was_silent: bool,
@@ -102,7 +102,7 @@ impl Peer {
         !self.channel.silence().is_zero() || self.was_silent && self.token == 0
     }
 
-    /// Whether it was heard recently enough to get a job. If not, pings it.
+    /// Whether the peer was seen recently enough to get a job. If not, pings it.
     pub(super) fn confirm(&mut self, now: Instant) -> bool {
         let is_fresh = now < self.heard + FRESH;
         if !is_fresh && self.channel.is_flushed() {

@@ -43,7 +43,7 @@ struct Connection {
     round_trip: Duration,
     /// Distinguishes the runs of a client that grants permits; `None` for any other.
     instance: Option<u64>,
-    /// Its jobs without a permit, while it is silent.
+    /// The sender's jobs without a permit, while it is silent.
     parked: Vec<Queued>,
 }
 

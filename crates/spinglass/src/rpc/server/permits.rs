@@ -13,11 +13,12 @@ use crate::rpc::wire::{Body, Kind, Outcome, Packet};
 /// An unused permit is given up after this time and a few round trips.
 const UNUSED_MAX: Duration = Duration::from_millis(20);
 const ROUND_TRIPS: u32 = 4;
-/// That time doubles for a program that asks for jobs and then does not take them.
+/// Maximum number of times that the timeout of an unused permit doubles, for a program that asks
+/// for jobs and then does not take them.
 const DOUBLINGS_MAX: u32 = 12;
 /// A sender pings while it has jobs here. After this silence, they stop blocking those of others.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
-/// The further time in which the failure detector shows who is gone.
+/// The further time in which the failure detector shows which member is gone.
 const ADOPT_AFTER: Duration = Duration::from_secs(12);
 const ADOPTED_MAX: usize = 65_536;
 
@@ -130,7 +131,7 @@ impl Server {
         }
     }
 
-    /// Returns the jobs of a sender that is heard again to their queues.
+    /// Returns the jobs of a sender that is reachable again to their queues.
     pub(super) fn unpark(&mut self, id: ConnectionId, now: Instant) {
         let parked = self.connections.get_mut(&id).map(|it| std::mem::take(&mut it.parked));
         for job in parked.into_iter().flatten() {

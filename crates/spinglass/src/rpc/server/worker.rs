@@ -18,7 +18,7 @@ const PLACE_KEPT: Duration = Duration::from_millis(100);
 pub(super) enum Permit {
     /// No. Its sender knows that it has not begun, and may give it to another worker.
     None,
-    /// Not yet: the worker has asked its sender.
+    /// The worker has asked the job's sender for a permit, and awaits the answer.
     Claimed,
     /// Yes. The worker gives that up if it does not begin soon.
     Granted,
@@ -55,14 +55,15 @@ pub(super) struct Worker {
     pub(super) last_job: u64,
     /// Senders that were refused, in order, and when they last asked. Each is owed a place.
     pub(super) refused: VecDeque<(MemberId, Instant)>,
-    /// Whether its program has asked for a job, and has not got one.
+    /// Whether the worker's program has asked for a job, and has not got one.
     pub(super) is_waiting: bool,
-    /// Whether its program only looks for jobs, and cannot wait for a permit.
+    /// Whether the worker's program only looks for jobs, and cannot wait for a permit.
     pub(super) is_polled: bool,
     pub(super) was_read: bool,
     /// Permits that its program has lately asked for, and has not used in time.
     pub(super) missed: u32,
-    /// When its program took a job, until it asks for the next one; and the mean of that time.
+    /// When the worker's program took a job, until it asks for the next one; and the mean of that
+    /// time.
     pub(super) taken_at: Option<Instant>,
     job_time: Option<Duration>,
     /// The mean time from a claim to its grant.
@@ -112,7 +113,7 @@ impl Worker {
         self.is_waiting && self.running < self.capacity
     }
 
-    /// Whether it would begin a further job at once.
+    /// Whether the worker would begin a further job at once.
     pub(super) fn is_idle(&self) -> bool {
         self.is_open && self.wants_job() && self.queue.is_empty()
     }

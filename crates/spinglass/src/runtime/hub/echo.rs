@@ -34,9 +34,9 @@ struct Topic {
     /// How far the topic's two streams were read: the usual one, and the one for all subscribers.
     read: [OwnReader; 2],
     queues: Vec<SharedQueue>,
-    /// Whether it has had a subscription by name.
+    /// Whether the topic has had a subscription by name.
     is_named: bool,
-    /// Its text, if a pattern has matched it.
+    /// The topic's text, if a pattern has matched it.
     name: Option<Name>,
 }
 

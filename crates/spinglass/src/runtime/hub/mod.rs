@@ -63,7 +63,7 @@ struct Patterned {
 
 #[derive(Debug, Default)]
 struct Topic {
-    /// Its text, if a pattern has matched it.
+    /// The topic's text, if a pattern has matched it.
     name: Option<Name>,
     is_pending: bool,
     /// Each with the packets that it has been offered before the current replays.
@@ -79,7 +79,7 @@ pub(crate) struct Reader {
     pub(crate) queue: SharedQueue,
     /// Live, or with kept messages first.
     pub(crate) start: Start,
-    /// Whether it receives the events about members here. A subscription by a pattern
+    /// Whether the reader receives the events about members here. A subscription by a pattern
     /// receives them beside its topics, once it has one.
     pub(crate) wants_member_events: bool,
 }
@@ -211,7 +211,7 @@ impl Hub {
         topic.and_then(|topic| most(topic.readers.iter().map(|it| &it.0), asked)).unwrap_or(asked)
     }
 
-    /// The same, once `reader` has been added.
+    /// The share to receive of a topic once `reader` has been added.
     fn rating_with(&self, id: TopicId, reader: &Reader) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
         let present = self.topics.get(&id).into_iter().flat_map(|it| &it.readers);

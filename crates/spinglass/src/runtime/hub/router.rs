@@ -79,7 +79,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// The same for a pattern.
+    /// Sets the share to receive of the topics that match a pattern.
     pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
         let hub = self.host.as_mut();
         if let Some(start) = hub.start_of(pattern) {

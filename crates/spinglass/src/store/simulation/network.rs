@@ -44,13 +44,13 @@ pub(super) struct Host {
 
 struct Entry {
     host: Host,
-    /// Its subscriptions, and from when others know each.
+    /// The member's subscriptions, and from when others know each.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
     /// The hosts that it counts as members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
     /// `None` if it accepts no connections, as a released agent.
     datagrams: Option<mpsc::UnboundedSender<Datagram>>,
-    /// When its link has sent all datagrams.
+    /// When the member's link has sent all datagrams.
     busy_until: Duration,
 }
 

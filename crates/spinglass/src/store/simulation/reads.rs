@@ -87,7 +87,8 @@ fn a_deposed_leader_confirms_no_read() {
         cut(&cluster, &minority, &majority);
         let written = set(&cluster, majority[0], KEY).await;
         if chance(50) {
-            // The minority gets responses of the new term, but has not heard its leader yet.
+            // The minority gets responses of the new term, but has not received a message from its
+            // leader yet.
             cluster.network.take_held();
             cluster.network.heal();
         }

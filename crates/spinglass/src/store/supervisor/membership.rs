@@ -38,12 +38,12 @@ const CHORE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How a member begins.
 #[derive(Clone, Copy)]
 pub(super) enum Start {
-    /// It goes on from its log, or joins.
+    /// The member resumes from its log, or joins.
     Join,
     Found,
-    /// It founds a store that released agents can join.
+    /// The member founds a store that released agents can join.
     FoundLegacy,
-    /// It founds a store in place of the known one, from its copy.
+    /// The member founds a store in place of the known one, from the agent's copy.
     Recover,
 }
 

@@ -95,15 +95,16 @@ struct Member {
     /// The group's status and the store's identity as of this turn.
     status: OrderedStatus,
     identity: Option<Identity>,
-    /// Whether it has had the store's state since it last joined.
+    /// Whether the member has had the store's state since it last joined.
     is_inside: bool,
-    /// Since when it is live, and the store has accounted for this agent's copy.
+    /// Since when the member is live, and the store has accounted for this agent's copy.
     reconciled_at: Option<Instant>,
-    /// Whether it has become a keeper since, or is not needed as one.
+    /// Whether the member has become a keeper since it was reconciled, or is not needed as one.
     has_role: bool,
     /// The number of its view, and since when it has that.
     view_since: Option<(u64, Instant)>,
-    /// Whether it was restored from its log, and has not asked the fleet about the store yet.
+    /// Whether the member was restored from its log, and has not asked the fleet about the store
+    /// yet.
     is_unconfirmed: bool,
     /// Whether another agent serves a store that was recovered in place of this one.
     is_superseded: bool,
@@ -113,11 +114,11 @@ struct Member {
     lost_keepers: Vec<u128>,
     profiles: Profiles,
     progress: Progress,
-    /// Whether it has asked the group to remove it.
+    /// Whether the member has asked the group to remove it.
     has_resigned: bool,
-    /// When it first saw that the store gave way.
+    /// When the member first saw that the store gave way.
     ended_at: Option<Instant>,
-    /// Its present proposal. There is one at a time.
+    /// The member's proposal in flight. There is at most one.
     chore: Option<Scoped>,
     leadership: Option<Leadership>,
     /// The server for other agents' calls, and key expiry.

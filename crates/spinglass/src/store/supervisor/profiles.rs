@@ -29,8 +29,8 @@ pub(super) struct Profiles {
     /// The members that have announced that they stop. This outlasts their beacons, which are
     /// forgotten once they are down.
     stopping: BTreeMap<MemberId, Stop>,
-    /// The members with their machines. A member that was never heard is here only as a keeper,
-    /// with presumed traits.
+    /// The members with their machines. A member that was never seen is here only as a keeper, with
+    /// presumed traits.
     agents: BTreeMap<MemberId, Traits>,
 }
 
@@ -38,7 +38,7 @@ pub(super) struct Profiles {
 #[derive(Debug, Clone, Copy)]
 struct Stop {
     announced_at: Instant,
-    /// Whether it is a keeper that is expected back with its log.
+    /// Whether the member is a keeper that is expected back with its log.
     is_restart: bool,
 }
 
@@ -128,7 +128,7 @@ impl Supervisor {
         let Profiles { sent, stopping, addresses, .. } = &mut member.profiles;
         sent.retain(|id, _| members.contains(id));
         addresses.retain(|id, _| members.contains(id));
-        // A member that is heard well after its announcement is back, even if its beacon was lost.
+        // A member that is seen well after its announcement is back, even if its beacon was lost.
         let is_back = |id: &MemberId, since: Instant| {
             observed.last_seen_at.get(id).is_some_and(|at| at.since(since) > FRESH)
         };
@@ -137,7 +137,7 @@ impl Supervisor {
             let is_heard = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
             let tagged = observed.senders.get(id).copied();
             let announced = self.peers.get(*id).map(|beacon| beacon.traits);
-            // Followers hear each other's beacons, but few of their control messages.
+            // Followers receive each other's beacons, but few of their control messages.
             let traits = match is_heard {
                 true => tagged.or_else(|| Some(self.presumed_traits())),
                 false => announced.or(tagged),
@@ -165,7 +165,7 @@ impl Supervisor {
 
     fn resolve_machines(&self, member: &mut Member) {
         let (profiles, status) = (&member.profiles, &member.status);
-        // A keeper that was never heard is taken to be like the leader, on a machine of its own.
+        // A keeper that was never seen is taken to be like the leader, on a machine of its own.
         let leader = profiles.sent.get(&status.sequencer).copied().unwrap_or_default();
         let presumed = |id: &MemberId| Traits {
             machine: if leader.machine == 0 { 0 } else { machine_number(&id.0) },
@@ -189,7 +189,7 @@ pub(super) fn host(address: SocketAddr) -> IpAddr {
 
 /// Whether a member is expected back with its log, should it be absent.
 fn keeps_vote(member: &Member, id: MemberId, traits: &Traits) -> bool {
-    // Only the leader hears all members.
+    // Only the leader receives messages from all members.
     let leads_since = member.leadership.as_ref().map_or_else(Instant::now, |it| it.since);
     let last_seen_at = member.gate.observed().last_seen_at.get(&id).copied();
     let is_expected = match traits.is_server {

@@ -27,7 +27,7 @@ pub(super) struct Readiness {
     /// When this agent first saw another member, and whether it has since looked for a store.
     met_at: Option<Instant>,
     has_probed: bool,
-    /// When it was last cut off from all other members.
+    /// When this agent was last cut off from all other members.
     cut_off_at: Option<Instant>,
     /// Whether the store has had all its keepers without this agent, since the agent's start.
     is_spare: bool,

@@ -21,11 +21,11 @@ const INQUIRY: Duration = Duration::from_secs(2);
 /// The waits of a handover, which grow with the round trip of the longest path.
 #[derive(Debug, Clone, Copy)]
 struct Waits {
-    /// For other agents to say whether they stop too, or could take over.
+    /// The wait for other agents to say whether they stop too, or could take over.
     answers: Duration,
-    /// For a quorum of the other keepers to answer one that would keep its vote.
+    /// The wait for a quorum of the other keepers to answer one that would keep its vote.
     quorum: Duration,
-    /// For a leader, or for the member's replacement if others stay.
+    /// The wait for a leader, or for the member's replacement if others stay.
     successor: Duration,
 }
 

@@ -29,7 +29,7 @@ pub(super) struct Options {
     pub(super) is_latest: bool,
     /// Only messages with even numbers.
     pub(super) is_filtered: bool,
-    /// It has a short queue, and reads it only at its end.
+    /// The subscriber has a short queue, and reads it only at its end.
     pub(super) is_slow: bool,
     pub(super) rating: Rating,
 }
@@ -50,7 +50,7 @@ struct Published {
     message: Message,
     topic: usize,
     at_ms: u64,
-    /// When its sender stopped retaining it. A sender that leaves retains nothing.
+    /// When the message's sender stopped retaining it. A sender that leaves retains nothing.
     retained_until_ms: u64,
 }
 
