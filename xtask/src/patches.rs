@@ -27,7 +27,7 @@ pub(crate) struct Bug {
     /// The name of its patch.
     pub(crate) name: String,
     patch: PathBuf,
-    /// The files that it changes, relative to the root.
+    /// The files that the patch changes, relative to the root.
     files: Vec<PathBuf>,
 }
 
@@ -52,7 +52,7 @@ impl Bug {
         Ok(Self { name: name.to_owned(), files: files.map(PathBuf::from).collect(), patch })
     }
 
-    /// Whether it changes a file in one of these folders.
+    /// Whether the patch changes a file in one of these folders.
     pub(crate) fn is_in(&self, folders: &[&str]) -> bool {
         self.files.iter().any(|file| folders.iter().any(|folder| file.starts_with(folder)))
     }

@@ -35,7 +35,8 @@ pub(crate) fn folder() -> PathBuf {
 pub(crate) struct Tools(PathBuf);
 
 impl Tools {
-    /// Installs them in cargo's target folder. `None` if that fails; the output shows why.
+    /// Installs the Python tools in cargo's target folder. `None` if that fails; the output shows
+    /// why.
     pub(crate) fn install() -> Result<Option<Self>> {
         let tools = Self(target()?.join("python"));
         let exists = tools.0.join("bin/pip").exists()

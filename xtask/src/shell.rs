@@ -38,7 +38,7 @@ pub(crate) fn build_tool(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// The same command at low priority, with its environment and its folder.
+/// A copy of `command` that runs at low priority, with its environment and its folder.
 pub(crate) fn at_low_priority(command: &Command) -> Command {
     let mut nice = Command::new("nice");
     nice.args(["-n", "15"]).arg(command.get_program()).args(command.get_args());

@@ -43,7 +43,7 @@ const GROUP_READS: u32 = 0o040;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
-    /// It can't be read or written.
+    /// The key file can't be read or written.
     #[error("cannot use {path}")]
     Io {
         /// The file.
@@ -62,7 +62,7 @@ pub enum KeyError {
         /// The user ID of the process.
         user: u32,
     },
-    /// Others may read it.
+    /// Other users can read the key file.
     #[error(
         "{path} can be read by others (mode {mode:o}): run `chmod 600 {path}`, and if \
          anybody else had access, make a new key"
@@ -70,10 +70,10 @@ pub enum KeyError {
     Exposed {
         /// The file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// It exists already.
+    /// The key file exists already.
     #[error("{0} exists: choose another name, or overwrite it with --force")]
     Exists(PathBuf),
     /// A line is not a key.

@@ -13,7 +13,7 @@ const KEYS_MAX: usize = 2;
 
 impl GroupKeys {
     /// The epochs of the held keys, the oldest first. A member seals under the oldest one until it
-    /// hears others seal under a newer one.
+    /// receives datagrams sealed under a newer one.
     #[must_use]
     pub fn epochs(&self) -> Vec<Epoch> {
         let mut epochs: Vec<Epoch> = self.held().collect();

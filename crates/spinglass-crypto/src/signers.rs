@@ -34,8 +34,8 @@ const TABLES_MAX: usize = 4;
 const SPAN_CHECKS: u32 = 1024;
 /// Checks in one span that earn a signer a table: a quarter of all.
 const BUSY_CHECKS: u32 = SPAN_CHECKS / 4;
-/// The same for a signer of which more signatures are expected, and the steps by which its table
-/// then grows with each.
+/// Checks that earn a table for a signer from which more signatures are expected, and the steps by
+/// which its table then grows with each.
 const EXPECTED_CHECKS: u32 = 16;
 const EXPECTED_STEPS: usize = 16;
 

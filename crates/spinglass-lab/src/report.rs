@@ -65,16 +65,16 @@ pub struct Plot {
 /// A line of a figure.
 #[derive(Debug, Clone)]
 pub struct Series {
-    /// Its name in the legend.
+    /// The name of the series in the legend.
     pub name: String,
-    /// Its points, in order.
+    /// The points of the series, in order.
     pub points: Vec<Point>,
 }
 
 /// A goal for a measured value.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Bar {
-    /// Its name.
+    /// The name of the benchmark target.
     pub name: String,
     /// The measured value.
     pub value: f64,

@@ -23,7 +23,7 @@ pub fn built_in() -> impl Iterator<Item = (&'static str, &'static str)> {
     BUILT_IN.into_iter().chain([("adhoc", include_str!("../scenarios/adhoc.toml"))])
 }
 
-/// Those of [`built_in`] that 0.1.0 has: their number is part of this type.
+/// The scenarios of [`built_in`] that 0.1.0 has: their number is part of this type.
 pub const BUILT_IN: [(&str, &str); 12] = [
     ("figure1", include_str!("../scenarios/figure1.toml")),
     ("figure3", include_str!("../scenarios/figure3.toml")),

@@ -113,7 +113,7 @@ pub(crate) enum Out<P: Protocol> {
         bytes: usize,
         message: P::Message,
     },
-    /// To the members `among`, or to all.
+    /// Sends a message to the members `among`, or to all.
     Multicast {
         among: Option<Arc<[usize]>>,
         bytes: usize,

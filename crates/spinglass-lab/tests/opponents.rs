@@ -1,4 +1,4 @@
-//! Tests the opponents against the descriptions in their sources.
+//! Tests the baselines against the descriptions in their sources.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -152,8 +152,8 @@ fn srm_is_silent_where_nothing_is_lost() {
 
 #[test]
 fn srm_suppresses_duplicate_requests_and_repairs_for_a_shared_loss() {
-    // All members lose the same packet, at the same distance from the source. Those send a request
-    // whose timers expire before they hear another one (ToN 1997, section 4).
+    // All members lose the same packet, at the same distance from the source. A member sends a
+    // request if its timer expires before it receives another request (ToN 1997, section 4).
 
     let (mut stage, _) = srm(82, Timers::Plain, 0, 4);
     send(&mut stage, 100, &mut Nobody);

@@ -12,11 +12,12 @@ use crate::timeouts::RoundTrips;
 
 /// A round trip counts as at least this part of the time for which the member has waited.
 const WAIT_PART: u32 = 4;
-/// That is at most so many measured ones, so a local network keeps the waits of its settings.
+/// Backoff raises the assumed round trip to at most this multiple of the measured one, so a local
+/// network keeps its configured timeouts.
 const FACTOR_MAX: u32 = 32;
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
-/// After the wait it falls this many times as slowly as time passes. Else the next leader would be
-/// given up like the last one.
+/// After a wait, the assumed round trip falls this many times as slowly as time passes. Otherwise
+/// the next leader would time out like the last one.
 const DECAY_PART: u32 = 16;
 
 #[derive(Debug, Default)]
@@ -29,7 +30,7 @@ pub(crate) struct Backoff {
     wait: Option<(Index, Duration)>,
     /// The end of the last entries that it has sent as the leader, and when it did.
     appended: Option<(Reach, Duration)>,
-    /// Its last acknowledgment as a follower, and when that was sent.
+    /// This member's last acknowledgment as a follower, and when it was sent.
     acknowledged: Option<((To, Held), Duration)>,
 }
 
@@ -62,7 +63,7 @@ impl Backoff {
                 }
                 true
             }
-            // The leader must hear it between two sweeps.
+            // The leader must receive an acknowledgment between two sweeps.
             Body::Held(held) => {
                 is_due(&mut self.acknowledged, (to, *held), timeout.min(idle_beat / 2), now)
             }

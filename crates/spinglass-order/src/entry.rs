@@ -10,7 +10,7 @@ use crate::message::{Intent, Join};
 pub struct Entry {
     /// The term of the sequencer that wrote it.
     pub epoch: Term,
-    /// Its content.
+    /// The entry's content.
     pub kind: Kind,
 }
 
@@ -40,7 +40,7 @@ pub enum Kind {
         seat: Seat,
         /// The incarnation that its packets are of.
         stream: Incarnation,
-        /// The first of them that is ordered.
+        /// The first packet of the new incarnation to be ordered.
         next: u64,
     },
     /// The next view.
@@ -54,11 +54,11 @@ pub struct ElectionCertificate {
     pub generation: Generation,
     /// The view whose keepers it asked.
     pub view: u64,
-    /// Whether it continues a generation or recovers the group in a new one.
+    /// Whether the candidate continues a generation or recovers the group in a new one.
     pub intent: Intent,
     /// The sequencer. Its own vote is implied.
     pub claimer: Life,
-    /// The other members that voted for it, and their signatures.
+    /// The other members that voted for the candidate, and their signatures.
     pub grants: Vec<(Life, Signature)>,
 }
 
@@ -67,7 +67,7 @@ pub struct ElectionCertificate {
 pub struct Change {
     /// Whether the view begins a new generation.
     pub founds: bool,
-    /// New members. They take the next free seats, in this order.
+    /// New members. They take the next free member indices, in this order.
     pub joined: Vec<Joined>,
     /// Members that are gone or left out.
     pub left: Vec<Seat>,
@@ -82,13 +82,13 @@ pub struct Change {
 pub struct Joined {
     /// The member.
     pub life: Life,
-    /// Its failure domain: members with equal numbers may fail together.
+    /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// The first of its packets that is ordered.
     pub next: u64,
-    /// Whether it is a witness, which only keeps the log.
+    /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often it joined before, in this incarnation.
+    /// How often the member joined before, in this incarnation.
     pub attempt: u32,
     /// The incarnation that its packets are of.
     pub stream: Incarnation,

@@ -19,7 +19,7 @@ pub enum Input {
         from: Life,
         /// The message.
         message: Message,
-        /// Its signature, if it has one of its own.
+        /// The message's signature, if it has one of its own.
         signature: Signature,
     },
     /// A timer is due.
@@ -71,8 +71,8 @@ pub enum Input {
     /// A restarted founder may have voted for another founder, or founded the group. So it may name
     /// itself a founder again only if the host [keeps](crate::Keep) that on disk.
     Join(Join),
-    /// Become a learner: get its state and all deliveries, without a seat in its views. A later
-    /// [`Join`](Self::Join) asks for one, and deliveries continue meanwhile.
+    /// Become a learner: get the group's state and all deliveries, without being in its views. A
+    /// later [`Join`](Self::Join) asks for membership, and deliveries continue meanwhile.
     Follow,
     /// Continue in the group of a former incarnation, whose log was
     /// [restored](crate::Member::restore).
@@ -114,7 +114,7 @@ pub enum Input {
     Recover,
     /// Take entries and states from this member, as [`Notice::Estranged`] asked.
     Trust(Life),
-    /// Give up the group, since another one lives on in its place.
+    /// Give up the group, since another one replaces it.
     Dissolve,
 }
 
@@ -131,8 +131,8 @@ pub enum Delivery {
         /// The packets.
         packets: Packets,
     },
-    /// These packets are left out. If the sender is this member, it learns that the messages in
-    /// them will never be delivered.
+    /// A range of packets is left out of the order. If the sender is this member, it learns that
+    /// the messages in them will never be delivered.
     Skip {
         /// The entry.
         at: Index,
@@ -157,13 +157,13 @@ pub enum Delivery {
 pub struct View {
     /// The entry that began it.
     pub at: Index,
-    /// Its generation.
+    /// The view's generation.
     pub generation: Generation,
-    /// Its number, which rises by one from view to view.
+    /// The view's number, which rises by one from view to view.
     pub number: u64,
-    /// Its members, without those that only keep the log. The first one is the oldest.
+    /// The view's members, without those that only keep the log. The first one is the oldest.
     pub members: Vec<Member>,
-    /// Its keepers, witnesses included.
+    /// The view's keepers, witnesses included.
     pub keepers: Vec<Life>,
 }
 
@@ -184,7 +184,7 @@ impl View {
 /// Notifications for the host.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Notice {
-    /// There is no sequencer that this member can hear, so nothing new is delivered.
+    /// This member has no contact with a sequencer, so nothing new is delivered.
     Paused,
     /// There is one again.
     Resumed,
@@ -216,22 +216,21 @@ pub enum Notice {
     /// Another founder counts a different number of founders, or there are more than that: no group
     /// is founded, since it might not be the only one.
     OtherFounders {
-        /// The other's number, or how many there are.
+        /// The founder count that the other founder expects, or the actual number of founders.
         theirs: u8,
     },
     /// Another group has the same topic. If the host trusts the sender, and
     /// [`Generation::yields_to`] says so, this one must [dissolve](Input::Dissolve).
     Rival {
-        /// The other group.
+        /// The generation of the rival group.
         generation: Generation,
-        /// Its sequencer.
+        /// The sequencer of the rival group.
         from: Life,
     },
-    /// A sequencer, or a member that wants to be one, was heard that this member can't verify,
-    /// since none of the keepers that it knows answers: it was away for too long. The host decides
-    /// whether to [trust](Input::Trust) it.
+    /// This member can't verify a sequencer or candidate, since no known keeper answers: it was
+    /// away for too long. The host decides whether to [trust](Input::Trust) it.
     Estranged {
-        /// The member that was heard.
+        /// The sequencer or candidate that could not be verified.
         from: Life,
     },
     /// No group has answered this member's requests to join for a while. If all its members were
@@ -244,8 +243,8 @@ pub enum Notice {
         lives: Vec<Life>,
         /// How many there were in the last view that was delivered.
         members: usize,
-        /// Whether they surely have all that any member ever delivered. Else the lost ones may have
-        /// delivered more.
+        /// Whether the survivors certainly have everything that any member ever delivered.
+        /// Otherwise the lost members may have delivered more.
         is_complete: bool,
     },
 }
@@ -253,13 +252,13 @@ pub enum Notice {
 /// Why an input changed nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reject {
-    /// From a term that is over.
+    /// The message is from a term that is over.
     Stale,
-    /// From a sequencer whose election certificate is missing or invalid.
+    /// The message is from a sequencer whose election certificate is missing or invalid.
     Unwarranted,
-    /// From a member that, as far as this one knows, has no part in this.
+    /// The sender has no role that permits this message, as far as this member knows.
     Stranger,
-    /// From another group of the same topic.
+    /// The message is from another group of the same topic.
     Rival,
     /// Entries that contradict committed ones.
     Contradicts,

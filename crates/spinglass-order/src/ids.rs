@@ -18,7 +18,7 @@ pub struct Incarnation(pub u64);
 pub struct Life {
     /// The member.
     pub member: MemberId,
-    /// Which of its incarnations.
+    /// The member's incarnation number.
     pub incarnation: Incarnation,
 }
 
@@ -30,7 +30,7 @@ pub struct Term(pub u64);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Index(pub u64);
 
-/// A member's index in the group. Each join takes a new one, so the member with the lowest seat is
+/// A member's index in the group. Each join takes a new one, so the member with the lowest index is
 /// the oldest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Seat(pub u32);
@@ -43,7 +43,7 @@ pub struct Seat(pub u32);
 pub struct Reach {
     /// The term in which the entry was written.
     pub epoch: Term,
-    /// Its index.
+    /// The entry's index.
     pub index: Index,
 }
 

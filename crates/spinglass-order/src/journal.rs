@@ -35,8 +35,9 @@ pub enum Keep {
     /// since its former incarnation may have founded one, or voted for another founder.
     #[default]
     Nothing,
-    /// Its votes as a founder: some hundred bytes, written until it is in a group. A founder that
-    /// restarts earlier may found the group all the same; one that restarts later only joins.
+    /// The member's votes as a founder: some hundred bytes, written until it is in a group. A
+    /// founder that restarts earlier may found the group all the same; one that restarts later only
+    /// joins.
     Promises,
     /// The log. A restarted member continues where it was, and the group survives the loss of all
     /// members at once. The host also writes all packets to the file, each one before it reports
@@ -47,7 +48,7 @@ pub enum Keep {
 /// Bytes for a member's file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// Its number. Once this record and all before it are on disk, the host says so by
+    /// The record's number. Once this record and all before it are on disk, the host says so by
     /// [`Input::Stored`](crate::Input::Stored).
     pub number: u64,
     /// The bytes to append.

@@ -89,7 +89,7 @@ impl Member {
         }
     }
 
-    /// The same for a member that was in this group before, in this incarnation, so many times: see
+    /// Sets how many times this incarnation has been in the group before: see
     /// [`Protocol::attempts`].
     #[must_use]
     pub fn after(self, attempts: u32) -> Self {
@@ -194,14 +194,16 @@ impl Member {
         self.protocol.retain_keepers(retains);
     }
 
-    /// Has this member give up its group while that is paused, as soon as it hears the sequencer of
-    /// another one. A paused group has no sequencer that the other could hear and yield to, so both
-    /// would stay. This suits groups without a state.
+    /// Makes this member give up its paused group as soon as it receives a message from another
+    /// group's sequencer. This suits groups without a state.
+    ///
+    /// A paused group has no sequencer for the other group to yield to, so both would otherwise
+    /// remain.
     pub const fn yield_when_paused(&mut self) {
         self.protocol.yield_when_paused();
     }
 
-    /// Delays the next request to join for each one of another member. All members hear each, so
+    /// Delays the next request to join for each one of another member. All members receive each, so
     /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
     fn give_way(&mut self, input: &Input) {
         match input {

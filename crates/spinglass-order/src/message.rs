@@ -34,7 +34,7 @@ use crate::roster::Roster;
 pub struct Message {
     /// The sender's generation. Members of another one ignore most messages.
     pub generation: Generation,
-    /// Its content.
+    /// The message's content.
     pub body: Body,
 }
 
@@ -62,7 +62,7 @@ pub enum Body {
     Resume {
         /// The incarnation that its packets are of now.
         stream: Incarnation,
-        /// The first of them that is to be ordered.
+        /// The first packet of the new incarnation to be ordered.
         next: u64,
     },
     /// Entries of the log, from the sequencer.
@@ -93,7 +93,7 @@ pub enum Body {
     Welcome(Box<Roster>),
     /// The sender is a learner, and asks for a welcome.
     Follow {
-        /// It also needs a state, as of this entry or a later one.
+        /// If set, the learner also needs a state, as of this entry or a later one.
         state_from: Option<Index>,
     },
 }
@@ -107,10 +107,10 @@ pub struct Join {
     pub place: u32,
     /// The first of its packets that is to be ordered.
     pub next: u64,
-    /// Whether it is a witness, which only keeps the log: for a group of two, which could not
-    /// continue without one of them.
+    /// Whether the member is a witness, which only keeps the log: for a group of two, which could
+    /// not continue without one of them.
     pub is_lent: bool,
-    /// How often it joined before, in this incarnation. The protocol fills this in.
+    /// How often the member joined before, in this incarnation. The protocol fills this in.
     pub attempt: u32,
     /// The incarnation that its packets are of. The protocol fills this in.
     pub stream: Incarnation,
@@ -143,8 +143,8 @@ pub struct Held {
     pub epoch: Term,
     /// How often the sender had joined before it joined this time.
     pub attempt: u32,
-    /// It has the state, and this entry and all before it with their packets, as in the log of that
-    /// sequencer. 0: it has no state yet, or follows no sequencer.
+    /// The last entry that the sender holds, with the state and all packets, as in its sequencer's
+    /// log. 0: it has no state yet, or follows no sequencer.
     pub index: Index,
     /// The last entry of that log that it knows to be committed.
     pub settled: Index,
@@ -193,7 +193,7 @@ pub struct Vote {
 pub struct StateName {
     /// The root of its hash tree.
     pub root: [u8; 16],
-    /// Its size.
+    /// The size of the state in bytes.
     pub bytes: u64,
 }
 

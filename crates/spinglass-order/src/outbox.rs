@@ -58,16 +58,16 @@ impl Timer {
 /// A change of a timer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Set {
-    /// It is due after `least`, and a random part of `spread`.
+    /// The timer fires after `least` plus a random part of `spread`.
     After {
         /// The certain part.
         least: Duration,
         /// The longest random part.
         spread: Duration,
     },
-    /// The same, unless it is due earlier already.
+    /// The timer fires after this time, unless it is already due earlier.
     Within(Duration),
-    /// It is not due.
+    /// The timer is cancelled.
     Never,
 }
 

@@ -24,13 +24,13 @@ const SPREAD_MACHINES: usize = 3;
 pub struct Profile {
     /// Members with equal numbers run on one machine, and fail together.
     pub machine: u64,
-    /// Whether it has a disk.
+    /// Whether the member has a disk.
     pub is_durable: bool,
-    /// Whether it was declared as a voter.
+    /// Whether the member was declared as a voter.
     pub is_preferred: bool,
-    /// Whether it should vote only if no other member can.
+    /// Whether the member should vote only if no other member can.
     pub is_fallback: bool,
-    /// Whether it must not get a vote.
+    /// Whether the member must not get a vote.
     pub is_excluded: bool,
     /// Whether, as a keeper, it is expected back after an absence. It then keeps its vote until
     /// another member replaces it, and for [`Settings::absent_beats`] at least.
@@ -76,15 +76,16 @@ pub(crate) struct Eligible {
     pub(crate) is_own: bool,
     pub(crate) is_lent: bool,
     pub(crate) is_active: bool,
-    /// Whether it lacks entries that were committed a while ago.
+    /// Whether the member lacks entries that were committed a while ago.
     pub(crate) is_behind: bool,
-    /// Whether it has no disk.
+    /// Whether the member has no disk.
     pub(crate) is_volatile: bool,
     /// Whether, as a working keeper, it gives way to a better placed member.
     pub(crate) is_movable: bool,
-    /// Whether it is a lost keeper that may return. It is chosen only for lack of another member.
+    /// Whether the member is a lost keeper that may return. It is chosen only for lack of another
+    /// member.
     pub(crate) is_lost: bool,
-    /// Whether it is a keeper that must not be replaced yet for its absence or its lag.
+    /// Whether the member is a keeper that must not be replaced yet for its absence or its lag.
     pub(crate) is_excused: bool,
     /// `None` in a group without profiles, where each member counts as a machine.
     pub(crate) profile: Option<Profile>,
@@ -218,7 +219,7 @@ mod tests {
     const SPARE: Eligible = Eligible { is_keeper: false, ..ABLE };
     const SILENT: Eligible = Eligible { is_active: false, ..ABLE };
 
-    /// The seats chosen of members that sit in this order.
+    /// The indices of the keepers chosen among `members`.
     fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
         let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
         choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
@@ -281,7 +282,7 @@ mod tests {
         with(|it| it.is_preferred = true, member)
     }
 
-    /// The sorted seats of the target for members that sit in this order.
+    /// The sorted indices of the target keepers among `members`.
     fn placed(members: &[Eligible]) -> Vec<u32> {
         let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
         let size = members.iter().filter(|it| it.is_keeper).count();

@@ -30,9 +30,9 @@ pub struct Roster {
     pub since: Index,
     /// The last term that was opened, and its sequencer.
     pub opened: (Term, Life),
-    /// The next free seat.
+    /// The next free member index.
     pub next_seat: Seat,
-    /// The members, by seat.
+    /// The members, sorted by member index.
     pub members: Vec<Member>,
     /// Members that left, the last one last, with the attempt by which they had joined. A late
     /// message must not bring them back.
@@ -45,19 +45,19 @@ pub struct Roster {
 /// A member of a view.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
-    /// Its member index.
+    /// The member's index in the group.
     pub seat: Seat,
     /// The member.
     pub life: Life,
-    /// Its failure domain: members with equal numbers may fail together.
+    /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
-    /// Whether it is a keeper.
+    /// Whether the member is a keeper.
     pub is_keeper: bool,
     /// The first of its packets that is not ordered yet.
     pub next: u64,
-    /// Whether it is a witness, which only keeps the log.
+    /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often it joined before, in this incarnation.
+    /// How often the member joined before, in this incarnation.
     pub attempt: u32,
     /// The incarnation that its packets are of.
     pub stream: Incarnation,
@@ -141,18 +141,18 @@ impl Roster {
         self.former.iter().any(|(left, by)| *left == life && *by >= attempt)
     }
 
-    /// The member on a seat.
+    /// The member with the given member index.
     #[must_use]
     pub fn seated(&self, seat: Seat) -> Option<&Member> {
         self.members.get(self.position_of(seat)?)
     }
 
-    /// Members stand by seat, since each new one takes a higher seat.
+    /// Members are sorted by member index, since each new one gets a higher index.
     fn position_of(&self, seat: Seat) -> Option<usize> {
         self.members.binary_search_by_key(&seat, |member| member.seat).ok()
     }
 
-    /// The keepers, by seat.
+    /// The keepers, sorted by member index.
     pub fn keepers(&self) -> impl Iterator<Item = &Member> + Clone {
         self.members.iter().filter(|member| member.is_keeper)
     }

@@ -35,12 +35,13 @@ pub struct Settings {
     ///
     /// Default: 300 ms, a guess between a long pause of a scheduler and what users notice.
     pub silence: Duration,
-    /// The same while nothing waits: then nobody notices its absence.
+    /// The election timeout while nothing waits for the sequencer, so that its absence delays
+    /// nothing.
     ///
     /// Default: 4 s, four heartbeats.
     pub idle_silence: Duration,
-    /// The time without progress, while something waits, after which a sequencer that is heard is
-    /// replaced all the same.
+    /// The time without progress, while something waits, after which a sequencer that is reachable
+    /// is replaced all the same.
     ///
     /// Default: 1 s, twice the 99th percentile of a packet's repair when a fifth is lost.
     pub patience: Duration,
@@ -67,7 +68,7 @@ pub struct Settings {
     ///
     /// Default: 100 ms, a third of `silence`.
     pub beat: Duration,
-    /// The same while nothing waits, and the time between two heartbeats of a member.
+    /// The time between two heartbeats of an idle sequencer, and between those of any other member.
     ///
     /// Default: 1 s.
     pub idle_beat: Duration,

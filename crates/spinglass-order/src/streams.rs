@@ -68,9 +68,9 @@ pub(crate) enum Next {
 /// Packets that are not here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Missing {
-    /// The multicast gave them up.
+    /// The multicast has given up on these packets.
     Lost(Packets),
-    /// They may still come.
+    /// These packets may still arrive.
     Late(Packets),
 }
 

@@ -26,7 +26,7 @@ impl RoundTrips {
         Self { leader, quorum, farthest }
     }
 
-    /// The longer of those for the leader and for a quorum, which a commit waits for.
+    /// The longer of the round trips for the leader and for a quorum, which a commit waits for.
     #[must_use]
     pub fn longest(self) -> Duration {
         self.leader.max(self.quorum)

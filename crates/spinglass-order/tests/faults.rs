@@ -57,7 +57,7 @@ fn run(seed: u64) {
     let mut world = World::new(seed, nodes, 3, settings);
     world.is_traced = trace > 1;
     world.network.loss = seed % 20;
-    // A third of the groups has two followers, of which one takes a seat.
+    // A third of the groups has two learners, of which one becomes a member.
     let seats = seed.is_multiple_of(3).then(|| [world.add_follower(), world.add_follower()][0]);
     if keep == Keep::Nothing {
         world.run(3_000 * MS);
@@ -141,7 +141,7 @@ fn disturb(world: &mut World) -> String {
     format!("fault {fault} at {node} for {time:?}; parts {parts:?}, mute {mute:?}")
 }
 
-/// Restarts all nodes at once, but for those that have nothing on disk yet. Often somebody has just
+/// Restarts all nodes at once, but for those that have nothing on disk yet. Often a member has just
 /// delivered something, which must survive.
 fn cut_power(world: &mut World) {
     let last = |world: &World| world.nodes.iter().map(|node| node.app.at).max();

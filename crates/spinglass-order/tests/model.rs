@@ -28,13 +28,13 @@ const TIMERS: [Timer; 6] =
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Happening {
     Timer(Timer),
-    /// It gets the first packets of this member.
+    /// The node receives the first packets of the given member.
     Packets(u8, u64),
     /// The failure detector gives up this member.
     Down(u8),
 }
 
-/// A message, and the lives that it is from and for.
+/// A message, with the incarnations of its sender and receiver.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Letter {
     from: Life,
@@ -353,7 +353,7 @@ fn removing_a_keeper_during_elections_is_safe() {
     check_change(Founding::new(4, 3));
 }
 
-/// The same group without that keeper: it gets another one while others may claim.
+/// A group that has lost a keeper gets a new one while others may start elections.
 #[test]
 fn adding_a_keeper_during_elections_is_safe() {
     let mut group = Founding::new(4, 3);

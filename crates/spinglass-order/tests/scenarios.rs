@@ -423,7 +423,7 @@ fn founders_that_restart_found_one_group() {
     }
 }
 
-/// They promised nothing that could tell them whether the others are still there.
+/// The founders have stored nothing that shows whether the others are still there.
 #[test]
 fn founders_that_all_lost_their_state_do_not_found_a_second_group() {
     let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
@@ -567,7 +567,7 @@ fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
     })
 }
 
-/// If it returned to the earlier term, both leaders could commit with its acknowledgments.
+/// If the keeper returned to the earlier term, both leaders could commit with its acknowledgments.
 #[test]
 fn a_vote_binds_a_keeper_that_missed_its_promotion() {
     fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {

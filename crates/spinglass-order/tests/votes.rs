@@ -69,7 +69,7 @@ impl Group {
         others.iter().for_each(|other| self.deliver(*other, from));
     }
 
-    /// Runs a pre-vote and a vote. Nobody hears of the result.
+    /// Runs a pre-vote and a vote. The result is not announced.
     fn elect(&mut self, candidate: usize, voters: [usize; 2]) {
         voters.into_iter().chain([candidate]).for_each(|node| self.fire(node, Timer::Trust));
         self.fire(candidate, Timer::Claim);

@@ -243,7 +243,7 @@ impl Checker {
                         self.violate("BM-11", member, at, format!("{key:?} has two contents"));
                     }
                 }
-                // A tamperer's repairs may bear wrong packet numbers.
+                // A tamperer's repairs may carry wrong packet numbers.
                 Frame::Repair(packet) if !self.tampered.contains(&member) => {
                     let Destinations::Members(members) = to else { continue };
                     let (stream, number) = (packet.header.stream, packet.header.sequence.0);

@@ -77,7 +77,7 @@ struct Epochs {
 /// The certificates that a member accepts.
 #[derive(Debug, Clone)]
 pub enum Trust {
-    /// Those issued by the authority with this number.
+    /// Certificates issued by the authority with this number.
     Authority(u64),
     /// All. The member lies, and this is its own chain.
     Everybody(Chain),

@@ -47,9 +47,9 @@ pub struct Network {
 /// A member's own link. All that it sends and receives goes through it.
 #[derive(Debug, Clone, Default)]
 pub struct Thin {
-    /// Limits what it sends.
+    /// Limits what the member sends.
     pub from: Option<Pipe>,
-    /// Limits what it receives.
+    /// Limits what the member receives.
     pub to: Option<Pipe>,
 }
 
@@ -94,7 +94,7 @@ impl Pipe {
 pub struct Door {
     /// The member's port as others see it.
     pub port: u16,
-    /// Senders that it lets in.
+    /// The senders that the firewall lets in.
     pub lets_in: LetsIn,
     /// The relay's port, at which the member is always reachable.
     pub relay: Option<u16>,

@@ -17,7 +17,7 @@ use crate::crypto::{Oracle, mix};
 const CERTIFICATE_BYTES: usize = 430;
 /// The authority that a world's members trust.
 pub const TRUSTED: u64 = 1;
-/// An authority that they do not trust.
+/// An authority that the members do not trust.
 pub const FOREIGN: u64 = 2;
 /// The world's trust domain.
 pub const DOMAIN: &str = "sim.example";
@@ -42,15 +42,15 @@ pub struct Paper {
 pub enum Odd {
     /// The member has no certificate, and requests none.
     Uncertified,
-    /// Another authority issued it.
+    /// Another authority issued the certificate.
     Foreign,
-    /// It expires at this second of the virtual time.
+    /// The certificate expires at this second of the virtual time.
     EndsAt(u64),
-    /// Its certifier is bound to another zone.
+    /// The certificate's issuer is bound to another zone.
     OutsideZone,
-    /// It is an exact copy of the certificate of its region's first member.
+    /// The certificate is an exact copy of the certificate of its region's first member.
     Stolen,
-    /// It is good, but all others' rules exclude the member; its own rules do not.
+    /// The certificate is good, but all others' rules exclude the member; its own rules do not.
     Denied,
 }
 

@@ -15,7 +15,7 @@ pub(crate) const REGION_MEMBERS: usize = 64;
 pub struct Setup {
     /// Number of members.
     pub members: usize,
-    /// Their configuration.
+    /// The members' configuration.
     pub config: Config,
     /// Seed of all random choices.
     pub seed: u64,
@@ -32,7 +32,7 @@ pub struct Setup {
     /// Members per island. They join through the island's first member, and know no other island;
     /// 0: everybody joins through member 0.
     pub island_members: usize,
-    /// Follows one in so many messages: observers get their sightings; `None` follows none.
+    /// Traces one in this many messages: observers get their sightings; `None` traces none.
     pub followed_one_in: Option<NonZeroU32>,
     /// Members' caps in bytes per second, assigned in turn; 0 means no cap.
     pub caps: Vec<u64>,

@@ -7,7 +7,7 @@ use spinglass_sim::adhoc::{Field, Swarm, Trial, islands};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Nodes in a row, of which each hears only the next ones. The last one reads.
+/// Nodes in a row, each in range of its neighbours only. The last one subscribes.
 fn convoy(nodes: usize, config: &Config, loss: f64, seed: u64) -> Swarm {
     let ways = (0..nodes).map(|node| vec![(0.0, (node as f64 * 40.0, 0.0))]).collect();
     let mut swarm = Swarm::new(Field { ways, range: 50.0 }, config, loss, seed);

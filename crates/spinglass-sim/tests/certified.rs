@@ -1,5 +1,5 @@
 //! Certified mode: members with certificates work like others, and members without a valid one are
-//! never heard.
+//! never accepted.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -53,7 +53,7 @@ impl Observer for Heard {
     }
 }
 
-/// All members publish from time to time; returns the pairs that heard each other.
+/// All members publish from time to time; returns the pairs that received each other's messages.
 ///
 /// A single message may be lost to a whole region: it is sent once, and no later message shows that
 /// it is missing.
@@ -236,7 +236,7 @@ fn rules_hold_at_the_origin_and_at_every_hop() {
     }
 }
 
-/// The topics of all messages heard.
+/// The topics of all messages received.
 #[derive(Default)]
 struct Topics(BTreeSet<TopicId>);
 

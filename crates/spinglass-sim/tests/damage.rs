@@ -28,8 +28,8 @@ impl Observer for Heard {
     }
 }
 
-/// Results of a run: messages heard, datagrams refused as forged, wrong rows held, and bytes sent
-/// by undamaged members.
+/// Results of a run: messages received, datagrams refused as forged, wrong rows held, and bytes
+/// sent by undamaged members.
 struct Run {
     heard: Heard,
     forged: u64,

@@ -245,7 +245,7 @@ fn against_four(are_long: bool) -> Policy {
     Policy::new(rules).unwrap()
 }
 
-/// Subscribes all members to news, and tells them the topic's text.
+/// Subscribes all members to news, and gives them the topic's text.
 fn news(world: &mut World) -> TopicId {
     let topic = world.topic("news");
     for agent in 0..AGENTS {

@@ -1,5 +1,5 @@
-//! Any member that holds two things signed under one number can prove it, and their signer is heard
-//! no more. Nothing that happens to an honest member leads to such a proof.
+//! Any member that holds two things signed under one number can prove it, and their signer is
+//! ignored from then on. Nothing that happens to an honest member leads to such a proof.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -16,7 +16,8 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 const LIAR: usize = 5;
 const ROUND: Duration = Duration::from_millis(100);
 
-/// Deliveries by member, life, stream and packet number, and the liars reported to each member.
+/// Deliveries by member, incarnation, stream and packet number, and the liars reported to each
+/// member.
 #[derive(Default)]
 struct Heard {
     payloads: BTreeMap<(usize, u64, StreamId, u64), Bytes>,
@@ -95,7 +96,7 @@ fn two_packets_of_one_number_have_their_sender_ignored() {
         let loss_ppm = [0, 0, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(members, seed, is_certified, loss_ppm);
         let mut heard = Heard::default();
-        // Others hear it before it lies.
+        // Others receive its messages before it lies.
         say(&mut world, LIAR, "the truth", &mut heard);
         world.run(Duration::from_secs(2), &mut heard);
         let all = world.len() - 1;
@@ -119,7 +120,7 @@ fn two_packets_of_one_number_have_their_sender_ignored() {
         say(&mut world, LIAR, "whatever", &mut heard);
         say(&mut world, 0, "honest", &mut heard);
         world.run(Duration::from_secs(5), &mut heard);
-        // All members but the liar, to which nobody forwards anything, hear honest senders.
+        // All members but the liar, to which nobody forwards anything, receive from honest senders.
         let hears = |(member, ..): &&(usize, u64, StreamId, u64)| *member != LIAR;
         let after = heard.payloads.keys().filter(hears).count();
         assert_eq!((after - messages, heard.late), (all - 1, 0), "seed {seed}");
@@ -141,7 +142,7 @@ fn two_rows_of_one_version_have_their_signer_ignored() {
         let is_certified = seed % 2 == 1;
         let mut world = world(32, seed, is_certified, 0);
         let mut heard = Heard::default();
-        // A member accepts a proof only about a member that it knows: so all hear the liar first.
+        // A member accepts a proof only about a member that it knows: so the liar publishes first.
         say(&mut world, LIAR, "the truth", &mut heard);
         world.run(Duration::from_secs(2), &mut heard);
         world.corrupt(LIAR, [Way::TwoRows]);
@@ -170,7 +171,7 @@ fn new_members_receive_the_proof_of_an_equivocation() {
         world.restart(9);
         let topic = world.topic("news");
         world.subscribe(9, topic, Start::Live);
-        // The liar continues: a new member learns of the proof when it hears the liar.
+        // The liar continues: a new member learns of the proof when the liar's packets arrive.
         for _ in 0..20 {
             say(&mut world, LIAR, "another lie", &mut heard);
             world.run(Duration::from_secs(1), &mut heard);

@@ -6,7 +6,7 @@ use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::scenario::pace;
 use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
 
-/// Two of them forward to eight others each.
+/// The group's size. Two members forward to eight others each.
 const MEMBERS: usize = 25;
 const SPEED: f64 = 0.05;
 const TICK: Duration = Duration::from_millis(1);
@@ -145,7 +145,8 @@ fn a_forwarder_that_is_a_little_slower_keeps_up_with_an_assistant() {
     assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED * 0.85));
 }
 
-/// Their requests use up the budgets of repairs, and the forwarders' small sockets overflow.
+/// The hostile members' requests use up the budgets of repairs, and the forwarders' small sockets
+/// overflow.
 #[test]
 fn healthy_members_have_no_gaps_beside_many_hostile_ones() {
     for seed in spinglass_testbed::seeds(1..2) {
@@ -189,7 +190,7 @@ fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
     }
 }
 
-/// Its parent drops more packets in a row than a stream can track as missing.
+/// The subscriber's parent drops more packets in a row than a stream can track as missing.
 #[test]
 fn a_subscriber_behind_a_far_too_narrow_link_gets_what_the_link_carries() {
     let mut setup = Setup::new(2, Config::lan(), 0);

@@ -366,7 +366,7 @@ fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
 /// Subscribers in the sender's region, and in another zone.
 const ESTABLISHED: [usize; 2] = [SENDER - 1, 9];
 
-/// Starts a stream of 20 messages a second. Nobody hears its sender during the first `unheard`.
+/// Starts a stream of 20 messages a second. The first `unheard` messages reach no member.
 fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
     let mut fleet = Fleet::new(config, 0, seed);
     for member in ESTABLISHED {
@@ -385,7 +385,7 @@ fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
     fleet
 }
 
-/// A restarted sender is unheard until the others have accepted its new life.
+/// A restarted sender is ignored until the others have accepted its new incarnation.
 #[test]
 fn the_lost_start_of_a_stream_is_fetched() {
     for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {

@@ -17,7 +17,7 @@ use spinglass_crypto::certificates::{Authority, Lifetime, Verifier, chain_of};
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
 const WALL_S: u64 = 1_800_000_000;
-/// Knocks that a member answers per round.
+/// Join handshakes that a member answers per round.
 const COOKIES_PER_ROUND: usize = 64;
 
 #[derive(Default)]
@@ -156,7 +156,8 @@ fn a_petition_counts_only_as_it_was_made_and_from_where_its_cookie_went() {
         // Each in a round of its own, since a member checks only a few per round.
         let ms = 1000 + 100 * round;
         first.handle_timeout(now(ms));
-        // A petition that seems to show a higher key is answered by a knock, and nothing else.
+        // A petition that seems to show a higher key is answered by a new handshake, and nothing
+        // else.
         let answers = give(&mut first, address(2), &bent, ms);
         assert!(answers.iter().all(|it| matches!(Strange::parse(it), Ok(Strange::Knock(_)))));
     }

@@ -32,7 +32,7 @@ fn group(network: Network) -> (World, TopicId) {
     (world, topic)
 }
 
-/// Has the first member publish so many messages per millisecond, for a second.
+/// Has the first member publish `per_tick` messages per millisecond, for a second.
 fn second(world: &mut World, topic: TopicId, per_tick: u64, heard: &mut Heard) {
     for index in 0..1000 * per_tick {
         world.publish(0, topic, payload(0, 1, index, BYTES), heard).unwrap();

@@ -11,7 +11,7 @@ use spinglass_sim::{Blind, Door, LetsIn, Network, Observer, Setup, World};
 
 /// The member behind a door.
 const INSIDE: usize = 5;
-/// Its port, as others see it.
+/// The port of the member behind the firewall, as others see it.
 const SEEN: u16 = 40_000;
 /// A relay's port for it.
 const RELAY: u16 = 50_000;

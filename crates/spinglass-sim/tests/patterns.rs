@@ -21,8 +21,8 @@ const TOPICS: [&str; 6] = [
     "market/ny",
 ];
 
-/// Received messages by member and topic, those for all takers by member, and all packets lost in
-/// gaps.
+/// Received messages by member and topic, those for all subscribers by member, and all packets lost
+/// in gaps.
 struct Got {
     topics: BTreeMap<TopicId, &'static str>,
     messages: Vec<BTreeMap<&'static str, u64>>,

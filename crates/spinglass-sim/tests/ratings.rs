@@ -1,4 +1,4 @@
-//! Ratings: a member gets the share of a topic that it asks for, evenly, and lacks no part of it.
+//! Shares: a member gets the share of a topic that it asks for, evenly, and lacks no part of it.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -151,7 +151,7 @@ fn shares_include_long_messages_whole_and_as_often_as_short_ones() {
     assert_eq!(group.got.lost, 0);
 }
 
-/// One in so many messages is for all takers.
+/// One in this many messages is for all subscribers.
 const ONE_FOR_ALL_IN: u32 = 10;
 
 /// Members that take any share get all messages for all, members that take nothing get none; and
@@ -264,7 +264,7 @@ fn a_share_can_be_changed_during_a_stream() {
         group.settle();
         got.push((share, (group.got.numbers[member].len() - before) as f64 / f64::from(sent)));
     }
-    // A member that raises its rating also solicits the newest packets that it had not heard of.
+    // A member that raises its share also solicits the newest packets that it did not know of.
     assert!(got.iter().all(|(share, got)| (-0.01..0.05).contains(&(got - share))), "{got:?}");
     assert_eq!(group.got.lost, 0);
 }
@@ -326,14 +326,14 @@ fn a_member_without_a_subscription_is_sent_no_packets_of_the_topic() {
     }
 }
 
-/// A zone's representatives carry the topics that any member there takes, and no other member does;
-/// zones without takers get nothing.
+/// A zone's representatives carry the topics that any member there subscribes to, and no other
+/// member does; zones without subscribers get nothing.
 #[test]
 fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
     for (seed, loss_ppm) in [(0, 0), (1, 0), (2, 200_000), (3, 200_000)] {
         let mut setup = Setup::new(64, Config::lan(), seed);
         (setup.region_members, setup.zone_children) = (8, 2);
-        // Two takers in the first region and one in the third; the sender is in the last one.
+        // Two subscribers in the first region and one in the third; the sender is in the last one.
         let takers = [6, 7, 21];
         let mut few = Few::new(setup, &takers, loss_ppm);
         few.send(0..300);
@@ -350,7 +350,7 @@ fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
     }
 }
 
-/// With a rating of 1 %, a missed packet is far below the newest one when a digest reports it.
+/// With a share of 1 %, a missed packet is far below the newest one when a digest reports it.
 #[test]
 fn a_subscriber_with_a_small_share_solicits_packets_far_behind_the_newest() {
     let mut config = Config::lan();

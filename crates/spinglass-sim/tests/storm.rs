@@ -1,4 +1,5 @@
-//! Storms: a member that caps its incoming traffic gets no more than that, and hears of the gaps.
+//! Storms: a member that caps its incoming traffic gets no more than that, and is notified of the
+//! gaps.
 
 use std::time::Duration;
 

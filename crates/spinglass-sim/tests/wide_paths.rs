@@ -22,7 +22,7 @@ struct Case {
     per_second: u32,
     /// The last members, which are paused 80 % of the time.
     sleepers: usize,
-    /// The members before those, which have links of 256 kbit/s.
+    /// The number of members with links of 256 kbit/s. They come before the paused ones.
     narrow: usize,
 }
 

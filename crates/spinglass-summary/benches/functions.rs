@@ -17,7 +17,8 @@ use spinglass_summary::{Budget, Function, Row, Value};
 
 const OURS: &str = "SELECT MIN(load) AS load, SUM(nmembers) AS nmembers, \
                     FIRST(3, contacts) AS contacts FROM zone WHERE up";
-/// The same in SQLite. The first row has three contacts, so `FIRST(3, contacts)` gives that row's.
+/// The equivalent query for SQLite. The first row has three contacts, so `FIRST(3, contacts)` gives
+/// that row's.
 const THEIRS: &str = "SELECT MIN(load), SUM(nmembers), \
                       (SELECT contacts FROM zone WHERE up ORDER BY key LIMIT 1) \
                       FROM zone WHERE up";

@@ -145,11 +145,11 @@ impl Row {
         Self::decode_like(bytes, &Self::empty())
     }
 
-    /// The same as [`decode`](Self::decode), but shares the names that `like` has in the same
-    /// positions, which is faster.
+    /// Decodes a row like [`decode`](Self::decode), but shares the names that `like` has in the
+    /// same positions, which is faster.
     ///
     /// # Errors
-    /// As there.
+    /// The bytes do not start with a row.
     pub fn decode_like(bytes: &mut &[u8], like: &Self) -> Result<Self, Malformed> {
         let count = take_count(bytes)?;
         let mut attributes = Vec::with_capacity(count.min(RESERVED_MAX));

@@ -112,12 +112,12 @@ impl Function {
         &self.inner.sql
     }
 
-    /// The columns that it makes, in the order of the text.
+    /// The columns that the function produces, in the order of the text.
     pub fn outputs(&self) -> impl Iterator<Item = &Name> {
         self.inner.outputs.iter().map(|output| &output.name)
     }
 
-    /// The columns that it reads.
+    /// The columns that the function reads.
     pub fn inputs(&self) -> impl Iterator<Item = &Name> {
         self.inner.columns.iter()
     }

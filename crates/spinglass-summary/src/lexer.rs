@@ -23,9 +23,9 @@ pub(crate) const TOKENS_MAX: usize = 1536;
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Token<'a> {
     pub(crate) kind: TokenKind,
-    /// As it is written.
+    /// The token's source text.
     pub(crate) text: &'a str,
-    /// Its position in the text, in bytes.
+    /// The token's position in the text, in bytes.
     pub(crate) at: usize,
 }
 

@@ -39,7 +39,7 @@ pub(crate) struct Node {
     pub(crate) kinds: Kinds,
     /// How deep its tree is: 1 for a literal.
     pub(crate) depth: u32,
-    /// Its position in the text, in bytes.
+    /// The node's position in the text, in bytes.
     pub(crate) at: usize,
 }
 

@@ -31,7 +31,7 @@ pub struct Selection {
     /// For each matching row: its position among the rows given, its [`sort_key`](Query::sort_key),
     /// and its selected columns.
     pub found: Vec<(usize, Value, Row)>,
-    /// Steps taken, of those allowed.
+    /// The evaluation steps used from the budget.
     pub steps: u32,
     /// Whether a row was skipped because it, or all rows together, took too many steps.
     pub is_cut: bool,
@@ -58,7 +58,7 @@ impl Query {
         Self::parse_over(sql, "hosts")
     }
 
-    /// The same for a query whose table has another name than `hosts`.
+    /// Parses a query whose table has another name than `hosts`.
     ///
     /// # Errors
     /// As [`parse`](Self::parse).
@@ -73,7 +73,7 @@ impl Query {
         &self.inner.sql
     }
 
-    /// The columns that it reads, in `WHERE` or elsewhere.
+    /// The columns that the query reads, in `WHERE` or elsewhere.
     pub fn inputs(&self) -> impl Iterator<Item = &Name> {
         self.inner.text.columns.iter()
     }

@@ -28,7 +28,7 @@ pub(crate) struct Output {
     pub(crate) expr: Expr,
     /// The aggregates to which the expression refers by index.
     pub(crate) aggregates: Vec<Aggregate>,
-    /// Whether it is the `GROUP BY` expression itself.
+    /// Whether the output is the `GROUP BY` expression itself.
     pub(crate) is_group: bool,
 }
 

@@ -151,7 +151,7 @@ impl Value {
         }
     }
 
-    /// The text, if it is text.
+    /// The text, if the value is text.
     #[must_use]
     pub fn as_text(&self) -> Option<&str> {
         match self {
@@ -160,7 +160,7 @@ impl Value {
         }
     }
 
-    /// The items, if it is a list.
+    /// The items, if the value is a list.
     #[must_use]
     pub fn as_list(&self) -> Option<&[Self]> {
         match self {

@@ -12,13 +12,13 @@ use crate::Process;
 /// A running agent. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct Agent {
-    /// Its process.
+    /// The agent's process.
     pub process: Process,
-    /// The JSON that it printed at its start.
+    /// The JSON that the agent printed at its start.
     pub started: Value,
-    /// Its UDP address.
+    /// The agent's UDP address.
     pub address: String,
-    /// Its socket for commands, as the agent sees it.
+    /// The agent's socket for commands, as the agent sees it.
     pub socket: PathBuf,
     /// The command that started it, up to the subcommand.
     launcher: Command,

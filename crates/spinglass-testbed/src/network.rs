@@ -124,14 +124,14 @@ pub struct Interface {
 }
 
 impl Interface {
-    /// Gives it an IPv4 address in a /24.
+    /// Gives the interface an IPv4 address in a /24.
     #[must_use]
     pub fn address(mut self, address: &str) -> Self {
         self.setup.push(format!("address add {address}/24 dev {}", self.name));
         self
     }
 
-    /// Makes it a port of a switch in its namespace.
+    /// Makes the interface a port of a switch in its namespace.
     #[must_use]
     pub fn port_of(mut self, switch: &str) -> Self {
         self.setup.push(format!("link set {} master {switch}", self.name));

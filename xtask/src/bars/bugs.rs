@@ -15,7 +15,7 @@ use crate::threats::THREATS;
 const CRATES: [&str; 3] = ["crates/spinglass-core", "crates/spinglass-sim", ORDER];
 /// The crate of ordered groups. It has a simulation of its own.
 const ORDER: &str = "crates/spinglass-order";
-/// Its tests and seeds.
+/// The cargo arguments that run the tests and seeds of ordered groups.
 const ORDERED: [&str; 5] = ["test", "--package", "spinglass-order", "--test", "all"];
 /// Minimum number of bugs.
 const BUGS_MIN: usize = 10;

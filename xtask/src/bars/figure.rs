@@ -7,9 +7,10 @@ use serde_json::Value;
 /// One figure of a report.
 #[derive(Debug)]
 pub(crate) struct Figure {
-    /// Its name, after the bar's.
+    /// The figure's name, after the bar's.
     pub(crate) name: &'static str,
-    /// Its JSON pointer; `*` stands for every element of an array, and the worst one counts.
+    /// The figure's JSON pointer; `*` stands for every element of an array, and the worst one
+    /// counts.
     pub(crate) at: &'static str,
     /// The figure's target.
     pub(crate) target: Target,

@@ -52,11 +52,11 @@ fn all() -> impl Iterator<Item = &'static Bar> {
 /// A promise of the project that can be measured.
 #[derive(Debug)]
 pub(crate) struct Bar {
-    /// Its name, such as `core.perturb`.
+    /// The name of the benchmark target, such as `core.perturb`.
     pub(crate) name: &'static str,
     /// A description in one line.
     pub(crate) about: &'static str,
-    /// The runs behind it.
+    /// The runs that measure this benchmark target.
     pub(crate) runs: &'static [Run],
 }
 
@@ -112,9 +112,9 @@ pub(crate) enum Program {
     Spinglass(&'static str),
     /// A benchmark that supports `--json`.
     Bench {
-        /// The package that it belongs to.
+        /// The package that the program belongs to.
         package: &'static str,
-        /// Its name.
+        /// The program's name.
         name: &'static str,
         /// More arguments.
         words: &'static str,
@@ -123,14 +123,14 @@ pub(crate) enum Program {
     Opponent {
         /// The folder's name.
         name: &'static str,
-        /// Its arguments.
+        /// The program's arguments.
         words: &'static str,
     },
     /// A test that reads the amount of work from the environment.
     Test {
-        /// The package that it belongs to.
+        /// The package that the program belongs to.
         package: &'static str,
-        /// Its name.
+        /// The program's name.
         name: &'static str,
         /// A variable and its value.
         setting: (&'static str, &'static str),
@@ -213,7 +213,8 @@ struct Built {
     run: fn(&str) -> Result<bool>,
 }
 
-/// All these bars. None of them has a quick run.
+/// The benchmark targets that need their own builds or have no report. None of them has a quick
+/// run.
 const BUILT: [Built; 26] = [
     Built {
         name: "core.bugs",

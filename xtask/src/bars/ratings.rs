@@ -1,4 +1,5 @@
-//! Bars of ratings: a member that takes a share of a topic gets that share, and pays only for it.
+//! Benchmark targets for shares: a member that takes a share of a topic gets that share, and pays
+//! only for it.
 
 use super::Program::Spinglass;
 use super::figure::{Figure, Target};
@@ -131,7 +132,7 @@ const SHARES: &[Figure] = &[
     at_most("lost", "/runs/*/lost", 0.0),
     at_most("unasked", "/runs/*/unasked", 0.0),
     at_most("untaken", "/runs/*/untaken", 0.0),
-    // The fourth rating is 0.2.
+    // The fourth share is 0.2.
     at_most("variation_of_fifth", "/runs/*/ratings/3/worst_variation", 0.1),
     report("size_bias", "/runs/*/worst_size_bias"),
 ];

@@ -18,11 +18,11 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The part of an agent's settings that stays across restarts.
 #[derive(Debug, Clone)]
 pub(super) struct Settings {
-    /// Its name in the table, and the stem of its files.
+    /// The agent's name in the table, and the stem of its files.
     pub(super) name: String,
-    /// Its region.
+    /// The agent's region.
     pub(super) region: String,
-    /// Its UDP address.
+    /// The agent's UDP address.
     pub(super) bind: SocketAddr,
     /// The group's key or the member's certificates, and further options.
     pub(super) options: Vec<String>,
@@ -40,7 +40,7 @@ pub(super) struct Member {
 }
 
 impl Member {
-    /// Starts an agent, and waits until it tells its addresses.
+    /// Starts an agent, and waits until it prints its addresses.
     pub(super) fn start(
         programs: &Programs,
         version: Version,

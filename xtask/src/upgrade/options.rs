@@ -12,12 +12,12 @@ const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] 
                      [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
                      [--today PROGRAM]";
 
-/// One fleet's life, from the released program to today's.
+/// An upgrade of one fleet from the released program to the current one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scenario {
     /// Topics and the table, with a group key.
     Plain,
-    /// The same with certificates and rules.
+    /// Topics and the table, with certificates and rules.
     Certified,
     /// The store, locks and services.
     Store,

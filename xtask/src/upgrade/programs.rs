@@ -32,7 +32,7 @@ pub(crate) const RELEASES: [Release; 3] = [
 /// A released commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Release {
-    /// Its short hash.
+    /// The release's short hash.
     pub(super) name: &'static str,
     commit: &'static str,
     /// The scenarios whose features it has.
@@ -90,7 +90,7 @@ impl Programs {
         without_settings(Command::new(self.program(version)))
     }
 
-    /// The same for a process that runs until it is stopped.
+    /// A command line of a version, for a process that runs until it is stopped.
     pub(super) fn lasting_command(&self, version: Version) -> Command {
         lasting(self.program(version))
     }
@@ -154,9 +154,9 @@ fn build_released(target: &Path, release: Release) -> Result<PathBuf> {
 /// The folders of the released commit.
 #[derive(Debug)]
 pub(crate) struct Released {
-    /// Its sources.
+    /// The release's sources.
     pub(crate) source: PathBuf,
-    /// Its target folder.
+    /// The release's target folder.
     pub(crate) target: PathBuf,
     commit: &'static str,
 }

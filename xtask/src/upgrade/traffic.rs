@@ -1,9 +1,10 @@
 //! Steady traffic: every agent publishes numbered messages, and every agent receives those of all
 //! others.
 //!
-//! A *life* is the time between two restarts of an agent. Messages are numbered from 0 in each
-//! life. A receiver that is there from before a life began until after it ended must hear all of
-//! it; one that comes later must hear everything from its first message on.
+//! An *incarnation* is the time between two restarts of an agent. Messages are numbered from 0 in
+//! each. A receiver that is there from before an incarnation began until after it ended must
+//! receive all its messages; one that comes later must receive everything from its first message
+//! on.
 //!
 //! A released agent that has just started may take older messages for recent ones, and report those
 //! that no member holds any more. Such reports are counted apart.
@@ -28,10 +29,10 @@ const ARRIVAL: Duration = Duration::from_secs(20);
 /// The time for a new subscription to be known to all senders.
 const KNOWN: Duration = Duration::from_secs(10);
 
-/// A life of an agent: its place in the fleet, and a number.
+/// An incarnation of an agent: its index in the fleet, and a number.
 type Life = (usize, usize);
 
-/// The messages of one life.
+/// The messages of one incarnation.
 #[derive(Debug)]
 struct Sent {
     begun: Instant,
@@ -39,7 +40,7 @@ struct Sent {
     messages: u64,
 }
 
-/// The messages of one life as one receiver heard them.
+/// The messages of one incarnation as one receiver got them.
 #[derive(Debug)]
 struct Stream {
     first: u64,
@@ -61,7 +62,7 @@ struct Session {
     reported: Vec<String>,
 }
 
-/// Everything that was sent and heard.
+/// Everything that was sent and received.
 #[derive(Debug, Default)]
 struct Ledger {
     sent: BTreeMap<Life, Sent>,
@@ -92,7 +93,7 @@ pub(super) struct Traffic {
 /// The result.
 #[derive(Debug)]
 pub(super) struct Tally {
-    /// Messages that were heard, by all receivers together.
+    /// Messages that were received, by all receivers together.
     pub(super) heard: u64,
     /// Each gap and each refused message.
     pub(super) gaps: Vec<String>,
@@ -184,11 +185,11 @@ impl Ledger {
 }
 
 impl Session {
-    /// Compares what was heard of a life with what was sent.
+    /// Compares what was received from an incarnation with what was sent.
     fn gap(&self, life: Life, sent: &Sent) -> Option<String> {
         let stream = self.streams.get(&life);
         let is_known = |at: Instant| self.begun + KNOWN < at;
-        // A receiver that ends soon after a message need not have heard it.
+        // A receiver that ends soon after a message need not have received it.
         let hears_end = match (self.ended, sent.ended) {
             (None, Some(end)) => is_known(end),
             (Some(ended), Some(end)) => is_known(end) && end + ARRIVAL < ended,

@@ -54,7 +54,7 @@ pub struct Lifetime {
 pub struct Authority {
     key: SigningKey,
     certificate: Certificate,
-    /// The certifiers between it and the root.
+    /// The certifiers between this authority and the root.
     above: Vec<Certificate>,
 }
 
@@ -120,13 +120,13 @@ impl Authority {
         Ok(Self { key, certificate, above })
     }
 
-    /// Its own certificate.
+    /// The authority's own certificate.
     #[must_use]
     pub const fn certificate(&self) -> &Certificate {
         &self.certificate
     }
 
-    /// Its private key.
+    /// The authority's private key.
     #[must_use]
     pub const fn key(&self) -> &SigningKey {
         &self.key

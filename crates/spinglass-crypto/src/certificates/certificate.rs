@@ -84,19 +84,19 @@ impl Certificate {
         self.public_key
     }
 
-    /// Its serial number, big-endian.
+    /// The certificate's serial number, big-endian.
     #[must_use]
     pub fn serial(&self) -> &[u8] {
         self.inner.tbs_certificate().serial_number().as_bytes()
     }
 
-    /// Its subject's X.500 name.
+    /// The subject's X.500 name.
     #[must_use]
     pub fn subject(&self) -> String {
         self.inner.tbs_certificate().subject().to_string()
     }
 
-    /// Its issuer's X.500 name.
+    /// The issuer's X.500 name.
     #[must_use]
     pub fn issuer(&self) -> String {
         self.inner.tbs_certificate().issuer().to_string()
@@ -127,13 +127,13 @@ impl Certificate {
         }
     }
 
-    /// Whether it belongs to a certifier (`CA:TRUE`).
+    /// Whether the certificate belongs to a certifier (`CA:TRUE`).
     #[must_use]
     pub const fn is_certifier(&self) -> bool {
         self.is_certifier
     }
 
-    /// Whether it belongs to a certifier, and has the same name as subject and issuer.
+    /// Whether the certificate belongs to a certifier, and has the same name as subject and issuer.
     #[must_use]
     pub fn is_root(&self) -> bool {
         let content = self.inner.tbs_certificate();
@@ -146,7 +146,7 @@ impl Certificate {
         &self.uris
     }
 
-    /// The member that it names.
+    /// The member that the certificate names.
     ///
     /// # Errors
     /// It belongs to a certifier, may not sign messages, or does not have exactly one valid name.

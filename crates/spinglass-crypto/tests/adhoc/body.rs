@@ -1,4 +1,5 @@
-//! The body of the fuzz target `adhoc`: a node hears any frames from an insider, who has the key.
+//! The body of the fuzz target `adhoc`: a node receives arbitrary frames from an insider, who has
+//! the key.
 
 use std::time::Duration;
 

@@ -14,7 +14,7 @@ const UDP_HEADER: usize = 8;
 
 /// A datagram.
 pub(super) struct Captured {
-    /// Its arrival, in microseconds since the Unix epoch.
+    /// The datagram's arrival time, in microseconds since the Unix epoch.
     pub(super) at_us: u64,
     pub(super) from: SocketAddr,
     pub(super) to: SocketAddr,

@@ -1,4 +1,4 @@
-//! A member of today hears a group of the release, and understands everything that it needs.
+//! Tests that a current member accepts traffic captured from a group of the release.
 
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
@@ -34,7 +34,7 @@ impl Host for Outside {
     }
 }
 
-/// Has a new member hear the datagrams that one of the released members got, at the same times.
+/// Replays to a new member the datagrams that a released member received, at the same times.
 fn hear(name: &str, config: Config, crypto: RealCrypto) -> (Driver, Vec<Event>) {
     let heard: SocketAddr = HEARD.parse().unwrap();
     let mut datagrams = capture::read(name);
@@ -76,7 +76,7 @@ fn hear(name: &str, config: Config, crypto: RealCrypto) -> (Driver, Vec<Event>) 
     (driver, outside.0)
 }
 
-/// Checks that the member knows the group and has heard every message.
+/// Checks that the member knows the group and has received every message.
 fn check(driver: &Driver, events: &[Event]) {
     let messages: Vec<&[u8]> = events
         .iter()
@@ -92,8 +92,8 @@ fn check(driver: &Driver, events: &[Event]) {
     }
     let gaps = events.iter().filter(|event| matches!(event, Event::Gap(_))).count();
     assert_eq!(gaps, 0);
-    // Two members of the release, and this one. The one in whose place it hears did not send itself
-    // its own row.
+    // Two members of the release, and this one. The member whose traffic is replayed did not send
+    // itself its own row.
     assert!(driver.node().member_count() >= 3);
     let root = driver.node().table().summary(&ZonePath::root()).unwrap();
     let least = root.attributes.get("load").cloned();

@@ -2,8 +2,8 @@
 //! Nonnenmacher, Biersack and Towsley (IEEE/ACM ToN 6(4), 1998).
 //!
 //! Messages go in blocks of `k`, each followed by `ahead` parities; any parity replaces any lost
-//! message. After a block, a receiver that still lacks parts reports the number, unless it has
-//! heard another one report as many. The sender multicasts as many further parities as the neediest
+//! message. After a block, a receiver that still lacks parts reports the number, unless it has seen
+//! another one report as many. The sender multicasts as many further parities as the neediest
 //! receiver lacks, and this repeats until no receiver asks.
 
 use std::collections::{BTreeMap, BTreeSet};

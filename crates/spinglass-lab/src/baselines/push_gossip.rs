@@ -125,7 +125,7 @@ mod tests {
         let fanout = PushGossip::fanout(members, c, 0.0);
         let all = 200;
         let heard = reached(members, fanout, all);
-        // The expected number of messages that miss somebody; rounding the fan-out up lowers it.
+        // The expected number of messages that miss a member; rounding the fan-out up lowers it.
         let missed: u64 = heard.iter().map(|it| all - it).sum();
         let expected = all as f64 * (1.0 - (-(-c).exp()).exp());
         assert!((missed as f64) < expected * 1.5, "{missed} of {expected}");

@@ -37,7 +37,7 @@ pub enum Message {
     Status {
         /// The receiver has all messages below this number.
         received: u64,
-        /// Missing messages above it.
+        /// Missing messages above the acknowledged prefix.
         missing: Arc<[u64]>,
     },
     /// The number after the newest message; the sender announces it regularly.

@@ -2,9 +2,9 @@
 //! adaptive, with the timers and defaults of ns-2 [FACTS 3].
 //!
 //! A member that misses a message multicasts a request after a random time that grows with its
-//! distance from the source; it waits longer if it hears another request for the message. A member
-//! that has the message multicasts it after a random time that grows with its distance from the
-//! requester, unless another one is faster. Distances are known, not estimated from session
+//! distance from the source; it waits longer if it receives another request for the message. A
+//! member that has the message multicasts it after a random time that grows with its distance from
+//! the requester, unless another one is faster. Distances are known, not estimated from session
 //! messages, which is to SRM's advantage.
 
 use std::collections::BTreeMap;
@@ -99,10 +99,11 @@ struct Wanted {
     stamp: u64,
     /// Number of requests for it, by any member, for the backoff.
     backoff: i32,
-    /// Requests heard before this time belong to the same round as its own, and cause no backoff.
+    /// Requests received before this time belong to the same round as its own, and cause no
+    /// backoff.
     ignore_until: u64,
     asked: bool,
-    /// Requests heard from others.
+    /// Requests received from others.
     heard: u32,
 }
 
@@ -115,7 +116,7 @@ struct Answer {
     stamp: Option<u64>,
     hold_until: u64,
     answered: bool,
-    /// Repairs heard from others.
+    /// Repairs received from others.
     heard: u32,
 }
 
@@ -247,7 +248,7 @@ impl Srm {
 
     /// Notes an answer by another member.
     fn on_repair(&mut self, sequence: u64, theirs: Duration, cx: &Cx<'_, Self>) {
-        // Without an entry, this member did not hear the request.
+        // Without an entry, this member did not receive the request.
         let Some(answer) = self.answers.get_mut(&sequence) else { return };
         let distance = self.topology.delay(self.own, answer.asker);
         if answer.answered && theirs > distance.mul_f64(AFAR) {

@@ -84,11 +84,11 @@ pub enum Message {
     Data {
         /// The view in which it is sent.
         view: u64,
-        /// Its number, counted over all views.
+        /// The message's number, counted over all views.
         sequence: u64,
-        /// Its size.
+        /// The message's size.
         bytes: usize,
-        /// Whether it is a repair.
+        /// Whether the message is a repair.
         again: bool,
     },
     /// Acknowledges the bytes consumed.
@@ -151,7 +151,8 @@ pub enum Timer {
     Stability,
     /// Repeat a request for missing messages.
     Nak,
-    /// Repeat the acknowledgement of these bytes, so many times, unless there is a newer one.
+    /// Repeat the acknowledgement of these bytes, the given number of times, unless there is a
+    /// newer one.
     Ack(u64, u32),
     /// Repeat a flush, or the request to join.
     Again,

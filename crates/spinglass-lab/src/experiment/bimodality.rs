@@ -35,9 +35,9 @@ pub struct Bimodality {
     pub messages: u64,
     /// Members of the groups in which the core repairs only by pull.
     pub pull_members: usize,
-    /// Number of these groups.
+    /// Number of groups that repair only by pull.
     pub pull_groups: usize,
-    /// Rounds in these groups.
+    /// Rounds to run in each group that repairs only by pull.
     pub pull_rounds: usize,
     /// Seeds.
     pub seeds: Vec<u64>,

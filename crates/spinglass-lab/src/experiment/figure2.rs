@@ -34,7 +34,7 @@ const WARM_UP: Duration = Duration::from_secs(5);
 const SETTLE: Duration = Duration::from_secs(5);
 /// Most levels between a member and the source: a tree that has changed may have a loop.
 const LEVELS_MAX: u32 = 64;
-/// One in so many Spinglass messages is followed, to find the trees' shape.
+/// The sampling interval for tracing Spinglass messages, to find the trees' shape.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).unwrap();
 
 /// Settings of the experiment.

@@ -28,7 +28,7 @@ pub struct Micropartitions {
     pub patience: Vec<f64>,
     /// Share of 100 ms slots in which the slow member sleeps.
     pub slow_asleep: f64,
-    /// The same for all others, except the sender and the measured member.
+    /// Share of slots in which the other members sleep, except the sender and the measured member.
     pub others_asleep: f64,
     /// Seeds.
     pub seeds: Vec<u64>,

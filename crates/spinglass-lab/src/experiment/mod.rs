@@ -135,7 +135,7 @@ pub enum SettingError {
     OutOfBounds {
         /// The setting's name.
         name: &'static str,
-        /// Its value.
+        /// The rejected value.
         value: f64,
         /// The lowest valid value.
         least: f64,

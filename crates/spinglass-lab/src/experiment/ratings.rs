@@ -14,7 +14,7 @@ use crate::models::ratings::{self, Class};
 use crate::report::{Bar, Plot, Report, Series};
 
 const DRAWN: &str = "gravitational gossip";
-/// The same mechanism with a controller (Adaptive Gravitational Gossip).
+/// Gravitational gossip with a controller (Adaptive Gravitational Gossip).
 const ADAPTIVE: &str = "adaptive gravitational gossip";
 /// The core, in which a packet's number decides who takes it.
 const OURS: &str = "Spinglass";

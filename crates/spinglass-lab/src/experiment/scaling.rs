@@ -41,9 +41,9 @@ const LINK_DELAY: Duration = Duration::from_micros(100);
 pub struct Scaling {
     /// Group sizes for Spinglass.
     pub members: Vec<usize>,
-    /// Group sizes for baselines in which members hear from only some others.
+    /// Group sizes for baselines in which members receive from only some others.
     pub tree_members: Vec<usize>,
-    /// Group sizes for baselines in which every member hears from all others.
+    /// Group sizes for baselines in which every member receives from all others.
     pub classic_members: Vec<usize>,
     /// Seeds.
     pub seeds: Vec<u64>,

@@ -10,7 +10,7 @@ pub fn nobody(members: usize, bufferers: f64) -> f64 {
     (1.0 - (bufferers / members as f64).min(1.0)).powf(members as f64)
 }
 
-/// The same, counted over this many drawn messages.
+/// Estimates the probability that no member holds a message, by sampling `messages` messages.
 #[must_use]
 pub fn nobody_counted(members: usize, bufferers: f64, messages: u64, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("bufferers");

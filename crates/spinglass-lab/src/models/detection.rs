@@ -89,7 +89,7 @@ impl Gossip {
 const BROADCAST_BOUND: u32 = 20;
 
 /// Mean time of the first broadcast after a catastrophe, in seconds. Each of `members` broadcasts
-/// with probability `(t / 20)^a` in the t-th second since it last heard a broadcast.
+/// with probability `(t / 20)^a` in the t-th second since it last received a broadcast.
 #[must_use]
 pub fn first_broadcast(members: usize, a: f64) -> f64 {
     let mut none = 1.0;
@@ -117,7 +117,7 @@ pub fn broadcast_exponent(members: usize) -> f64 {
     high
 }
 
-/// The same mean, from drawn runs.
+/// Estimates the mean time of the first broadcast, in seconds, from `runs` random runs.
 #[must_use]
 pub fn first_broadcast_drawn(members: usize, a: f64, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("broadcast");
@@ -140,7 +140,7 @@ pub fn first_ping(members: usize) -> f64 {
     1.0 / (1.0 - (1.0 - 1.0 / others).powf(others))
 }
 
-/// The same mean, from drawn runs.
+/// Estimates the mean periods until a failed member is first pinged, from `runs` random runs.
 #[must_use]
 pub fn first_ping_drawn(members: usize, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("ping");

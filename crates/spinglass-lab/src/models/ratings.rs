@@ -38,13 +38,13 @@ pub struct Seen {
 /// A group, and its gossip.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ratings {
-    /// Its classes; members of the first one send the messages.
+    /// The group's classes; members of the first one send the messages.
     pub classes: Vec<Class>,
     /// Weight with which a member of each class is chosen.
     pub susceptibility: Vec<f64>,
     /// Rounds of gossip about a message.
     pub rounds: u32,
-    /// Gossip messages per round from a member with rating 1.
+    /// Gossip messages per round from a member with share 1.
     pub gossip: f64,
     /// Share of gossip lost.
     pub loss: f64,

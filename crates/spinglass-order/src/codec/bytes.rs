@@ -19,7 +19,7 @@ impl core::error::Error for Malformed {}
 pub(super) trait Wire: Sized {
     /// Appends its bytes.
     fn put(&self, bytes: &mut Vec<u8>);
-    /// Reads it from the front of the bytes left.
+    /// Reads a value from the front of the remaining bytes.
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed>;
 }
 

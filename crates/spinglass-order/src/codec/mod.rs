@@ -113,7 +113,7 @@ pub struct SignedVote {
     pub by: Life,
     /// The signed text.
     pub text: Vec<u8>,
-    /// Its signature.
+    /// The voter's signature.
     pub signature: Signature,
 }
 

@@ -55,7 +55,7 @@ pub(crate) struct Read {
     pub(crate) number: u64,
     pub(crate) stored: u64,
     pub(crate) note: Note,
-    /// Its size on disk.
+    /// The record's size on disk.
     pub(crate) bytes: usize,
 }
 

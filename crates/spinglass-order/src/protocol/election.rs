@@ -28,11 +28,11 @@ use crate::settings::SLICE_MAX;
 /// A member's part in the group's order.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Role {
-    /// It follows a sequencer, or waits for one.
+    /// The member follows a sequencer, or waits for one.
     Follower,
-    /// It wants to become the sequencer.
+    /// The member wants to become the sequencer.
     Candidate(Candidate),
-    /// It is the sequencer.
+    /// The member is the sequencer.
     Sequencer(Sequencer),
 }
 
@@ -153,7 +153,7 @@ impl Protocol {
             return Err(Reject::Stranger);
         }
         if self.is_sequencer() {
-            // A heartbeat lets the others trust this member again, if they can hear it.
+            // A heartbeat lets the others trust this member again, if it reaches them.
             self.send_heartbeat(out);
             return Ok(());
         }

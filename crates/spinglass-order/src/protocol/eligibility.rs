@@ -19,7 +19,7 @@ const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Profiles {
     members: BTreeMap<MemberId, Profile>,
-    /// How many keepers they should have.
+    /// The desired number of keepers.
     pub(super) keepers: usize,
 }
 

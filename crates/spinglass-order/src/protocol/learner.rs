@@ -8,8 +8,8 @@
 //!  P         ──welcome: the group as of entry 41; its state is there──▶ learner
 //! ```
 //!
-//! From then on a learner receives the log as members do. It may ask for a seat, and is a member
-//! from the view that gives it one.
+//! From then on a learner receives the log as members do. It may ask to join, and is a member from
+//! the view that adds it.
 //!
 //! Invariants: a learner holds nothing for others, and takes no part in elections. A member makes
 //! one state for learners between two of its heartbeats, however many ask.
@@ -32,11 +32,11 @@ const WAITING_MAX: usize = 256;
 /// The state of a learner beyond that of a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Learner {
-    /// The sequencer that it asks next, while it is outside.
+    /// The sequencer that the learner asks next, while it is outside.
     sequencer: Option<Life>,
-    /// The member that it has asked for the first state.
+    /// The member that the learner has asked for the first state.
     provider: Option<Life>,
-    /// How it asks for a seat, if it wants one.
+    /// The learner's join request, if it wants to become a member.
     pub(super) pending_join: Option<Join>,
 }
 
@@ -51,7 +51,7 @@ pub(super) struct LearnerSnapshot {
 }
 
 impl Protocol {
-    /// Begins to follow the group, once its sequencer is heard.
+    /// Begins to follow the group, once a message from its sequencer arrives.
     pub(super) fn become_learner(&mut self) -> Result<(), Reject> {
         if self.is_inside() || self.pending_join.is_some() {
             return Err(Reject::Unasked);
@@ -88,7 +88,7 @@ impl Protocol {
             out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
         }
         if let Some(pending_join) = learner.pending_join {
-            // A full group has no seat, and all would hear the requests.
+            // A full group admits no member, and all would receive the requests.
             if self.latest.members.len() < MEMBERS_MAX {
                 out.send_all(self.latest.generation, Body::Join(pending_join));
             }
@@ -121,7 +121,7 @@ impl Protocol {
         true
     }
 
-    /// Becomes a member if the last delivered view has the seat that this learner asked for.
+    /// Becomes a member if the last delivered view has granted this learner's join request.
     pub(super) fn promote_learner(&mut self, out: &mut Outbox) {
         let own = self.delivered.member(self.own);
         let is_in_view = own.is_some_and(|own| own.attempt == self.attempt);

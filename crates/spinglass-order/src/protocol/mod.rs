@@ -72,7 +72,7 @@ pub struct Protocol {
     volatile: Option<BTreeSet<MemberId>>,
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
-    /// Whether this member gives up its paused group when it hears another one that works.
+    /// Whether this member gives up its paused group when it discovers another one that works.
     yields_when_paused: bool,
     /// The host's description of the members, if it gives one.
     profiles: Option<Profiles>,
@@ -91,18 +91,18 @@ pub struct Protocol {
     journal: Journal,
     role: Role,
     following: Option<Following>,
-    /// Whether a sequencer has been heard lately.
+    /// Whether a message from a sequencer has arrived recently.
     has_leader: bool,
-    /// Whether the sequencer made no progress for too long. Then hearing it is not enough.
+    /// Whether the sequencer made no progress for too long. Then its heartbeats are not enough.
     is_stuck: bool,
     is_paused: bool,
 
     log: Log,
     /// The group as of the last entry of the log.
     latest: Roster,
-    /// The same, as of the last entry up to which the host has all packets.
+    /// The group as of the last entry up to which the host has all packets.
     ready: Roster,
-    /// The same, as of the last entry that the application got.
+    /// The group as of the last entry that the application got.
     delivered: Roster,
     streams: Streams,
     /// Why nothing is delivered: the application needs a state first.
@@ -128,13 +128,13 @@ pub struct Protocol {
     pending_join: Option<Join>,
     /// Present while this is a learner.
     learner: Option<Learner>,
-    /// Possible founders that were heard of, while this member is one.
+    /// The known possible founders, while this member is one.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
     /// Whether this member was restored, and has not [resumed](Input::Resume) yet.
     is_waiting_to_resume: bool,
     /// The first of its packets that a restarted member has ordered, until the group knows.
     resumed: Option<u64>,
-    /// Requests to join since a group was last heard.
+    /// Requests to join since a group was last seen.
     quiet: u8,
     is_leaving: bool,
     /// Members that the failure detector gave up.
@@ -210,7 +210,7 @@ impl Protocol {
         }
     }
 
-    /// The same for a member that was in this group before, in this incarnation, so many times.
+    /// Sets how many times this incarnation has been in the group before.
     #[must_use]
     pub fn after(self, attempts: u32) -> Self {
         Self { attempt: attempts, ..self }
@@ -300,7 +300,7 @@ impl Protocol {
                 }
                 return Ok(());
             }
-            // The log may still name a seat that this learner once had.
+            // The log may still name a member index that this learner once had.
             Body::Claim(_) if self.is_learner() => return Err(Reject::Unasked),
             _ => (),
         }
@@ -329,7 +329,7 @@ impl Protocol {
         }
     }
 
-    /// Notifies the host once of another group whose sequencer was heard. An attempt to found one
+    /// Notifies the host once of another group whose sequencer was seen. An attempt to found one
     /// does not count before it is committed.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
@@ -414,7 +414,7 @@ impl Protocol {
         &self.timeouts
     }
 
-    /// Whether it waits for a leader, a commit or an answer.
+    /// Whether this member waits for a leader, a commit or an answer.
     pub(crate) fn awaits_others(&self) -> bool {
         !self.has_leader || self.is_asking || self.needs_state() || self.log.uncommitted() > 0
     }
@@ -460,13 +460,13 @@ impl Protocol {
         matches!(self.role, Role::Sequencer(_))
     }
 
-    /// Whether this member is the leader, or has heard from one lately.
+    /// Whether this member is the leader, or has received a message from one recently.
     #[must_use]
     pub const fn has_leader(&self) -> bool {
         self.has_leader
     }
 
-    /// Whether nothing new can be delivered, since no sequencer is heard.
+    /// Whether nothing new can be delivered, since no sequencer is reachable.
     #[must_use]
     pub const fn is_paused(&self) -> bool {
         self.is_paused

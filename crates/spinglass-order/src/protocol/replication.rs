@@ -402,7 +402,7 @@ impl Protocol {
         self.log.uncommitted() > 0 || self.latest.members.iter().any(waits)
     }
 
-    /// Notes that the sequencer was heard.
+    /// Records that a message from the sequencer has arrived.
     fn trust(&mut self, is_progress: bool, out: &mut Outbox) {
         let has_left = !self.latest.is_keeper(self.latest.opened.1);
         if has_left && self.log.committed() >= self.latest.since {
@@ -574,7 +574,7 @@ impl Protocol {
         if !self.is_inside() {
             return Err(Reject::Unasked);
         }
-        // A member that is further along asks somebody else next.
+        // A member that is further along asks another member next.
         if after <= self.latest.at.index {
             let slice = self.log.slice(after, SLICE_MAX);
             let committed = self.log.committed();

@@ -33,7 +33,7 @@ pub(super) struct Sequencer {
     ordered: u64,
     /// How often the usual pause is doubled.
     doublings: u32,
-    /// Its knowledge of each member.
+    /// The replication progress of each member.
     pub(super) progress: BTreeMap<Life, Progress>,
     /// The last committed entry at the last sweep. Keepers should hold it by the next one.
     pub(super) mark: Index,
@@ -41,7 +41,7 @@ pub(super) struct Sequencer {
     pub(super) joins: BTreeMap<Life, Join>,
     /// Members that leave.
     pub(super) leaving: BTreeSet<Seat>,
-    /// How many providers it has named; the next one is another.
+    /// How many state providers the sequencer has named, so that it names a different one next.
     pub(super) providers: usize,
 }
 
@@ -52,7 +52,7 @@ pub(super) struct Progress {
     pub(super) held: Index,
     /// The last entry that it knew to be committed, if it is a keeper.
     committed: Index,
-    /// Sweeps since it was last heard.
+    /// Sweeps since the member was last seen.
     pub(super) missed: u8,
     /// Sweeps in a row at which it was unheard or behind, as far as they are tolerated.
     pub(super) lagged: u8,
@@ -72,11 +72,11 @@ const DOUBLINGS_MAX: u32 = 3;
 const BEAT_PART: u32 = 8;
 /// Sweeps that most keepers may miss before their sequencer steps down.
 const MISSED_MAX: u8 = 2;
-/// Missed sweeps of a member that was not heard since this sequencer opened its term, or woke up.
+/// Missed sweeps of a member that was not seen since this sequencer opened its term, or woke up.
 const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
-    /// Whether a member was heard since the last sweep but one.
+    /// Whether a member was seen since the last sweep but one.
     pub(super) fn is_active(&self, life: Life) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
@@ -350,7 +350,7 @@ impl Protocol {
         self.on_election_timeout(out);
     }
 
-    /// Forgets who was heard before this member slept: they may have died since.
+    /// Forgets which members were active before this member slept: they may have died since.
     pub(super) fn on_wake(&mut self, out: &mut Outbox) {
         self.probe_members(|_| true, out);
     }

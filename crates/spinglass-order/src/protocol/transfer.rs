@@ -17,7 +17,7 @@ use crate::roster::Roster;
 /// How far a member is with the state that it needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Loading {
-    /// It waits for an offer.
+    /// The member waits for an offer.
     Wanted,
     /// The host fetches the state as of this entry.
     Fetching(Index),

@@ -74,7 +74,7 @@ impl Protocol {
         let keepers = next_keepers.unwrap_or(keepers);
         let seats = gone.iter().map(|member| member.seat);
         let left: Vec<Seat> = seats.filter(|seat| !keepers.contains(seat)).collect();
-        // One that forgot the group first gives up the seat that it had.
+        // A member that forgot the group first gives up its former member index.
         let is_in_view = |life: Life| {
             self.latest.member(life).is_some_and(|member| !left.contains(&member.seat))
         };
@@ -220,8 +220,8 @@ impl Protocol {
         is_own || (sequencer.is_active(member.life) && !self.is_lost(member, sequencer))
     }
 
-    /// Whether a lost keeper may come back with its log: it has neither left nor asked for a new
-    /// seat.
+    /// Whether a lost keeper may come back with its log: it has neither left nor asked to join
+    /// again.
     fn may_return(&self, keeper: &Member, sequencer: &Sequencer) -> bool {
         self.may_keep(keeper.life)
             && !sequencer.leaving.contains(&keeper.seat)

@@ -1,4 +1,4 @@
-//! The application: it hashes everything that it is told, in order.
+//! The application: it hashes everything that is delivered to it, in order.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,12 @@ use super::mix;
 /// An application's state.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct App {
-    /// The last entry that it was told of.
+    /// The last entry delivered to the application.
     pub(crate) at: Index,
     pub(crate) generation: Generation,
     pub(crate) view: u64,
     pub(crate) members: Vec<(Seat, Life, bool)>,
-    /// A hash of all that it was told.
+    /// A hash of all deliveries.
     pub(crate) hash: u64,
     /// The next packet of each sender.
     pub(crate) next: BTreeMap<Life, u64>,

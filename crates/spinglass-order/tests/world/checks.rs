@@ -1,4 +1,4 @@
-//! The promises of ordered groups, checked from what applications are told.
+//! The promises of ordered groups, checked against the deliveries to applications.
 //!
 //! Every application hashes its history. All that reach an entry must have the same hash there, so
 //! any two histories are one, or one is the start of the other. That covers same view delivery,
@@ -26,11 +26,11 @@ pub(crate) struct Checks {
     views: BTreeMap<(Generation, u64), Members>,
     /// The last entry that the sender of each packet had delivered before.
     causes: BTreeMap<(Life, u64), (Generation, Index)>,
-    /// Packets below these may stay undelivered: their sender was told so.
+    /// Packets below these may stay undelivered: their sender was notified.
     excused: BTreeMap<Life, u64>,
     /// The group, unless it was recovered.
     founded: Option<Generation>,
-    /// The seat that each request to join got.
+    /// The member index that each request to join got.
     seats: BTreeMap<(Life, u32), Seat>,
     /// The first entry of each sequencer's epoch.
     opened: BTreeMap<(Term, Life), Index>,
@@ -57,7 +57,7 @@ impl Checks {
         self.causes.insert((life, packet), (app.generation, app.at));
     }
 
-    /// A member was told that it is out, after it had published packets up to `next`.
+    /// A member was notified that it is out, after it had published packets up to `next`.
     pub(crate) fn out(&mut self, life: Life, next: u64) {
         self.excused.insert(life, next);
     }
@@ -205,7 +205,7 @@ impl World {
     }
 
     /// Whether a group that loses this node too keeps a majority of keepers with the state. One
-    /// that others have not heard for seconds is as good as lost: they may be about to replace it.
+    /// that others have not seen for seconds is as good as lost: they may be about to replace it.
     pub(crate) fn may_crash(&self, node: usize) -> bool {
         let is_founding = || self.nodes.iter().all(|it| it.member.protocol().latest().view == 0);
         match self.settings.keep {

@@ -57,7 +57,7 @@ pub(crate) const fn mix(mut word: u64) -> u64 {
     word ^ (word >> 31)
 }
 
-/// Something that happens to a node later. It concerns one of its lives only.
+/// Something that happens to a node later. It concerns one of its incarnations only.
 #[derive(Debug, Clone)]
 pub(crate) enum Event {
     Message(Input),
@@ -66,7 +66,7 @@ pub(crate) enum Event {
         packet: u64,
     },
     Input(Input),
-    /// It tells its member which packets it has.
+    /// The node reports to its member which packets it has.
     Report,
     /// The rules about this node have changed.
     Rules(usize),
@@ -89,7 +89,7 @@ pub(crate) struct World {
     pub(crate) reads: Reads,
     /// The candidate that was last sent a vote, not a pre-vote.
     pub(crate) voted_for: Option<Life>,
-    /// Packets that each life has published.
+    /// Packets that each incarnation has published.
     published: BTreeMap<Life, u64>,
     /// States that were made, by name, with the nodes that have them.
     states: BTreeMap<[u8; 16], (App, Vec<usize>)>,
@@ -103,7 +103,7 @@ pub(crate) struct World {
     next_round: Duration,
     pub(crate) settings: Settings,
     founders: u8,
-    /// Of a hundred nodes, this many publish in each round.
+    /// The percentage of nodes that publish in each round.
     pub(crate) chatter: u64,
     /// Whether the latest rules bar a node from keeping the log.
     barred: BTreeMap<usize, bool>,
@@ -185,7 +185,7 @@ impl World {
         }
     }
 
-    /// Has a follower ask for a seat.
+    /// Has a learner ask to become a member.
     pub(crate) fn seat(&mut self, node: usize) {
         self.nodes[node].is_learner = false;
         self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
@@ -311,7 +311,7 @@ impl World {
         self.report_packets(node);
     }
 
-    /// Tells a node's member which packets the multicast has for it.
+    /// Reports to a node's member which packets the multicast has for it.
     fn report_packets(&mut self, node: usize) {
         for input in self.nodes[node].news_of_packets() {
             self.input(node, input);
@@ -368,13 +368,13 @@ impl World {
         }
     }
 
-    /// Ends a node's life.
+    /// Crashes a node, which ends its incarnation.
     pub(crate) fn crash(&mut self, node: usize) {
         self.nodes[node].is_up = false;
     }
 
-    /// Begins a node's next life. It goes on from its disk, or joins. Only a founder that keeps its
-    /// promises may found the group in a later life.
+    /// Begins a node's next incarnation. It goes on from its disk, or joins. Only a founder that
+    /// keeps its promises may found the group in a later incarnation.
     pub(crate) fn restart(&mut self, node: usize) {
         let Life { member, incarnation } = self.nodes[node].life;
         let life = Life { member, incarnation: Incarnation(incarnation.0 + 1) };

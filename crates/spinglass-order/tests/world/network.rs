@@ -7,13 +7,13 @@ use super::Rng;
 pub(crate) struct Network {
     /// The part that each node is in. Parts don't reach each other.
     pub(crate) parts: Vec<u8>,
-    /// Nodes that hear, but are not heard.
+    /// Nodes that receive messages, but whose own messages are lost.
     pub(crate) mute: Vec<bool>,
-    /// Of a hundred messages, this many are lost.
+    /// The percentage of messages that are lost.
     pub(crate) loss: u64,
-    /// Of a hundred messages to one member, this many arrive twice, and as many much later.
+    /// The percentage of unicast messages that arrive twice. As many arrive much later.
     pub(crate) repeats: u64,
-    /// Of a hundred packets that a node lacks in a round, this many are lost for good.
+    /// The percentage of a node's missing packets that are lost for good in a round.
     pub(crate) gaps: u64,
 }
 

@@ -20,24 +20,24 @@ pub(crate) struct Node {
     pub(crate) member: Member,
     pub(crate) is_up: bool,
     pub(crate) asleep_until: Duration,
-    /// Until then its application takes nothing.
+    /// The time until which the application accepts no deliveries.
     pub(crate) busy_until: Duration,
     pub(crate) packets: BTreeMap<Life, Stream>,
     pub(crate) app: App,
     pub(crate) is_paused: bool,
-    /// Rounds since each other node was heard.
+    /// Rounds since each other node was last seen.
     pub(crate) silent: Vec<u32>,
     is_following: bool,
-    /// Whether it only keeps the log.
+    /// Whether the node only keeps the log.
     pub(crate) is_lent: bool,
-    /// Whether it follows the group without a seat.
+    /// Whether the node is a learner, which follows the group without being a member.
     pub(crate) is_learner: bool,
     pub(crate) disk: Disk,
-    /// How often it was out of the group.
+    /// How often the node was out of the group.
     pub(crate) outs: u32,
     /// How much later than to others packets come to it.
     pub(crate) packet_delay: Duration,
-    /// How often it has asked other members for packets.
+    /// How often the node has asked other members for packets.
     pub(crate) fetches: u32,
     /// Other news from its member.
     pub(crate) notices: Vec<Notice>,
@@ -77,7 +77,7 @@ impl Node {
         }
     }
 
-    /// Goes on from what a former life stored. Returns whether it is in a group.
+    /// Goes on from what a former incarnation stored. Returns whether it is in a group.
     pub(crate) fn restore(&mut self, former: Self, settings: Settings, rng: &mut Rng) -> bool {
         if settings.keep == Keep::Nothing {
             return false;

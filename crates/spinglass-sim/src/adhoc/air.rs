@@ -1,7 +1,7 @@
 //! One radio channel, as 802.11b uses it for broadcasts at 2 Mbit/s: carrier sense, a random
 //! back-off, no acknowledgement. Times are in nanoseconds.
 //!
-//! Frames that overlap at a receiver are all lost there, and a radio that sends hears nothing. A
+//! Frames that overlap at a receiver are all lost there, and a radio that sends receives nothing. A
 //! frame reaches, and disturbs, exactly the radios in range.
 
 use std::collections::VecDeque;

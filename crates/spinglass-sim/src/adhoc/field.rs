@@ -26,7 +26,7 @@ pub struct Movement {
 pub struct Field {
     /// For each node, rising times with its positions then. It moves evenly in between.
     pub ways: Vec<Vec<(f64, Place)>>,
-    /// The distance up to which nodes hear each other.
+    /// The radio range: the distance up to which nodes receive each other's frames.
     pub range: f64,
 }
 

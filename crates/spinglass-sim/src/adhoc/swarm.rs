@@ -23,7 +23,7 @@ const LINKS_EVERY: u64 = 250_000_000;
 pub struct Station {
     /// The node.
     pub node: Node,
-    /// Whether it is switched off.
+    /// Whether the node is switched off.
     pub is_off: bool,
     /// All that its reader got, and when, in seconds.
     pub events: Vec<(f64, Event)>,
@@ -49,7 +49,7 @@ pub struct Swarm {
     pub field: Field,
     /// The nodes.
     pub stations: Vec<Station>,
-    /// For each node, those that hear it now.
+    /// For each node, the nodes that are now in its radio range.
     pub links: Vec<Vec<usize>>,
     /// The share of undisturbed frames that a receiver loses all the same.
     pub loss: f64,

@@ -38,7 +38,7 @@ pub struct Outcome {
     pub sent: usize,
     /// Messages delivered to each member.
     pub received: Vec<usize>,
-    /// Their mean.
+    /// The mean number of messages delivered to a member.
     pub mean: f64,
     /// The mean number that came without repair.
     pub unasked: f64,
@@ -106,7 +106,7 @@ impl Trial {
         Running { swarm, possible: vec![0; self.nodes], trial: self, steps: 0 }
     }
 
-    /// Runs it to its end.
+    /// Runs the trial to its end.
     #[must_use]
     pub fn run(self) -> Outcome {
         let mut running = self.start();

@@ -188,8 +188,8 @@ impl Badboy {
         loads
     }
 
-    /// Its own rows with issue times in the far future and with the highest versions, each of which
-    /// it uses once.
+    /// The attacker's own rows with issue times in the far future and with the highest versions,
+    /// each of which it uses once.
     fn far_rows(&mut self, node: &Node) -> Vec<Vec<u8>> {
         if !self.far.is_empty() {
             return self.far.clone();
@@ -197,7 +197,7 @@ impl Badboy {
         let Some(own) = node.table().own_row().cloned() else { return Vec::new() };
         let key = self.crypto.public_key();
         let (zone, issued) = (own.zone().clone(), own.issued_ms());
-        // Its core goes on from the highest version that it hears of, and needs some above it.
+        // Its core goes on from the highest version that it sees, and needs some above it.
         let highest = Version { incarnation: Incarnation(u64::MAX / 2), counter: u64::MAX / 2 };
         let later = Version { counter: ROWS_FROM, ..own.version() };
         let mut rows = vec![
@@ -355,12 +355,12 @@ fn row_frame(row: &[u8]) -> Vec<u8> {
     load
 }
 
-/// The same attributes with a false one added.
+/// A copy of `attributes` with a false one added.
 fn lying(attributes: &Row) -> Row {
     rebuilt(attributes, "lie", Value::Int(1))
 }
 
-/// The same attributes under another name.
+/// A copy of `attributes` under another name.
 fn named(attributes: &Row, name: &str) -> Row {
     rebuilt(attributes, "id", Value::text(name))
 }

@@ -147,7 +147,7 @@ impl Badboy {
         }
     }
 
-    /// Whether it attacks in this way.
+    /// Whether the member attacks in this way.
     fn does(&self, way: Way) -> bool {
         self.ways.contains(&way)
     }
@@ -369,7 +369,7 @@ impl Badboy {
     }
 }
 
-/// The same bytes with one bit flipped.
+/// A copy of `bytes` with one bit flipped.
 fn broken(bytes: &[u8], at: usize) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     bytes.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 4);

@@ -42,7 +42,7 @@ pub struct Round {
     pub round: usize,
     /// Share of members that lack a message, by the recurrence.
     pub model: f64,
-    /// The same share, counted.
+    /// Share of members that lack a message, as counted in the simulation.
     pub counted: f64,
     /// Standard error of the counted share, over messages.
     pub error: f64,

@@ -30,7 +30,7 @@ const SEEDS: usize = 2;
 pub struct Parameters {
     /// Agents that run at any time.
     pub agents: usize,
-    /// The share of them that is replaced each minute.
+    /// The share of agents that is replaced each minute.
     pub replaced: f64,
     /// The duration of the churn.
     pub seconds: u64,
@@ -57,7 +57,7 @@ pub struct Report {
     pub parameters: Parameters,
     /// Without churn.
     pub calm: Period,
-    /// With it.
+    /// The results with churn.
     pub churn: Period,
 }
 

@@ -114,7 +114,8 @@ pub struct Report {
     /// Rounds until 99 % of the members delivered a message, averaged over the messages. A message
     /// that never got that far counts as [`ROUNDS_MAX`].
     pub rounds: f64,
-    /// The same with rounds rounded up, as if all members' rounds began together.
+    /// Mean rounds until 99 % delivered a message, each rounded up, as if all members' rounds began
+    /// together.
     pub rounds_begun: f64,
     /// The 99th percentile of the rounds.
     pub rounds_p99: f64,

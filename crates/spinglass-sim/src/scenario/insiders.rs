@@ -50,7 +50,7 @@ pub struct Report {
     pub expected: usize,
     /// Deliveries among these.
     pub heard: usize,
-    /// The same share, in per cent.
+    /// Deliveries to honest receivers, as a percentage of those expected.
     pub heard_percent: f64,
     /// Messages that at least one honest member missed.
     pub incomplete: usize,
@@ -70,7 +70,7 @@ pub struct Report {
     pub forged: usize,
     /// Members that signed two packets with one number.
     pub equivocators: usize,
-    /// Those of them that all honest members ignore as equivocators.
+    /// The equivocators that all honest members have detected and ignore.
     pub equivocators_known: usize,
     /// Honest agents missing in the tables of honest agents of their region, in parts per million.
     pub honest_absent_ppm: f64,
@@ -89,7 +89,7 @@ const TURN: Duration = Duration::from_secs(5);
 const BETWEEN: Duration = Duration::from_millis(250);
 /// Time after the last message.
 const REST: Duration = Duration::from_secs(12);
-/// One in so many hostile members signs two packets with one number, another one two rows.
+/// One in this many hostile members signs two packets with one number, another one two rows.
 const EQUIVOCATORS_ONE_IN: usize = 10;
 /// Senders, which take turns.
 const SENDERS: usize = 20;

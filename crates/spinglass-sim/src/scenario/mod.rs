@@ -29,7 +29,7 @@ use serde::Serialize;
 pub struct Summary {
     /// Number of samples.
     pub samples: usize,
-    /// Their mean.
+    /// The mean of the samples.
     pub mean: f64,
     /// The least.
     pub min: f64,

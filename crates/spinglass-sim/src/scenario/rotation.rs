@@ -43,7 +43,7 @@ pub struct Report {
     pub published: u64,
     /// Messages missed by members that should have received all of them, summed over these members.
     pub lost: u64,
-    /// The same for messages published after the absent member came back.
+    /// Missed messages among those published after the absent member came back.
     pub lost_after_return: u64,
     /// Members that should use the last key and do not.
     pub left_behind: usize,

@@ -60,7 +60,7 @@ pub struct Report {
     pub never: usize,
     /// Rows held per agent.
     pub rows: f64,
-    /// Bytes of those rows.
+    /// Bytes of the rows held per agent.
     pub row_bytes: f64,
     /// Bytes sent per agent and round, while only the update causes traffic.
     pub bytes_per_round: f64,

@@ -1,4 +1,5 @@
-//! Shares of topics: the messages that members get for their ratings, their spread, and the cost.
+//! Shares of topics: the messages that members get for their requested shares, their spread, and
+//! the cost.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +22,7 @@ pub struct Parameters {
     pub region_members: usize,
     /// Number of topics; each of the first members sends one.
     pub topics: usize,
-    /// Ratings, from which each subscription draws one.
+    /// Requested shares, from which each subscription draws one.
     pub ratings: Vec<f64>,
     /// Most topics per member; the actual number is drawn.
     pub most_topics: usize,
@@ -39,16 +40,16 @@ pub struct Parameters {
     pub seed: u64,
 }
 
-/// Results of the subscriptions with one rating.
+/// Results of the subscriptions with one share.
 #[derive(Debug, Clone, Serialize)]
 pub struct OfRating {
-    /// The rating.
+    /// The requested share.
     pub rating: f64,
     /// Number of subscriptions.
     pub subscriptions: usize,
     /// Share of all messages that they received.
     pub share: f64,
-    /// Largest difference between a subscription's share and its rating.
+    /// Largest difference between a subscription's received and requested shares.
     pub worst_off: f64,
     /// Largest standard deviation of the gaps between received numbers, over their mean.
     pub worst_variation: f64,
@@ -58,7 +59,7 @@ pub struct OfRating {
     pub p99_ms: f64,
 }
 
-/// Members' traffic, fitted by a line over the sum of their ratings.
+/// Members' traffic, fitted by a line over the sum of their shares.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Load {
     /// Bytes per second, in and out, of a member that takes nothing.
@@ -78,7 +79,7 @@ pub struct Report {
     pub parameters: Parameters,
     /// Number of messages sent.
     pub published: u64,
-    /// Results by rating.
+    /// Results by requested share.
     pub ratings: Vec<OfRating>,
     /// Maximum of [`OfRating::worst_off`].
     pub worst_off: f64,
@@ -88,7 +89,7 @@ pub struct Report {
     pub load: Load,
     /// Bytes per second, in and out, averaged over all members.
     pub bytes_per_second: f64,
-    /// The same for senders.
+    /// Bytes per second, in and out, averaged over the senders.
     pub sender_bytes_per_second: f64,
     /// Packets reported as gaps.
     pub lost: u64,
@@ -141,7 +142,7 @@ const fn is_long(number: u64) -> bool {
     number.is_multiple_of(3)
 }
 
-/// Time before the first message; all ratings are known from the start.
+/// Time before the first message; all shares are known from the start.
 const WARM_UP: Duration = Duration::from_secs(5);
 /// Longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(8);
@@ -204,7 +205,7 @@ fn bytes_of(world: &World, member: usize) -> u64 {
     stats.bytes_sent + stats.bytes_received
 }
 
-/// Draws each member's topics and ratings.
+/// Draws each member's topics and shares.
 fn subscribe(
     world: &mut World,
     parameters: &Parameters,
@@ -300,7 +301,7 @@ fn report(
     }
 }
 
-/// The least-squares line through points of (ratings taken, traffic).
+/// The least-squares line through points of (sum of shares, traffic).
 fn load(points: impl Iterator<Item = (f64, f64)> + Clone) -> Load {
     let count = points.clone().count().max(1) as f64;
     let mean_of = |get: fn((f64, f64)) -> f64| points.clone().map(get).sum::<f64>() / count;

@@ -20,7 +20,7 @@ pub struct Report {
     pub seed: u64,
     /// Protocol events handled: inputs of cores.
     pub events: u64,
-    /// Seconds that they took, on one core.
+    /// Seconds spent handling the events, on one core.
     pub seconds: f64,
     /// Events per second.
     pub events_per_second: f64,

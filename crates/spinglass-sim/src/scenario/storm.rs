@@ -24,7 +24,7 @@ pub struct Parameters {
     pub topics: usize,
     /// Topics that each member takes.
     pub each: usize,
-    /// Ratings, from which each subscription draws one.
+    /// Requested shares, from which each subscription draws one.
     pub ratings: Vec<f64>,
     /// Members' caps in bytes per second, assigned in turn; 0 means no cap.
     pub caps: Vec<u64>,
@@ -55,7 +55,7 @@ pub struct OfCap {
     pub worst_over_cap: f64,
     /// Bytes received per member and second in the storm.
     pub bytes_per_second: f64,
-    /// Share of the messages of their ratings that they received in the storm.
+    /// The fraction of their requested messages that members with this cap received in the storm.
     pub storm_share: f64,
     /// The lowest such share of a subscription before and after the storm.
     pub worst_calm_share: f64,
@@ -94,7 +94,7 @@ struct Got {
     reported: u64,
 }
 
-/// Ratings by (member, topic's position).
+/// Shares by (member, topic's position).
 type Taken = BTreeMap<(usize, usize), Rating>;
 
 /// Results of one subscription: see [`OfCap`].
@@ -125,7 +125,7 @@ impl Observer for Watch {
     }
 }
 
-/// Time before the first message; all ratings are known from the start.
+/// Time before the first message; all shares are known from the start.
 const WARM_UP: Duration = Duration::from_secs(5);
 /// Longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(8);
@@ -199,7 +199,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
 }
 
 impl Run<'_> {
-    /// Draws each member's topics and ratings.
+    /// Draws each member's topics and shares.
     fn subscribe(&mut self) -> Taken {
         let parameters = self.parameters;
         let mut rng = Prng::new(parameters.seed).fork("subscriptions");

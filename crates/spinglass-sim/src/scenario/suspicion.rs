@@ -51,7 +51,7 @@ pub struct Parameters {
 pub struct Report {
     /// Healthy agents declared failed, as pairs of observer and agent.
     pub false_positives: u64,
-    /// Of these pairs, those with a healthy observer.
+    /// Healthy agents declared failed by a healthy observer, as pairs of observer and agent.
     pub false_at_healthy: u64,
     /// Seconds until the first healthy agent declared a blocked one failed.
     pub first_seconds: Vec<f64>,

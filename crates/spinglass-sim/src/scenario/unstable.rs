@@ -16,13 +16,13 @@ use crate::world::{Blind, World};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trouble {
-    /// They crash.
+    /// The affected agents crash.
     Crash,
-    /// They lose all incoming datagrams, 20 s on and 20 s off.
+    /// The affected agents lose all incoming datagrams, 20 s on and 20 s off.
     FlipFlop,
-    /// They lose 80 % of incoming datagrams.
+    /// The affected agents lose 80 % of incoming datagrams.
     LossyIn,
-    /// They lose 80 % of outgoing datagrams.
+    /// The affected agents lose 80 % of outgoing datagrams.
     LossyOut,
 }
 

@@ -28,7 +28,7 @@ const EMPTIED_NANOS: u64 = 10_000_000;
 pub struct Machine {
     /// Number of processors.
     pub cores: u32,
-    /// Their speed: with 0.5, all work takes twice as long as its [`Costs`].
+    /// The processors' speed: with 0.5, all work takes twice as long as its [`Costs`].
     pub speed: f64,
     /// The time that work takes.
     pub costs: Costs,
@@ -138,7 +138,7 @@ struct Process {
     empty_at: u64,
     reported_at: u64,
     is_due: bool,
-    /// Whether it waits for a processor, or has one.
+    /// Whether the member waits for a processor, or has one.
     runs: bool,
     /// Signatures made and checked before.
     signatures: (u64, u64),

@@ -40,7 +40,7 @@ impl World {
         after
     }
 
-    /// Carries a datagram that leaves its sender `after` so many nanoseconds.
+    /// Carries a datagram that leaves its sender in `after` nanoseconds.
     pub(super) fn carry(
         &mut self,
         from: (usize, u16),

@@ -36,12 +36,12 @@ pub(crate) fn scaled(low: f64, high: f64) -> f64 {
     (low * (high / low).powf(position)).min(high)
 }
 
-/// The same for a whole number.
+/// A random whole number from `low` to `high`, on a logarithmic scale.
 pub(crate) fn count(low: usize, high: usize) -> usize {
     scaled(low as f64, high as f64).round() as usize
 }
 
-/// The same for a time in seconds.
+/// A random duration from `low` to `high` seconds, on a logarithmic scale.
 pub(crate) fn seconds(low: f64, high: f64) -> Duration {
     Duration::from_secs_f64(scaled(low, high))
 }

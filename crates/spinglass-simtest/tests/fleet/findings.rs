@@ -12,7 +12,8 @@ pub(crate) enum Promise {
     MessageOrder,
     /// Missing messages between two delivered ones are reported as a gap.
     LossReported,
-    /// So are those before the first one, if the sender can be asked.
+    /// Missing messages before the first delivered one are reported as a gap, if the sender can be
+    /// asked.
     FirstLossReported,
     /// With little loss and a load within capacity, there is no gap.
     NoGap,
@@ -26,7 +27,7 @@ pub(crate) enum Promise {
     LocksExclude,
     /// While nothing fails, a holder keeps its lock.
     LockKept,
-    /// Readers of an ordered topic get the same sequence, or are told that they skip messages.
+    /// Readers of an ordered topic get the same sequence, or are notified that they skip messages.
     TotalOrder,
     /// A replaced item does not return.
     ItemOrder,
@@ -67,7 +68,7 @@ pub(crate) enum Promise {
     Services,
     /// The store serves reads, writes and locks.
     Store,
-    /// It also does after the failure of a machine, if it has claimed to tolerate that.
+    /// The store keeps serving after the failure of a machine, if it has claimed to tolerate that.
     Failover,
     /// A message on an ordered topic reaches all its readers.
     OrderedTopics,
@@ -80,7 +81,7 @@ pub(crate) enum Promise {
 }
 
 impl Promise {
-    /// Whether it is broken by a call that fails.
+    /// Whether a failed call breaks this promise.
     pub(crate) const fn is_about_calls(self) -> bool {
         matches!(self, Self::Queries | Self::Store | Self::Failover | Self::Requests)
     }

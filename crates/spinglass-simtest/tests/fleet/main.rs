@@ -81,8 +81,8 @@ fn every_promise_holds_outside_the_excluded_regions() {
     assert!(commands.is_empty(), "{} seeds failed:\n{}", commands.len(), commands.join("\n"));
 }
 
-/// Their round trips are of 250 ms to 1 s, between regions and within one. They fail if timeouts
-/// are fixed.
+/// These seeds have round trips of 250 ms to 1 s, between regions and within one. They fail if
+/// timeouts are fixed.
 #[test]
 fn every_promise_holds_over_long_paths() {
     let seeds = [88, 169, 727, 2405, 3403].into_iter();
@@ -92,8 +92,8 @@ fn every_promise_holds_over_long_paths() {
     }
 }
 
-/// Their loads need several times what their links carry, on many paths. With BBR and no credit for
-/// their data, those links are offered 2.6 to 5.9 times their rates.
+/// The loads of these seeds need several times what their links carry, on many paths. With BBR and
+/// no credit for their data, those links are offered 2.6 to 5.9 times their rates.
 #[test]
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
@@ -103,15 +103,16 @@ fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
 }
 
-/// Their 31 and 12 members join together. Without a common rate for lossy paths, their links
-/// are offered 2.4 times their rates.
+/// In these seeds, 31 and 12 members join together. Without a common rate for lossy paths, their
+/// links are offered 2.4 times their rates.
 #[test]
 fn members_that_join_together_do_not_flood_a_narrow_link() {
     assert_transport_holds([2866, 3129]);
 }
 
-/// Their paths share a link and drift apart. They get gaps if the slower ones still forward what
-/// others have repaired, or if members that acknowledge data are accused for lost probes.
+/// In these seeds, paths share a link and drift apart. They get gaps if the slower ones still
+/// forward what others have repaired, or if members that acknowledge data are accused for lost
+/// probes.
 #[test]
 fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
     assert_transport_holds([523, 1185]);
@@ -139,16 +140,16 @@ fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
     }
 }
 
-/// Its paths lose 18 % at any rate. If their windows take that for a full link, light streams wait
-/// in queues, and no answer about items is ever complete.
+/// In this seed, paths lose 18 % at any rate. If their windows take that for a full link, light
+/// streams wait in queues, and no answer about items is ever complete.
 #[test]
 fn every_promise_holds_at_a_high_random_loss() {
     let report = run::run(153, Options { is_logged: false, is_thorough: true });
     assert!(report.unexpected().next().is_none(), "{report}");
 }
 
-/// Their fleets would fill a link of 256 to 450 kbit/s even without topics. They stay congested if
-/// requests are repeated without backoff, or if a path in debt sends nothing.
+/// The fleets of these seeds would fill a link of 256 to 450 kbit/s even without topics. They stay
+/// congested if requests are repeated without backoff, or if a path in debt sends nothing.
 #[test]
 fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
     let options = Options { is_logged: false, is_thorough: true };
@@ -158,7 +159,7 @@ fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
     }
 }
 
-/// Its link loses many acknowledgments in a row while a message of 824 kB waits for it.
+/// In this seed, a link loses many acknowledgments in a row while a message of 824 kB waits for it.
 #[test]
 fn lost_acknowledgments_do_not_count_as_an_outage() {
     assert_transport_holds([662]);

@@ -21,9 +21,9 @@ const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// It has a disk, a lasting identity and the usual port.
+    /// The member has a disk, a lasting identity and the usual port.
     Agent,
-    /// It runs as long as its machine.
+    /// A program that runs as long as its machine.
     Program,
     ShortLived,
 }
@@ -33,7 +33,7 @@ pub(crate) enum State {
     Starting,
     Running,
     Stopping,
-    /// It has left, and reported that all its messages were sent.
+    /// The member has left, and reported that all its messages were sent.
     Closed,
     Ended,
 }
@@ -45,7 +45,7 @@ pub(crate) struct Member {
     pub(crate) process: Process,
     pub(crate) state: watch::Sender<State>,
     pub(crate) started_at: Duration,
-    /// The end of its last pause, which is in the future while it lasts.
+    /// The end of the member's last pause, which is in the future during a pause.
     pub(crate) paused_until: Cell<Duration>,
     /// When its status was last seen to be other than ok.
     pub(crate) unwell_at: Cell<Duration>,
@@ -94,12 +94,12 @@ impl Member {
         drop(self.state.subscribe().wait_for(|present| *present >= state).await);
     }
 
-    /// Its name in the table.
+    /// The member's name in the table.
     pub(crate) fn name(&self) -> String {
         if self.is_agent() { format!("a{}", self.machine) } else { format!("p{}", self.number) }
     }
 
-    /// Its service layer. Programs have one too, so that workloads are written once.
+    /// The member's service layer. Programs have one too, so that workloads are written once.
     pub(crate) fn agent(&self) -> Agent {
         self.agent.borrow().clone().expect("the member runs")
     }
@@ -127,7 +127,8 @@ impl Member {
         });
     }
 
-    /// The same for a client with a result, which is missing if the member stops first.
+    /// Runs a client in the member's process and returns its result, or `None` if the member stops
+    /// first.
     pub(crate) async fn call<T: 'static>(
         &self,
         client: impl Future<Output = T> + 'static,

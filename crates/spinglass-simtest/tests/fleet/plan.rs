@@ -78,7 +78,7 @@ pub(crate) struct Faults {
     pub(crate) wrong_clocks: bool,
     /// Short-lived programs come and go.
     pub(crate) churn: bool,
-    /// Some of them are killed, and so do not leave the group.
+    /// Some short-lived programs are killed, and so do not leave the group.
     pub(crate) killed_programs: bool,
     /// After the recovery, the machine of the store's leader fails for good.
     pub(crate) failover: bool,
@@ -188,7 +188,8 @@ impl Plan {
         light * LIGHT_RATE * self.members() as f64 / self.capacity()
     }
 
-    /// The same with as many short-lived programs as may run at once.
+    /// The idle utilization of the narrowest link, with as many short-lived programs as may run at
+    /// once.
     pub(crate) fn peak_idle_utilization(&self) -> f64 {
         let added = if self.faults.churn { SHORT_LIVED_MAX } else { 0 };
         let members = (self.members() + added).min(self.machines * (1 + PROGRAMS_MAX));

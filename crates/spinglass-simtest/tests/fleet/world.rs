@@ -17,7 +17,7 @@ use crate::plan::Plan;
 pub(crate) enum Phase {
     /// The fleet forms.
     Start,
-    /// Clients use it while faults happen.
+    /// Clients use the fleet while faults happen.
     Load,
     /// Faults have ended, and clients wait for what they are owed.
     Recovery,

@@ -13,7 +13,7 @@ use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, some,
 use crate::report::Report;
 
 const TREE: &str = "MAODV";
-/// As in the paper: only members keep packets, so walks do the repair.
+/// The paper's variant: only members keep packets, so walks do the repair.
 const PAPER: &str = "MAODV + gossip";
 const FLOOD: &str = "flood";
 const FLOOD_GOSSIP: &str = "flood + gossip";

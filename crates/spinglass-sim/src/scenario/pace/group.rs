@@ -23,7 +23,7 @@ const WIDE_MS: f64 = 20.0;
 pub(super) enum Pace {
     /// This many bytes per second, by all of them together.
     Fixed(u64),
-    /// The one that they find.
+    /// The rate that the senders' flow control finds.
     Found,
 }
 

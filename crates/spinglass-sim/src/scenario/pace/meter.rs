@@ -15,9 +15,9 @@ pub(super) const LATE_NANOS: u64 = 1_000_000_000;
 pub(super) struct Meter {
     /// The time of the first slot.
     pub(super) start: u64,
-    /// By sender.
+    /// The streams, by sender.
     pub(super) streams: Vec<Stream>,
-    /// By member; `None` for members in trouble.
+    /// The receivers, by member; `None` for members in trouble.
     pub(super) receivers: Vec<Option<Receiver>>,
 }
 

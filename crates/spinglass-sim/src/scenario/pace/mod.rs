@@ -85,11 +85,11 @@ pub struct Trouble {
     pub probability: f64,
     /// The share of members with slow processors of their own.
     pub slow: f64,
-    /// Their speed, as a share of what others have.
+    /// The speed of the slow processors, as a share of the normal speed.
     pub slow_speed: f64,
     /// The share of hostile members.
     pub hostile: f64,
-    /// Their answers.
+    /// The answer that hostile members give when a sender asks whether they keep up.
     pub claim: Claim,
     /// The share of members that are cut off for [`CUT_SECONDS`], after [`CUT_AFTER_SECONDS`].
     pub cut_off: f64,
@@ -113,9 +113,9 @@ impl Default for Trouble {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Claim {
-    /// That it is far too much.
+    /// Hostile members claim to be heavily overloaded.
     Strained,
-    /// That they keep up.
+    /// Hostile members claim to keep up.
     Calm,
     /// Nothing, as members of 0.1.0.
     Nothing,
@@ -123,15 +123,15 @@ pub enum Claim {
 
 /// Seconds after which some members are cut off.
 pub const CUT_AFTER_SECONDS: f64 = 5.0;
-/// Seconds for which they are.
+/// Seconds for which members stay cut off.
 pub const CUT_SECONDS: f64 = 10.0;
 
 /// A time in which all processors are slower.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Fall {
-    /// Seconds until it begins.
+    /// Seconds until the slowdown begins.
     pub after_seconds: f64,
-    /// Seconds that it lasts.
+    /// The duration of the slowdown, in seconds.
     pub seconds: f64,
     /// The speed that is left, as a share.
     pub to: f64,
@@ -151,11 +151,11 @@ pub struct Trial {
 /// Results of an experiment. Rates are bytes of messages per second at a healthy member.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Its parameters.
+    /// The experiment's parameters.
     pub parameters: Parameters,
     /// The best fixed rate, or that of the calm group. 0 if there is none.
     pub reference: f64,
-    /// The search for it.
+    /// The trials of the search for the reference rate.
     pub trials: Vec<Trial>,
     /// Results for each of the offers.
     pub runs: Vec<Found>,
@@ -170,7 +170,7 @@ pub struct Found {
     pub find_seconds: Option<f64>,
     /// The mean rate after the first five seconds, without a fall.
     pub rate: f64,
-    /// That rate over the reference, or over what is offered if that is less.
+    /// The mean rate over the reference, or over what is offered if that is less.
     pub share: Option<f64>,
     /// Share of the datagrams of the first five seconds that sockets and links had no room for.
     pub early_loss: f64,

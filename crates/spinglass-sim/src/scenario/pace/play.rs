@@ -19,8 +19,9 @@ const SLOT_TICKS: u64 = SLOT_NANOS / TICK.as_nanos() as u64;
 const WARM_UP: Duration = Duration::from_secs(1);
 /// Slots after the last message, in which members get what is under way.
 const SETTLE_SLOTS: u64 = 30;
-/// The same at a found pace: each missing packet must arrive or become a gap. An overloaded member
-/// waits 10 s for one, and the queues of several senders drain at a fraction of the rate.
+/// Final slots under flow control: each missing packet must arrive or become a
+/// gap. An overloaded member waits 10 s for one, and the queues of several senders drain at a
+/// fraction of the rate.
 const FOUND_SETTLE_SLOTS: u64 = 500;
 /// More senders than this share the floors of this many, down to an eighth each.
 const FEW_SENDERS: u64 = 4;
@@ -41,14 +42,14 @@ const VOTE_SLOTS: u64 = 20;
 struct Publisher {
     /// Messages that are due.
     due: f64,
-    /// Bytes that it accepted.
+    /// Bytes that the member accepted.
     accepted: usize,
-    /// Bytes of them that left until the last slot, and in the last two slots.
+    /// Accepted bytes that were sent until the last slot, and in the last two slots.
     left: usize,
     lately: [usize; 2],
     /// The time since which it accepts nothing, and the bytes that waited then.
     refused: Option<(u64, usize)>,
-    /// Its last pace.
+    /// The publisher's last pace.
     pace: u64,
 }
 

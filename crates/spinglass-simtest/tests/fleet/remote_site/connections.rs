@@ -19,8 +19,8 @@ fn link(kbit: u32, round_trip_ms: u32, loss: f64) -> Link {
     Link { round_trip, byte_time, loss, is_duplex: true, ..Link::default() }
 }
 
-/// Three servers store so many values of a megabyte. Then the remote agent starts, and the seed
-/// publishes on the topic `bulk` as fast as it may, if that has a subscriber.
+/// Three servers store the given number of values of a megabyte. Then the remote agent starts, and
+/// the seed publishes on the topic `bulk` as fast as it may, if that has a subscriber.
 fn run<T: 'static>(
     (seed, link): (u64, &Link),
     (values, role): (usize, VotingRole),

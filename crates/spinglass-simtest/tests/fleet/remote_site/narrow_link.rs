@@ -34,7 +34,7 @@ fn narrow_link() -> Link {
     Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() }
 }
 
-/// The seed sends so many bytes, and the remote agent waits for them.
+/// The seed sends the given number of bytes, and the remote agent waits for them.
 fn run(
     link: Link,
     (role, bytes): (VotingRole, usize),
@@ -278,7 +278,7 @@ fn a_late_subscriber_gets_large_retained_messages() {
     assert!(run(narrow_link(), (VotingRole::Auto, 5 * MEGABYTE / 2), publish, receive).time < 3.0);
 }
 
-/// Waits for so many numbered messages, without a gap.
+/// Waits for `count` numbered messages, without a gap.
 async fn receive(mut subscription: Subscription, count: u8) {
     let mut numbers = Vec::new();
     while numbers.len() < count.into() {

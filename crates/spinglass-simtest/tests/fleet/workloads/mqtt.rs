@@ -28,7 +28,7 @@ type Id = (usize, usize);
 struct Session {
     /// When its subscription was acknowledged, and by which agent.
     subscribed: Vec<(Duration, usize)>,
-    /// Whether it has ever got a new session in place of its own.
+    /// Whether the client has ever got a new session in place of its own.
     has_substitute: bool,
     received: BTreeSet<Id>,
 }
@@ -126,7 +126,7 @@ impl Mqtt {
         Some(())
     }
 
-    /// A subscriber's life: it connects to its agent, stays for a while, and is away for a while.
+    /// Runs a subscriber: it connects to its agent, stays for a while, and is away for a while.
     async fn keep_connecting(self: Rc<Self>, subscriber: usize) {
         let (world, plan) = (&self.world, &self.world.plan);
         let mut machine = dice::index(plan.machines);

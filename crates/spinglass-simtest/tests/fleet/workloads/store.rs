@@ -205,7 +205,7 @@ impl Workload for Store {
     }
 }
 
-/// The same probe, after the leader's failure.
+/// Probes the store again after the leader's failure.
 struct Failover(Rc<Store>);
 
 impl Workload for Failover {

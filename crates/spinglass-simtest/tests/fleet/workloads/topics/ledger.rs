@@ -18,19 +18,20 @@ struct Cursor {
     next: usize,
     /// Whether a gap was reported since.
     has_gap: bool,
-    /// Whether that message may have been a later one.
+    /// Whether the last delivered message may have been a later one.
     is_uncertain: bool,
 }
 
 /// How a delivered message relates to those before it.
 pub(super) enum Arrival {
-    /// It is the next one, or follows a gap.
+    /// The message is the next one, or follows a gap.
     InOrder,
-    /// It is the first, and no gap came before it. The one before it was published at this time.
+    /// The message is the first, and no gap came before it. The one before it was published at this
+    /// time.
     First(Duration),
     /// This many messages are missing without a gap.
     Skipped(usize),
-    /// It is a repeat, out of order, or was never published.
+    /// The message is a repeat, out of order, or was never published.
     Unexpected,
 }
 
@@ -38,7 +39,7 @@ pub(super) enum Arrival {
 pub(super) struct Ledger {
     /// The size of each message, and when it was published.
     published: BTreeMap<Stream, Vec<(usize, Duration)>>,
-    /// By subscriber and stream.
+    /// The read positions, by subscriber and stream.
     cursors: BTreeMap<(usize, Stream), Cursor>,
 }
 
