@@ -291,7 +291,7 @@ mod tests {
         }
 
         #[test]
-        fn bytes_have_one_row(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
+        fn row_encoding_is_canonical(bytes in proptest::collection::vec(any::<u8>(), 0..64)) {
             let mut rest = &bytes[..];
             if let Ok(row) = Row::decode(&mut rest) {
                 let mut again = Vec::new();

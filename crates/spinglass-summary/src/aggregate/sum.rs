@@ -217,13 +217,15 @@ mod tests {
 
     proptest! {
         #[test]
-        fn two_floats_sum_as_the_machine_does(left in any::<f64>(), right in any::<f64>()) {
+        fn two_floats_sum_like_ieee_addition(left in any::<f64>(), right in any::<f64>()) {
             prop_assume!(left.is_finite() && right.is_finite());
             prop_assert_eq!(sum(&[left, right]), Value::float(left + right));
         }
 
         #[test]
-        fn order_is_nothing(mut numbers in proptest::collection::vec(any::<f64>(), 0..20)) {
+        fn a_sum_does_not_depend_on_the_order_of_its_terms(
+            mut numbers in proptest::collection::vec(any::<f64>(), 0..20),
+        ) {
             numbers.retain(|number| !number.is_nan());
             let forward = sum(&numbers);
             let backward: Vec<f64> = numbers.iter().rev().copied().collect();
