@@ -36,7 +36,7 @@ fn error_ms(world: &World, agent: usize) -> i64 {
 
 /// The number of members that agents lack in their tables, summed over all agents.
 fn missing(world: &World) -> usize {
-    let held = (0..world.len()).map(|agent| world.node(agent).expect("it lives").member_count());
+    let held = (0..world.len()).map(|agent| world.node(agent).expect("node is up").member_count());
     held.map(|held| world.len() - held).sum()
 }
 

@@ -53,7 +53,7 @@ fn authority(seed: u8) -> Authority {
 /// A member certified by `issuer` that trusts `trusted` and starts with this key.
 fn member(index: u8, issuer: &Authority, trusted: &Authority, key: [u8; 32]) -> Driver {
     let own = SigningKey::from_seed([index; 32]);
-    let name = SpiffeId::parse(&format!("spiffe://example.org/n{index}")).expect("a name");
+    let name = SpiffeId::parse(&format!("spiffe://example.org/n{index}")).expect("a valid ID");
     let lifetime = Lifetime { now: WALL_S, seconds: 3600 };
     let issued = issuer.issue(&name, &own.public_key(), lifetime).expect("name in scope");
     let security = Security { chain: chain_of(&[issued]).expect("a valid chain"), policy: None };

@@ -23,7 +23,7 @@ pub fn certificates(bytes: &[u8]) {
     if let Ok(certificate) = Certificate::parse(bytes.to_vec()) {
         assert_eq!(certificate.der(), bytes);
         let pem = certificate.pem();
-        let again = parse_chain(pem.as_bytes(), Path::new("again")).expect("written just now");
+        let again = parse_chain(pem.as_bytes(), Path::new("again")).expect("valid PEM");
         assert_eq!(again.first().map(Certificate::der), Some(bytes));
         let _ = (certificate.member(), certificate.scope(), certificate.check_time(NOW));
         let _ = (certificate.subject(), certificate.issuer(), format!("{certificate:?}"));

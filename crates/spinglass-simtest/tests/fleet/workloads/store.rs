@@ -151,7 +151,7 @@ impl Store {
     /// The leader's machine, if every agent claims that the store tolerates a failure.
     fn expendable_leader(&self) -> Option<usize> {
         let agents = self.world.agents();
-        let store_of = |member: &Member| member.agent().store().expect("it has one").clone();
+        let store_of = |member: &Member| member.agent().store().expect("store enabled").clone();
         agents.iter().all(|it| store_of(it).report().tolerated_failures > 0).then_some(())?;
         let leader = agents.iter().find_map(|agent| store_of(agent).status())?.sequencer;
         agents.iter().find(|agent| agent.node().id() == leader).map(|agent| agent.machine)
