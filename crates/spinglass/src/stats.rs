@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_real_socket_refuses_what_is_too_large() {
+    fn sending_an_oversized_datagram_counts_as_a_too_large_error() {
         let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
         let to = socket.local_addr().unwrap();
         let error = socket.send_to(&[0; 65_508], to).unwrap_err();

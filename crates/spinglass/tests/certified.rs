@@ -75,7 +75,7 @@ async fn patiently<T>(future: impl Future<Output = T>) -> T {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn certified_members_talk_and_the_groups_key_alone_is_not_heard() {
+async fn certified_members_communicate_and_ignore_a_node_with_only_the_group_key() {
     let papers = Papers::new("talk");
     let first = papers.member("/usa/ithaca/n1").start().await.expect("it starts");
     let seeds = [first.local_addr()];
@@ -130,7 +130,7 @@ async fn certified_members_talk_and_the_groups_key_alone_is_not_heard() {
 }
 
 #[tokio::test]
-async fn whoever_asks_for_certified_mode_has_it_or_does_not_start() {
+async fn start_fails_with_incomplete_or_mismatched_credentials() {
     let papers = Papers::new("start");
     let member = || papers.member("/usa/ithaca/n1");
     let error = member().region("/usa").start().await.expect_err("another region");
@@ -170,7 +170,7 @@ async fn whoever_asks_for_certified_mode_has_it_or_does_not_start() {
 }
 
 #[tokio::test]
-async fn rules_are_asked_before_anything_leaves() {
+async fn actions_that_the_rules_deny_fail_locally() {
     let papers = Papers::new("rules");
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\n\
@@ -229,7 +229,7 @@ const TWO_REGIONS: [&str; 5] =
     ["/usa/core/n0", "/usa/core/n1", "/usa/core/n2", "/usa/edge/n3", "/usa/edge/n4"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rules_say_who_founds_keeps_and_recovers_a_group() {
+async fn rules_restrict_founding_voting_and_recovery_of_an_ordered_group() {
     let papers = Papers::new("keepers");
     let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
     let join = |at: usize, founders| nodes[at].group("trades").ordered(founders).join();
@@ -271,7 +271,7 @@ async fn wait_for_epoch(nodes: &[&Node], epoch: u32) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn certificates_alone_make_a_group_whose_key_rotates_and_keeps_out_whom_it_should() {
+async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
     let papers = Papers::new("rotate");
     let first = papers.keyless("/usa/n1").start().await.expect("it starts");
     let seeds = [first.local_addr()];
@@ -320,7 +320,7 @@ async fn certificates_alone_make_a_group_whose_key_rotates_and_keeps_out_whom_it
 }
 
 #[tokio::test]
-async fn handles_ask_the_rules_that_came_by_directive() {
+async fn existing_handles_enforce_rules_updated_by_a_directive() {
     let papers = Papers::new("govern");
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"join /**\", \"govern\"]\n";

@@ -38,7 +38,7 @@ fn folder(name: &str) -> PathBuf {
 }
 
 #[tokio::test]
-async fn a_name_leads_to_a_member() {
+async fn a_node_joins_through_a_seed_given_by_host_name() {
     let first = agent("a").start().await.unwrap();
     let name = format!("localhost:{}", first.local_addr().port());
     // A name that leads nowhere does no harm.
@@ -51,14 +51,14 @@ async fn a_name_leads_to_a_member() {
 }
 
 #[tokio::test]
-async fn what_is_no_name_is_refused() {
+async fn start_fails_with_a_malformed_seed_name() {
     let refused = agent("a").seed_names(["10.0.0.1:1", "no name:1"]).start().await.unwrap_err();
     assert!(matches!(refused, StartError::Seed(_)), "{refused}");
     assert!(refused.to_string().contains("invalid seed \"no name:1\""), "{refused}");
 }
 
 #[tokio::test]
-async fn agents_find_back_by_what_they_remember() {
+async fn restarted_agents_rejoin_through_saved_peer_addresses() {
     let memory = folder("memory");
     // Another test may get a remembered port, and its members must not join this fleet.
     let keys = GroupKeys::generate();
@@ -85,7 +85,7 @@ async fn agents_find_back_by_what_they_remember() {
 }
 
 #[tokio::test]
-async fn a_damaged_memory_is_as_good_as_none() {
+async fn a_corrupt_peers_file_is_ignored() {
     let memory = folder("damaged");
     let peers = memory.join("state.peers");
     let first = agent("a").start().await.unwrap();

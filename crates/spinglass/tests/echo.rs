@@ -14,7 +14,7 @@ async fn hear(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
 /// A subscription that wants its own member's messages receives them once and in order, among those
 /// of others. Other subscriptions receive only those of other members.
 #[tokio::test]
-async fn own_messages_are_heard_by_those_who_want_them() {
+async fn own_messages_reach_only_subscriptions_that_opt_in() {
     let nodes = members(2, |_, builder| builder).await;
     let [here, there] = &nodes[..] else { panic!("two") };
     let mut both = hear(here, "news", Wanted::live().with_own()).await;
@@ -46,7 +46,7 @@ async fn own_messages_are_heard_by_those_who_want_them() {
 /// Messages that only this member keeps are there for its later subscriptions, by name or by
 /// pattern.
 #[tokio::test]
-async fn what_is_kept_of_ones_own_is_told_later() {
+async fn own_retained_messages_reach_later_local_subscriptions() {
     let nodes = members(1, |_, builder| builder).await;
     let node = &nodes[0];
     let prices = node.group("prices");

@@ -6,7 +6,7 @@ const MESSAGES: u64 = 4000;
 
 /// All tasks share one thread, so the node's task could take a turn after each message.
 #[tokio::test]
-async fn they_seldom_wake_their_node_and_all_arrive() {
+async fn small_publishes_are_batched_into_few_wakeups_and_all_arrive() {
     let nodes = members(2, |_, builder| builder.fixed_pace()).await;
     let mut heard = subscribe_to(&nodes[1], "many").await;
     let group = nodes[0].group("many");

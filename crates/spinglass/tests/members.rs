@@ -47,7 +47,7 @@ fn file(name: &str) -> PathBuf {
 }
 
 #[tokio::test]
-async fn members_hear_one_another_by_trees() {
+async fn members_exchange_messages_over_trees() {
     let nodes = members(3, |_, builder| builder).await;
     everybody_hears_everybody(&nodes).await;
     assert_eq!(nodes[0].members().await.len(), 3);
@@ -89,7 +89,7 @@ impl Drop for Flood {
 }
 
 #[tokio::test]
-async fn members_hear_one_another_while_they_are_flooded() {
+async fn members_exchange_messages_during_a_datagram_flood() {
     let nodes = members(3, |_, builder| builder).await;
     let flood = Flood::of(&nodes);
     // Each member notices the flood, and has replies sent to another port.
@@ -108,7 +108,7 @@ async fn members_hear_one_another_while_they_are_flooded() {
 }
 
 #[tokio::test]
-async fn answers_come_to_ports_of_their_own_if_that_is_asked_for() {
+async fn replies_arrive_on_separate_ports_if_configured() {
     let ports = |index| if index == 0 { ReplyPorts::Always } else { ReplyPorts::Never };
     let nodes = members(3, |index, builder| builder.reply_ports(ports(index))).await;
     everybody_hears_everybody(&nodes).await;
@@ -122,7 +122,7 @@ async fn answers_come_to_ports_of_their_own_if_that_is_asked_for() {
 }
 
 #[tokio::test]
-async fn members_hear_one_another_by_ip_multicast() {
+async fn members_exchange_messages_over_ip_multicast() {
     // A port that nothing else has keeps this test's group to itself.
     let free = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let group = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 11), free);
@@ -132,7 +132,7 @@ async fn members_hear_one_another_by_ip_multicast() {
 }
 
 #[tokio::test]
-async fn members_hear_one_another_through_loss() {
+async fn members_exchange_messages_despite_packet_loss() {
     let lossy = |index, builder: Builder| builder.drop_probability(0.2, index as u64);
     let nodes = members(3, lossy).await;
     everybody_hears_everybody(&nodes).await;
@@ -140,7 +140,7 @@ async fn members_hear_one_another_through_loss() {
 }
 
 #[tokio::test]
-async fn a_member_tells_what_passes_on_each_topic() {
+async fn a_member_reports_traffic_counters_per_topic() {
     let nodes = members(3, |_, builder| builder).await;
     let mut subscription = subscribe(&nodes[2]).await;
     for _ in 0..5 {
@@ -158,7 +158,7 @@ async fn a_member_tells_what_passes_on_each_topic() {
 }
 
 #[tokio::test]
-async fn a_member_that_is_asked_to_follows_messages_for_whoever_asked_last() {
+async fn only_the_latest_caller_of_follow_messages_gets_sightings() {
     let nodes = members(3, |_, builder| builder).await;
     let mut subscription = subscribe(&nodes[2]).await;
     let mut before = nodes[2].follow_messages(NonZeroU32::MIN).await.unwrap();
@@ -222,7 +222,7 @@ async fn a_sender_faster_than_its_pace_waits_and_loses_nothing() {
 }
 
 #[tokio::test]
-async fn a_slow_subscriber_hears_of_its_gap_and_others_hear_everything() {
+async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
     let few = |index, builder: Builder| match index {
         1 => builder.subscription_limits(10, 1 << 20),
         _ => builder,
@@ -282,7 +282,7 @@ async fn messages_that_arrive_together_count_singly_against_a_subscription_limit
 }
 
 #[tokio::test]
-async fn a_restart_is_a_new_life() {
+async fn a_restart_keeps_the_id_and_increases_the_incarnation() {
     let state = file("state");
     let key = || SigningKey::from_seed([7; 32]);
     let start = || Node::builder().signing_key(key()).state_file(&state).start();
@@ -296,7 +296,7 @@ async fn a_restart_is_a_new_life() {
 }
 
 #[tokio::test]
-async fn what_was_published_is_sent_before_the_node_is_gone() {
+async fn close_sends_queued_messages_before_leaving() {
     let mut nodes = members(2, |_, builder| builder).await;
     let mut subscription = subscribe(&nodes[1]).await;
     let sender = nodes.remove(0);
@@ -343,7 +343,7 @@ async fn all_callers_wait_for_a_node_that_leaves() {
 }
 
 #[tokio::test]
-async fn a_stranger_is_not_heard_and_gets_no_answer() {
+async fn datagrams_without_the_group_key_are_rejected_without_a_reply() {
     let nodes = members(2, |_, builder| builder).await;
     let seeds = [nodes[0].local_addr()];
     let foreign = Node::builder().group_key(GroupKeys::generate()).seeds(seeds).start();
@@ -427,7 +427,7 @@ async fn what_cannot_work_does_not_start() {
 /// A member counts the traffic to and from another one. A member that drops all datagrams receives
 /// nothing, until it drops none again.
 #[tokio::test]
-async fn a_member_knows_whom_it_hears() {
+async fn traffic_is_counted_per_peer_and_excludes_dropped_datagrams() {
     let nodes = members(2, |_, builder| builder).await;
     let [first, second] = &nodes[..] else { panic!("two") };
     let to_first = async || {

@@ -176,7 +176,7 @@ async fn a_member_can_leave_and_join_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn founders_that_count_differently_found_nothing() {
+async fn founding_fails_if_the_founders_disagree_on_their_number() {
     let nodes = nodes(2).await;
     let joins = [
         nodes[0].group("x").ordered(Founders::of(2)),

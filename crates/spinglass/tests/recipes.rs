@@ -26,7 +26,7 @@ fn nobody_passes_a_barrier_before_all_have_come() {
 }
 
 #[test]
-fn one_at_a_time_holds_the_lock() {
+fn the_lock_example_has_one_holder_at_a_time() {
     lock::main().unwrap();
 }
 
@@ -36,12 +36,12 @@ fn a_vote_has_one_outcome() {
 }
 
 #[test]
-fn a_directive_reaches_those_who_are_meant() {
+fn the_send_where_example_reaches_the_matching_members() {
     send_where::main().unwrap();
 }
 
 #[test]
-fn the_statements_of_the_page_are_sql() {
+fn the_sql_in_the_table_recipes_guide_parses() {
     let page = include_str!("../../../docs/guides/table-recipes.md");
     let blocks = page.split("```sql\n").skip(1).filter_map(|rest| rest.split("```").next());
     let mut read = 0;

@@ -49,7 +49,7 @@ async fn an_instance_comes_and_goes_everywhere() {
 }
 
 #[tokio::test]
-async fn many_services_find_room() {
+async fn a_node_can_offer_services_up_to_the_limit() {
     let nodes = members(2, |_, builder| builder).await;
     let name = |number: usize| format!("service-number-{number}");
     let mut offers = Vec::new();
@@ -92,7 +92,7 @@ async fn other_regions_serve_when_nothing_near_does() {
 }
 
 #[tokio::test]
-async fn an_attribute_of_that_name_is_left_alone() {
+async fn offering_a_service_does_not_overwrite_a_user_attribute_named_services() {
     let nodes = members(1, |_, builder| builder).await;
     nodes[0].table().set("services", 7).await.unwrap();
     let web = Service::new("web", 1);

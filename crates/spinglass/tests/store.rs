@@ -63,7 +63,7 @@ async fn a_lock_is_held_by_one_and_outlives_its_agent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_of_all_does_a_run() {
+async fn exactly_one_agent_gets_the_lock_for_a_named_run() {
     let (_nodes, stores) = stores(3).await;
     let runs = stores.iter().map(async |store| {
         match store.lock("backup", true, Some("2026-12-24")).await.unwrap() {
@@ -85,7 +85,7 @@ async fn guests(count: usize) -> (Vec<Node>, Vec<Store>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn agents_that_do_not_hold_the_store_ask_those_that_do() {
+async fn agents_without_a_replica_use_the_store_through_other_agents() {
     let (mut nodes, stores) = guests(8).await;
     let set = async |(number, store): (usize, &Store)| {
         store.set(&format!("key{number}"), "x", Some(Position(0))).await.unwrap()
@@ -128,7 +128,7 @@ async fn agents_that_do_not_hold_the_store_ask_those_that_do() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn guests_find_another_holder_when_theirs_dies() {
+async fn store_clients_fail_over_when_their_replica_dies() {
     let (mut nodes, mut stores) = guests(7).await;
     patiently(stores[0].set("key", "0", None)).await.unwrap();
     for store in &stores {

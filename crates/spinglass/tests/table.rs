@@ -30,7 +30,7 @@ async fn root_says(node: &Node, name: &str, value: Value) {
 }
 
 #[tokio::test]
-async fn what_one_sets_all_see_summarised() {
+async fn attributes_appear_in_the_zone_summaries_of_all_agents() {
     let first = agent("a", "/usa/ithaca", None).await;
     let second = agent("b", "/usa/boston", Some(&first)).await;
     let third = agent("c", "/eu", Some(&first)).await;
@@ -94,7 +94,7 @@ async fn an_object_is_fetched_from_its_owner() {
 }
 
 #[tokio::test]
-async fn an_agent_knows_whether_it_is_meant() {
+async fn an_agent_evaluates_whether_it_matches_a_zone_and_a_condition() {
     let node = agent("a", "/usa/ithaca", None).await;
     let table = node.table();
     table.set("load", 0.5).await.unwrap();
@@ -116,7 +116,7 @@ async fn an_agent_knows_whether_it_is_meant() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_is_refused() {
+async fn invalid_table_operations_return_errors() {
     let node = agent("a", "/usa", None).await;
     let table = node.table();
     let elsewhere = ZonePath::parse("/eu").unwrap();

@@ -8,7 +8,7 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 
 /// A member that takes a fifth receives every fifth message, without losses; another one takes all.
 #[tokio::test]
-async fn a_share_is_taken() {
+async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
     let nodes = members(3, |_, builder| builder).await;
     let [sender, fifth, all] = &nodes[..] else { panic!("three") };
     fifth.group("news").set_rating(Rating::new(0.2).expect("a share"));
@@ -44,7 +44,7 @@ async fn a_share_is_taken() {
 
 /// A member gets no messages of a topic without subscribers, until there is one again.
 #[tokio::test]
-async fn what_nobody_reads_any_more_does_not_come() {
+async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     let nodes = members(3, |_, builder| builder).await;
     let [sender, reader, all] = &nodes[..] else { panic!("three") };
     let (mut some, mut every) =
@@ -90,7 +90,7 @@ async fn what_nobody_reads_any_more_does_not_come() {
 
 /// A member that takes hardly any reading still gets all messages for all.
 #[tokio::test]
-async fn what_is_for_all_comes_whatever_ones_rating() {
+async fn messages_for_all_are_delivered_regardless_of_the_share() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     reader.group("readings").set_rating(Rating::new(0.001).expect("a share"));
@@ -115,7 +115,7 @@ async fn what_is_for_all_comes_whatever_ones_rating() {
 
 /// A reader that is late gets only the newest value of each of two sensors.
 #[tokio::test]
-async fn who_reads_seldom_reads_the_latest_values() {
+async fn a_slow_conflating_subscriber_gets_the_latest_value_of_each_key() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     let topic = reader.group("values");
@@ -197,7 +197,7 @@ async fn a_pattern_brings_each_topic_that_matches_by_its_name() {
 }
 
 #[tokio::test]
-async fn who_comes_later_gets_the_last_messages() {
+async fn a_late_subscriber_gets_the_retained_messages() {
     let nodes = members(3, |_, builder| builder).await;
     let (prices, mut first) = (nodes[0].group("prices"), subscribe_to(&nodes[1], "prices").await);
     prices.keep(Keep::Last(3));
@@ -218,7 +218,7 @@ async fn who_comes_later_gets_the_last_messages() {
 /// Several subscriptions at one member, one after the other: those that ask for kept messages
 /// receive these first, and the others receive each message once.
 #[tokio::test]
-async fn whoever_asks_gets_what_is_kept_also_where_others_have_it() {
+async fn retained_messages_are_replayed_only_to_the_subscription_that_requests_them() {
     let nodes = members(3, |_, builder| builder).await;
     let (prices, group) = (nodes[0].group("prices"), nodes[1].group("prices"));
     let mut live = subscribe_to(&nodes[1], "prices").await;
@@ -244,7 +244,7 @@ async fn whoever_asks_gets_what_is_kept_also_where_others_have_it() {
 }
 
 #[tokio::test]
-async fn who_comes_later_gets_the_latest_value_of_each_key() {
+async fn a_late_subscriber_gets_the_latest_value_of_each_key() {
     let nodes = members(2, |_, builder| builder).await;
     let settings = nodes[0].group("settings");
     settings.keep(Keep::Latest(b'='));

@@ -17,7 +17,7 @@ async fn pair(nodes: &[Node]) -> Vec<Ordered> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
+async fn a_group_of_two_gets_a_witness_and_survives_the_loss_of_its_sequencer() {
     let region = |at| if at < 4 { "/near" } else { "/far" };
     let mut nodes = members(6, |at, builder: Builder| builder.region(region(at))).await;
     let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.serve_as_witness())).collect();
@@ -41,7 +41,7 @@ async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
+async fn a_witness_is_replaced_when_its_node_joins_as_a_member() {
     let nodes = members(3, |_, builder: Builder| builder).await;
     let groups = pair(&nodes[..2]).await;
     let third = || nodes[2].group("pair").ordered(Founders::none());
@@ -55,7 +55,7 @@ async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
+async fn a_witness_can_join_as_a_member_right_after_a_member_crashes() {
     for kills_sequencer in [false, true] {
         let mut nodes = members(3, |_, builder: Builder| builder).await;
         let mut groups = pair(&nodes[..2]).await;
@@ -83,7 +83,7 @@ async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_keeps_at_most_sixteen_groups_for_others() {
+async fn a_node_is_a_witness_for_at_most_sixteen_groups() {
     let nodes = members(3, |_, builder: Builder| builder).await;
     let _lending = tokio::spawn(nodes[2].serve_as_witness());
     let mut requests = subscribe_to(&nodes[2], REQUESTS).await;
@@ -106,7 +106,7 @@ async fn a_node_keeps_at_most_sixteen_groups_for_others() {
 }
 
 #[tokio::test]
-async fn those_that_are_no_members_found_nothing_and_have_no_file() {
+async fn a_witness_cannot_found_a_group_and_a_learner_cannot_use_a_log_file() {
     let nodes = members(1, |_, builder: Builder| builder).await;
     let group = |founders| nodes[0].group("pair").ordered(founders);
     assert_eq!(group(Founders::of(2)).witness().await.unwrap_err(), OrderedError::NoMember);

@@ -57,7 +57,7 @@ pub(super) async fn run(harbour: &Harbour, steps: u32) -> Result<Vec<Check>> {
 }
 
 #[tokio::test]
-async fn both_sides_of_a_cut_go_on_and_converge() {
+async fn both_sides_of_a_partition_keep_working_and_converge() {
     let harbour = Harbour::start(super::tracks::generate()).await.unwrap();
     let checks = run(&harbour, 3).await.unwrap();
     assert!(checks.iter().all(|check| check.passed || check.is_timed), "{checks:#?}");

@@ -85,7 +85,7 @@ pub(crate) fn wanted(load: f64, hz: f64) -> f64 {
 }
 
 #[test]
-fn producers_that_hear_hold_the_frequency_and_deaf_ones_do_not() {
+fn frequency_is_stable_only_if_producers_receive_readings() {
     let farthest = |hears: bool| {
         let mut grid = Grid::new(4);
         let mut worst = 0.0_f64;

@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn one_alarm_of_a_kind_stands_and_keeps_its_beginning() {
+    fn raising_an_active_alarm_updates_it_and_keeps_its_start_time() {
         let alarms = Alarms::default();
         let first = Alarm::new("clock", "it is 5 s off", "run NTP");
         alarms.raise(first.clone());

@@ -532,7 +532,7 @@ fn a_relay_cannot_change_a_record_or_move_it_to_another_topic() {
 }
 
 #[test]
-fn a_full_index_says_so_and_recovers() {
+fn a_full_item_index_is_incomplete_until_items_are_deleted() {
     let limits = Limits { items: 20, index_bytes: 14_000, garbage_bytes: 500, ..Limits::DEFAULT };
     let mut world = World::new(1, 2, limits);
     for at in [0, 1] {

@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_moves_only_after_checks_that_agree() {
+    fn switching_networks_needs_consecutive_checks_that_agree() {
         let (mut rng, mut choice, mut checks) = (Prng::new(1), Choice::default(), Vec::new());
         for _ in 0..10_000 {
             let (before, working) = (choice.current, [None, Some(0), Some(1)][rng.index(3)]);

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_is_listed_and_an_address_for_documents_is_not_here() {
+    fn loopback_is_local_and_a_documentation_address_is_not() {
         let loopback = IpAddr::from([127, 0, 0, 1]);
         let listed = addresses().expect("this process may ask");
         assert!(listed.iter().any(|entry| entry.ip == loopback), "{listed:?}");

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_cut_off_or_longer_than_it_says_is_read_to_its_end() {
+    fn parsing_terminates_on_truncated_or_malformed_netlink_messages() {
         let mut message = Vec::new();
         message.extend(32_u32.to_ne_bytes());
         message.extend(NEW_ADDRESS.to_ne_bytes());

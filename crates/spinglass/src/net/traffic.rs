@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn who_was_sent_something_is_followed_and_nobody_else() {
+    fn traffic_is_tracked_only_for_addresses_that_were_sent_to() {
         let mut ledger = Ledger::default();
         ledger.turn(Instant::from_nanos(1_000));
         ledger.sent(at(1), 10, 10);
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_left_alone_longest_is_forgotten() {
+    fn a_full_ledger_evicts_the_least_recently_used_address() {
         let mut ledger = Ledger::default();
         for (turn, port) in (1..).zip(0..=u16::try_from(ADDRESSES_MAX).unwrap()) {
             ledger.turn(Instant::from_nanos(turn));

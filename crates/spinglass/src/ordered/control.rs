@@ -244,7 +244,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
             let read = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into());
             if let Some(control) = read {
                 prop_assert_eq!(control.encode(), bytes);
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_grant_counts_only_with_its_members_signature() {
+    fn a_vote_is_rejected_without_a_valid_signature_of_its_sender() {
         let signer = SigningKey::from_seed([1; 32]);
         let id = spinglass_crypto::hash(Domain::Member, &signer.public_key().0);
         let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };

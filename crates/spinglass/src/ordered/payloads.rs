@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn a_jump_of_numbers_is_a_loss_that_can_be_mended() {
+    fn a_sequence_gap_is_reported_as_lost_and_can_be_filled_later() {
         let mut payloads = Payloads::default();
         let arrived = |until| Input::Arrived { sender: SENDER, until };
         let lost = |from, until| Input::Lost { sender: SENDER, packets: packets(from, until) };
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn delivered_messages_stay_for_a_while() {
+    fn delivered_payloads_are_retained_until_their_entry_is_released() {
         let mut payloads = Payloads::default();
         (0..10).for_each(|number| drop(take(&mut payloads, number)));
         let delivered = payloads.deliver(Index(5), SENDER, packets(0, 8));
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_bounded_whatever_comes() {
+    fn payload_memory_is_bounded_for_any_input() {
         let mut payloads = Payloads::default();
         let mut news = Vec::new();
         let large = Bytes::from(vec![0; 1 << 20]);

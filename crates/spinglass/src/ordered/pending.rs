@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn many_messages_and_large_ones_make_others_wait() {
+    fn pending_calls_are_bounded_in_count_and_bytes() {
         let mut pending = PendingCalls::default();
         let mut calls = Vec::new();
         let mut add = |pending: &mut PendingCalls, bytes| {

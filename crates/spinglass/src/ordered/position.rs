@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_rise_from_message_to_message_and_from_generation_to_generation() {
+    fn positions_increase_across_messages_and_generations() {
         let first = Position::default().in_generation(1).next();
         assert_eq!(first.to_string(), "1");
         let recovered = first.in_generation(2);

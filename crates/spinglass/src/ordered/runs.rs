@@ -91,7 +91,7 @@ mod tests {
     proptest! {
         /// Runs hold the same content as a map of single messages does.
         #[test]
-        fn runs_are_like_a_map(
+        fn message_runs_behave_like_a_map_of_single_messages(
             steps in prop::collection::vec((any::<bool>(), 0..40_u64, 0..9_u64), 0..60),
         ) {
             let (mut runs, mut map) = (Runs::default(), BTreeMap::new());

@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn large_transfers_are_bounded_until_they_end() {
+    fn concurrent_transfers_of_large_snapshots_are_limited() {
         let mut made = Snapshots::default();
         let mut keep =
             |bytes| made.keep(EncodedSnapshot::new(Position(0), &vec![7; bytes]).unwrap());

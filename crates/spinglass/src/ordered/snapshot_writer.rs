@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_few_threads_save_while_the_task_goes_on() {
+    async fn snapshots_are_saved_in_the_background_up_to_the_thread_limit() {
         let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
         let (mut saving, mut slow) = (SnapshotWriter::default(), Slow(waits));
         let mut begin = |at| saving.begin((Index(at), Position(at)), Some(&mut slow));

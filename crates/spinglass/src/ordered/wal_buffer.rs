@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_wait_for_a_record_and_records_for_the_state() {
+    fn the_wal_buffers_messages_until_a_record_and_a_new_file_until_its_snapshot() {
         let (mut written, sender) = (WalBuffer::default(), Life::default());
         written.message(sender, 0, b"first");
         assert_eq!(written.poll(), None);

@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_others_are_refused() {
+    fn a_wal_with_an_unknown_format_tag_is_rejected() {
         for other in ["spinglass-order v2\n", "something else, and longer than the tag", "x"] {
             let read = read(&Bytes::from_static(other.as_bytes()));
             assert_eq!(read.unwrap_err(), Unreadable::Foreign, "{other}");
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_beginning_is_damage() {
+    fn corruption_at_the_start_of_the_wal_is_reported_as_damage() {
         let whole = file(40);
         let zeroed = [&[0; 512], &whole[512..]].concat();
         let (mut tag, mut state) = (whole.to_vec(), whole.to_vec());
@@ -252,7 +252,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
             let _ = read(&[TAG, &bytes].concat().into());
         }
     }

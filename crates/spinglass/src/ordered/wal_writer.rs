@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_stored_is_there_at_the_next_start() {
+    async fn wal_content_survives_reopening() {
         let (path, owner) = (path("stored"), Owner::default());
         let (mut disk, content) = WalWriter::open(&path, &owner).unwrap();
         assert!(content.state.is_none() && content.messages.is_empty());
@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_disk_that_refuses_loses_nothing() {
+    async fn failed_wal_writes_raise_an_alarm_and_are_retried_from_a_bounded_queue() {
         let (folder, owner) = (path("refuses"), Owner::default());
         let path = folder.join("file");
         let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_stay_as_they_are() {
+    fn opening_a_foreign_file_as_a_wal_fails_and_leaves_it_unchanged() {
         let (path, owner) = (path("other"), Owner::default());
         fs::write(&path, "a letter to my aunt").unwrap();
         assert_eq!(WalWriter::open(&path, &owner).unwrap_err().kind(), ErrorKind::InvalidData);

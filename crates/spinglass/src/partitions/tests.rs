@@ -20,7 +20,7 @@ fn candidate(name: String) -> Candidate {
 }
 
 #[test]
-fn a_new_server_moves_only_what_it_gets() {
+fn adding_a_server_moves_partitions_only_to_that_server() {
     let (mut moved, mut least) = (0, 0);
     for count in 2..22 {
         let all: Vec<_> = (0..=count).map(|it| candidate(format!("/n{it}:80"))).collect();
@@ -36,7 +36,7 @@ fn a_new_server_moves_only_what_it_gets() {
 }
 
 #[test]
-fn weights_regions_and_drains_count() {
+fn placement_respects_weights_regions_and_draining() {
     let mut all = ["/a/1:1", "/a/2:1", "/b/3:1"].map(|name| candidate(name.into()));
     let owned =
         |layout, all: &[Candidate]| targets(layout, all).iter().filter(|it| it[0] == 0).count();

@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_known_while_it_is_used_and_then_while_it_is_cached() {
+    fn topic_names_are_pinned_while_in_use_and_cached_afterwards() {
         let names = Names::new(Some(2));
         let used = names.named("used");
         ["a", "b", "used", "c"].into_iter().for_each(|text| drop(names.named(text)));

@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn of_each_key_only_the_newest_waits() {
+    fn a_conflating_queue_keeps_only_the_newest_message_per_key() {
         let by_length = |message: &Message| Bytes::from(vec![message.payload.len() as u8]);
         let queue = Queue::new(LIMITS, Wanted::live().latest(by_length));
         let sent = (0..1_000).map(|at| message(1, at, 1 + at as usize % 3));
@@ -485,7 +485,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_filter_is_not_true_of_takes_no_room() {
+    fn filtered_out_messages_use_no_queue_capacity() {
         let filter = Filter::parse("price > 97").expect("a condition");
         let queue = Queue::new(LIMITS, Wanted::live().only(filter));
         let priced = |at: u64| match message(1, at, 30) {

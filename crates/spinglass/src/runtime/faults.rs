@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn drops_the_share_that_was_asked_for() {
+    fn injected_packet_loss_matches_the_configured_probability() {
         let mut dropper = Dropper::new(0.2, 7).unwrap();
         let dropped = (0..100_000).filter(|_| dropper.drops()).count();
         assert!((19_000..21_000).contains(&dropped), "{dropped}");

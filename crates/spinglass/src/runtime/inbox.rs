@@ -515,7 +515,7 @@ mod tests {
     }
 
     #[test]
-    fn is_bounded_in_bytes_and_messages_yet_takes_any_one() {
+    fn the_inbox_is_bounded_but_accepts_one_oversized_message() {
         let inbox = Inbox::default();
         let large = Draft::from(vec![0; 2 * INBOX_BYTES_MAX]);
         publish(&inbox, TOPIC, large.clone()).unwrap();
@@ -562,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn takes_less_while_the_pace_holds_messages_back() {
+    fn the_inbox_limit_shrinks_while_pacing_delays_messages() {
         let inbox = Inbox::default();
         let cx = Context::from_waker(Waker::noop());
         let fits = |most, is_slow| {
@@ -578,7 +578,7 @@ mod tests {
     }
 
     #[test]
-    fn a_caller_that_can_wait_leaves_little_here_before_the_pace_is_known() {
+    fn blocking_publishers_get_a_small_inbox_until_the_pace_is_known() {
         let inbox = Inbox::default();
         let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Blocking).is_ok();
         assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);

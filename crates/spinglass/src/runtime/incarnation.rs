@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_lost_power_supply_leaves_is_ours_and_what_others_wrote_is_not() {
+    fn a_torn_state_file_is_replaced_and_a_foreign_one_is_rejected() {
         let path = file("torn");
         let whole = text(1_800_000_000);
         for left in 0..TAG.len() {

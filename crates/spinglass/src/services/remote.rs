@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_caller_renews_an_old_answer() {
+    fn only_one_caller_refreshes_a_stale_cached_lookup() {
         let mut kept = Cached { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
         assert!(kept.serves());
         kept.at = kept.at - FRESH;

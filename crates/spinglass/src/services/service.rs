@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn later_versions_may_say_more() {
+    fn service_parsing_skips_unknown_fields_and_invalid_entries() {
         let services: Vec<_> =
             read("a:1 x=7 #t, b:2 asleep, c, d:0, E:5, f:6 w=0, , g:7").collect();
         let names: Vec<_> = services.iter().map(|it| (it.name.as_str(), it.health)).collect();
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_can_not_be_offered_is_refused() {
+    fn invalid_service_definitions_are_rejected() {
         let error = |change: fn(&mut Service)| {
             let mut service = Service::new("web", 80);
             change(&mut service);
@@ -298,7 +298,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_can_be_read(text in "[ -~ä]{0,80}") {
+        fn parsing_arbitrary_text_yields_only_valid_services(text in "[ -~ä]{0,80}") {
             for service in read(&text) {
                 prop_assert!(service.check().is_ok());
                 let again: Vec<_> = read(&service.to_string()).collect();

@@ -339,7 +339,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
             if let Some(read) = read_change(&bytes).filter(|_| bytes[0] != 4) {
                 prop_assert_eq!(change(&read), bytes.clone());
             }

@@ -141,7 +141,7 @@ mod tests {
     const S: Duration = Duration::from_secs(1);
 
     #[test]
-    fn a_key_that_is_set_again_lasts_on() {
+    fn setting_a_key_again_restarts_its_ttl() {
         let mut state = State::default();
         let mut at = 0;
         let mut set = |state: &mut State, lasts| {

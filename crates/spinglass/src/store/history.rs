@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_history_is_bounded_and_says_where_it_ends() {
+    fn the_watch_history_is_bounded_and_rejects_compacted_revisions() {
         let mut history = History::default();
         let count = REVISIONS_KEPT as u64 + 5;
         (1..=count).for_each(|at| history.push(Position(at), vec![(format!("k{at}"), None)]));

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn five_agents_are_chosen_with_disks_first_and_spread_over_places() {
+    fn placement_invites_up_to_five_agents_by_disk_then_failure_domain() {
         assert_eq!(invited(&agents(9, &[0], true), &agents(1, &[0; 6], true)), [1, 2, 3, 4]);
         assert_eq!(invited(&agents(9, &[0; 5], true), &agents(1, &[0; 3], true)), [0; 0]);
         assert_eq!(invited(&agents(9, &[0; 5], true), &agents(1, &[0, 1, 1, 1], true)), [2, 3]);

@@ -319,7 +319,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
             let bytes = Bytes::from(bytes);
             if let Some((id, call)) = Call::read(&bytes) {
                 prop_assert_eq!(call.encode(id), bytes.clone());

@@ -752,7 +752,7 @@ mod tests {
 
         /// A member that joins has the same state as the others, and goes on alike.
         #[test]
-        fn a_saved_state_is_the_same(
+        fn a_state_restored_from_a_snapshot_behaves_like_the_original(
             is_upgraded: bool,
             steps in proptest::collection::vec((0..6_u8, 0..3_u64, any::<bool>()), 0..60),
         ) {

@@ -144,7 +144,7 @@ fn run(seed: u64) -> (World, Option<usize>) {
 }
 
 #[test]
-fn members_that_go_together_have_delivered_the_same() {
+fn members_that_survive_a_view_deliver_the_same_messages_in_it() {
     let mut skips = 0;
     for seed in 0..200 {
         let (mut world, sleeper) = run(seed);
@@ -187,7 +187,7 @@ fn members_that_go_together_have_delivered_the_same() {
 }
 
 #[test]
-fn a_message_that_nobody_brings_ends_its_view_with_a_word() {
+fn an_unrecoverable_message_is_reported_as_skipped_before_the_next_view() {
     let (mut flush, now) = (Flush::new(id(0)), Duration::ZERO);
     let mut other = Flush::new(id(1));
     for member in [&mut flush, &mut other] {
@@ -223,7 +223,7 @@ fn a_reader_that_takes_nothing_costs_bounded_memory() {
 
 proptest! {
     #[test]
-    fn any_notes_and_tags_leave_a_member_working(
+    fn arbitrary_flush_input_does_not_block_later_views(
         inputs in prop::collection::vec((0..3_u64, any::<Vec<u8>>(), any::<u64>()), 0..20),
     ) {
         let (mut flush, now) = (Flush::new(id(0)), Duration::ZERO);

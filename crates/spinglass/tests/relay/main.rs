@@ -207,7 +207,7 @@ async fn is_at(node: &Node, fits: impl Fn(SocketAddr) -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_lost_its_relay_comes_back_to_its_place_or_says_where_it_is() {
+async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_new_one() {
     let tls = Tls::new("comes-back");
     let relay = Running::for_group(&tls).await;
     let first = member().start().await.expect("it starts");
@@ -298,7 +298,7 @@ async fn certificates_and_rules_decide_who_may_use_a_relay() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_is_put_out_comes_back_with_its_renewed_certificate() {
+async fn a_revoked_member_reconnects_to_the_relay_with_a_renewed_certificate() {
     let tls = Tls::new("renewed");
     let papers = Papers::new("relay-renewed");
     let guard = Guard::Certified { verifier: papers.verifier(), policy: None };
@@ -333,7 +333,7 @@ async fn whoever_is_put_out_comes_back_with_its_renewed_certificate() {
 }
 
 #[tokio::test]
-async fn a_relay_that_is_not_there_or_is_not_trusted_is_found_out_at_the_start() {
+async fn an_unreachable_or_untrusted_relay_is_detected_at_start() {
     let tls = Tls::new("trust");
     let relay = Running::for_group(&tls).await;
     let start = |url: &str, trust: &Tls| member().relay(url).relay_trust_file(trust.certificate());
@@ -366,7 +366,7 @@ async fn a_relay_that_is_not_there_or_is_not_trusted_is_found_out_at_the_start()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_relay_that_bends_repeats_and_makes_things_up_achieves_nothing() {
+async fn datagrams_that_a_relay_alters_replays_or_forges_are_rejected() {
     let tls = Tls::new("evil");
     let evil = evil::Evil::start(&tls).await;
     let first = member().start().await.expect("it starts");
@@ -395,7 +395,7 @@ async fn a_relay_that_bends_repeats_and_makes_things_up_achieves_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_to_which_others_get_through_leaves_its_relay() {
+async fn a_directly_reachable_member_leaves_its_relay() {
     let tls = Tls::new("leaves");
     let relay = Running::for_group(&tls).await;
     let first = member().start().await.expect("it starts");
@@ -458,7 +458,7 @@ fn replays(recording: &[u8]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn certified_members_find_their_ways_too() {
+async fn a_certified_member_switches_from_its_relay_to_a_direct_path() {
     let tls = Tls::new("certified");
     let papers = Papers::new("relay-certified");
     let guard = Guard::Certified { verifier: papers.verifier(), policy: None };

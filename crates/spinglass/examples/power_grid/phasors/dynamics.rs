@@ -100,7 +100,7 @@ impl Grid {
 }
 
 #[test]
-fn after_a_trip_the_frequency_settles_where_the_droop_says() {
+fn frequency_settles_at_the_droop_value_after_a_generator_trips() {
     let settles = |grid: &mut Grid, seconds, hz: f64| {
         (0..seconds * RATE).for_each(|_| grid.step());
         (1..=39).all(|bus| (f64::from(grid.read(bus).hz) - hz).abs() < 0.005)

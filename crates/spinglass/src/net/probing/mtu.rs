@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn the_verdict_has_a_size_close_below_the_limit() {
+    fn the_probed_mtu_is_just_below_the_path_limit() {
         for (full, limit) in [(1200, 1199), (1200, 1172), (1200, 972), (1200, 600), (9000, 1472)] {
             let passed = test(full, |bytes| bytes <= limit).0.unwrap();
             assert!(passed <= limit && limit - passed <= full as u32 / 32, "{passed} for {limit}");

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_travels_in_parts() {
+    fn a_snapshot_is_reassembled_from_its_chunks() {
         let (mut source, mut receiver) = (ChunkTransfer::default(), ChunkTransfer::default());
         let mut made = Snapshots::default();
         let now = Duration::from_secs(1);
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_state_that_stops_coming_is_given_up() {
+    fn a_stalled_or_corrupt_snapshot_transfer_is_abandoned() {
         let mut receiver = ChunkTransfer::default();
         let mut made = Snapshots::default();
         let name = made.keep(EncodedSnapshot::new(Position(0), b"state").unwrap());

@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_lost_delays_others_for_a_second_and_once() {
+    fn a_lost_dependency_delays_causal_delivery_by_one_timeout() {
         let mut waiting = Holdback::default();
         waiting.take(START, cause(1, 0, &[(9, 4)]), 1, "reply");
         waiting.take(START, cause(2, 0, &[(9, 4)]), 1, "another");

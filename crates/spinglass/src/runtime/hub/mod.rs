@@ -430,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_that_finds_a_new_subscriber_is_not_deserted() {
+    fn a_topic_stays_subscribed_if_a_new_subscriber_replaces_the_last() {
         let (mut hub, id) = (Hub::default(), TopicId([1; 8]));
         let (reader, first) = subscribed();
         hub.add(id, reader);
@@ -446,7 +446,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_subscription_by_a_pattern_hears_an_event_about_a_member_once() {
+    async fn a_pattern_subscription_receives_each_member_event_once() {
         let (mut hub, (reader, mut subscription)) = (Hub::default(), subscribed());
         hub.add_pattern(Pattern::new("#").expect("a pattern"), Rating::ALL, reader);
         let (text, issuer): (Arc<str>, _) = ("a".into(), MemberId([7; 16]));

@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replay_is_hidden_until_it_is_past() {
+    fn replayed_packets_are_hidden_until_the_stream_passes_the_floor() {
         let mut floors = Floors::default();
         floors.raise(stream(1), Sequence(8));
         floors.raise(stream(1), Sequence(3));

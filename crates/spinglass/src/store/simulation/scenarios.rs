@@ -206,7 +206,7 @@ fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
 
 /// The multicast gives the messages up, and their agents send no later one.
 #[test]
-fn calls_that_a_long_cut_has_swallowed_return() {
+fn calls_lost_in_a_long_partition_do_not_hang() {
     check(0..10, || async {
         let cluster = fleet(3, true).await;
         cluster.network.block(&[0, 1, 2], &[0, 1, 2]);

@@ -156,7 +156,7 @@ fn a_server_gets_no_vote_before_it_has_caught_up() {
 }
 
 #[test]
-fn clients_found_no_store() {
+fn agents_with_the_client_role_never_create_a_store() {
     check(0..5, || async {
         let mut cluster = Cluster::new(StoreOptions::default().expect(below(2)), 0);
         grow(&mut cluster, 3, VotingRole::Client, chance(50));
