@@ -15,9 +15,9 @@ const GREETING: &str = "hello";
 async fn read(chat: &mut Causal) -> String {
     patiently(async {
         loop {
-            let message = chat.next().await.expect("the node is there");
+            let message = chat.next().await.expect("the node is running");
             if message.payload != GREETING {
-                return String::from_utf8(message.payload.to_vec()).expect("text");
+                return String::from_utf8(message.payload.to_vec()).expect("UTF-8 payload");
             }
         }
     })
@@ -30,9 +30,9 @@ async fn greet(chats: &mut [Causal]) {
     let mut senders = vec![BTreeSet::new(); chats.len()];
     while senders.iter().any(|senders| senders.len() < others) {
         for (chat, senders) in chats.iter_mut().zip(&mut senders) {
-            chat.publish(GREETING).await.expect("it is taken");
+            chat.publish(GREETING).await.expect("publish succeeds");
             while let Ok(message) = timeout(Duration::from_millis(20), chat.next()).await {
-                senders.insert(message.expect("the node is there").stream.sender);
+                senders.insert(message.expect("the node is running").stream.sender);
             }
         }
     }
@@ -48,8 +48,8 @@ async fn readers_see_each_question_before_its_answer() {
         let mut asked = 0;
         for _ in 0..2 * QUESTIONS {
             let text = read(reads).await;
-            let (kind, number) = text.split_once(' ').expect("two words");
-            let number: usize = number.parse().expect("a number");
+            let (kind, number) = text.split_once(' ').expect("the message has two words");
+            let number: usize = number.parse().expect("valid number");
             match kind {
                 "question" => asked = number,
                 _ => assert!(asked >= number, "{text} came before its question"),
@@ -59,12 +59,15 @@ async fn readers_see_each_question_before_its_answer() {
     let answering = async {
         for _ in 0..QUESTIONS {
             let question = read(answers).await;
-            answers.publish(question.replace("question", "answer")).await.expect("it is taken");
+            answers
+                .publish(question.replace("question", "answer"))
+                .await
+                .expect("publish succeeds");
         }
     };
     let asking = async {
         for number in 0..QUESTIONS {
-            asks.publish(format!("question {number}")).await.expect("it is taken");
+            asks.publish(format!("question {number}")).await.expect("publish succeeds");
             assert_eq!(read(asks).await, format!("answer {number}"));
         }
     };

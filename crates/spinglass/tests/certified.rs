@@ -27,7 +27,8 @@ struct Papers {
 }
 
 fn lifetime() -> Lifetime {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
+    let now =
+        SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is past 1970").as_secs();
     Lifetime { now, seconds: 3600 }
 }
 
@@ -35,14 +36,16 @@ impl Papers {
     /// A root, and its certifier of `/usa`.
     fn new(name: &str) -> Self {
         let folder = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder");
-        let domain = TrustDomain::parse("example.org").expect("a domain");
-        let root = Authority::root(&domain, SigningKey::generate(), lifetime()).expect("a root");
-        fs::write(folder.join("root.crt"), root.certificate().pem()).expect("a file");
-        let (key, zone) = (SigningKey::generate(), ZonePath::parse("/usa").expect("a path"));
+        fs::create_dir_all(&folder).expect("the directory is created");
+        let domain = TrustDomain::parse("example.org").expect("valid trust domain");
+        let root =
+            Authority::root(&domain, SigningKey::generate(), lifetime()).expect("valid root");
+        fs::write(folder.join("root.crt"), root.certificate().pem()).expect("file is writable");
+        let (key, zone) =
+            (SigningKey::generate(), ZonePath::parse("/usa").expect("valid zone path"));
         let certified = root.certify_zone(&Scope { domain, zone }, &key.public_key(), lifetime());
-        let chain = vec![certified.expect("it lies within")];
-        Self { folder, authority: Authority::new(chain, key).expect("a certifier") }
+        let chain = vec![certified.expect("the CA may issue the name")];
+        Self { folder, authority: Authority::new(chain, key).expect("valid authority") }
     }
 
     /// A member of this name with its own certificate, and the group's key.
@@ -54,9 +57,10 @@ impl Papers {
     fn keyless(&self, name: &str) -> Builder {
         let key = SigningKey::generate();
         let path = self.folder.join(name.replace('/', "-"));
-        let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("a name");
-        let issued = self.authority.issue(&name, &key.public_key(), lifetime()).expect("within");
-        fs::write(&path, self.authority.chain_pem(&issued)).expect("a file");
+        let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("valid name");
+        let issued =
+            self.authority.issue(&name, &key.public_key(), lifetime()).expect("name is in scope");
+        fs::write(&path, self.authority.chain_pem(&issued)).expect("file is writable");
         Node::builder()
             .signing_key(key)
             .certificate_file(path)
@@ -71,22 +75,22 @@ impl Drop for Papers {
 }
 
 async fn patiently<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, future).await.expect("it should not take this long")
+    tokio::time::timeout(PATIENCE, future).await.expect("the wait timed out")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn certified_members_communicate_and_ignore_a_node_with_only_the_group_key() {
     let papers = Papers::new("talk");
-    let first = papers.member("/usa/ithaca/n1").start().await.expect("it starts");
+    let first = papers.member("/usa/ithaca/n1").start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = papers.member("/usa/ithaca/n2").seeds(seeds).start().await.expect("it starts");
-    let third = papers.member("/usa/boston/n3").seeds(seeds).start().await.expect("it starts");
+    let second = papers.member("/usa/ithaca/n2").seeds(seeds).start().await.expect("node starts");
+    let third = papers.member("/usa/boston/n3").seeds(seeds).start().await.expect("node starts");
     let stranger = Node::builder().region("/usa/ithaca").seeds(seeds);
     let stranger = stranger.group_key(GroupKeys::from_key(GROUP_KEY)).start().await;
-    let stranger = stranger.expect("it starts: it has the group's key");
+    let stranger = stranger.expect("a node with the group key starts");
     let nodes = [&first, &second, &third];
     for node in nodes {
-        patiently(node.wait_for_members(3)).await.expect("it runs");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     let mut heard: Vec<_> = nodes.map(|node| node.group("news").subscribe()).into();
     for node in nodes {
@@ -109,7 +113,7 @@ async fn certified_members_communicate_and_ignore_a_node_with_only_the_group_key
     let talk = async {
         loop {
             for node in nodes.into_iter().chain([&stranger]) {
-                node.group("news").publish("hello").await.expect("it runs");
+                node.group("news").publish("hello").await.expect("publish succeeds");
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -123,8 +127,8 @@ async fn certified_members_communicate_and_ignore_a_node_with_only_the_group_key
         let members = node.members().await;
         assert!(members.iter().all(|member| member.id != stranger.id()));
     }
-    let region = ZonePath::parse("/usa/ithaca").expect("a path");
-    let zone = first.table().zone(&region).await.expect("it runs");
+    let region = ZonePath::parse("/usa/ithaca").expect("valid zone path");
+    let zone = first.table().zone(&region).await.expect("node is up");
     let names: Vec<_> = zone.rows.iter().map(|row| row.row.name()).collect();
     assert_eq!(names, ["n1", "n2"], "the certified names");
 }
@@ -149,11 +153,13 @@ async fn start_fails_with_incomplete_or_mismatched_credentials() {
     let unknown = NodeError::Certificate(Refusal::UnknownIssuer);
     assert!(matches!(&error, StartError::Node(node) if *node == unknown), "{error}");
     let key = SigningKey::generate();
-    let zone = ZonePath::parse("/usa/ithaca").expect("a path");
-    let scope = Scope { domain: TrustDomain::parse("example.org").expect("a domain"), zone };
+    let zone = ZonePath::parse("/usa/ithaca").expect("valid zone path");
+    let scope =
+        Scope { domain: TrustDomain::parse("example.org").expect("valid trust domain"), zone };
     let certified = papers.authority.certify_zone(&scope, &key.public_key(), lifetime());
-    let chain_of_two = vec![certified.expect("within"), papers.authority.certificate().clone()];
-    let deep = Authority::new(chain_of_two, key).expect("a certifier");
+    let chain_of_two =
+        vec![certified.expect("name is in scope"), papers.authority.certificate().clone()];
+    let deep = Authority::new(chain_of_two, key).expect("valid authority");
     let deep = Papers { folder: papers.folder.clone(), authority: deep };
     let error = deep.member("/usa/ithaca/n3").start().await.expect_err("three certificates");
     assert!(matches!(error, StartError::Node(NodeError::ChainTooLarge { .. })), "{error}");
@@ -175,9 +181,9 @@ async fn actions_that_the_rules_deny_fail_locally() {
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\n\
                 allow = [\"join /usa/**\", \"publish news/**\", \"write load in /**\"]\n";
-    fs::write(&policy, text).expect("a file");
+    fs::write(&policy, text).expect("file is writable");
     let node = papers.member("/usa/ithaca/n1").policy_file(&policy).start().await;
-    let node = node.expect("it starts");
+    let node = node.expect("node starts");
     node.group("news/ithaca").publish("x").await.expect("a rule allows it");
     let denied = node.group("gossip").publish("x").await.expect_err("no rule allows it");
     assert!(matches!(denied, PublishError::Denied(_)), "{denied}");
@@ -188,7 +194,7 @@ async fn actions_that_the_rules_deny_fail_locally() {
     table.set("color", 3).await.expect_err("no rule allows it");
     let sql = "SELECT MIN(load) AS load FROM zone";
     table.install(&ZonePath::root(), "load", sql).await.expect_err("no rule allows it");
-    fs::write(&policy, text.replace("/usa/**", "/eu/**")).expect("a file");
+    fs::write(&policy, text.replace("/usa/**", "/eu/**")).expect("file is writable");
     let error = papers.member("/usa/ithaca/n1").policy_file(&policy).start().await;
     let error = error.expect_err("its own rules keep it out");
     assert!(matches!(error, StartError::Node(NodeError::Denied(_))), "{error}");
@@ -212,15 +218,15 @@ async fn with_rules_for_groups(papers: &Papers, names: &[&str]) -> Vec<Node> {
         who = "spiffe://example.org/**"
         allow = ["join /**", "publish **", "subscribe **"]
     "#;
-    fs::write(&policy, text).expect("a file");
+    fs::write(&policy, text).expect("file is writable");
     let mut nodes: Vec<Node> = Vec::new();
     for name in names {
         let member = papers.member(name).policy_file(&policy);
         let member = member.seeds(nodes.first().map(Node::local_addr));
-        nodes.push(member.start().await.expect("it starts"));
+        nodes.push(member.start().await.expect("node starts"));
     }
     for node in &nodes {
-        patiently(node.wait_for_members(names.len())).await.expect("it runs");
+        patiently(node.wait_for_members(names.len())).await.expect("node is up");
     }
     nodes
 }
@@ -235,7 +241,7 @@ async fn rules_restrict_founding_voting_and_recovery_of_an_ordered_group() {
     let join = |at: usize, founders| nodes[at].group("trades").ordered(founders).join();
     let refused = join(3, Founders::of(1)).await.expect_err("it may not found one");
     assert!(refused.to_string().contains("`keep trades`"), "{refused}");
-    let mut groups = vec![patiently(join(0, Founders::of(1))).await.expect("it founds one")];
+    let mut groups = vec![patiently(join(0, Founders::of(1))).await.expect("group is founded")];
     for at in [3, 4, 1, 2] {
         groups.push(patiently(join(at, Founders::none())).await.expect("all may join"));
     }
@@ -252,8 +258,8 @@ async fn a_region_that_may_not_keep_the_store_has_another_one_begin_it() {
     let papers = Papers::new("store");
     let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
     let stores: Vec<Store> = nodes.iter().map(Store::new).collect();
-    patiently(stores[4].set("colour", "blue", None)).await.expect("it is stored");
-    let keepers = stores[4].status().expect("it holds a copy").view.keepers;
+    patiently(stores[4].set("colour", "blue", None)).await.expect("write succeeds");
+    let keepers = stores[4].status().expect("the agent has a replica").view.keepers;
     assert!(keepers.iter().all(|keeper| nodes[..3].iter().any(|node| node.id() == *keeper)));
 }
 
@@ -262,7 +268,7 @@ async fn wait_for_epoch(nodes: &[&Node], epoch: u32) {
     for node in nodes {
         let directives = node.directives();
         let reached = async {
-            while directives.epoch().await.expect("it runs") != epoch {
+            while directives.epoch().await.expect("node is up") != epoch {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
@@ -273,13 +279,13 @@ async fn wait_for_epoch(nodes: &[&Node], epoch: u32) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
     let papers = Papers::new("rotate");
-    let first = papers.keyless("/usa/n1").start().await.expect("it starts");
+    let first = papers.keyless("/usa/n1").start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = papers.keyless("/usa/n2").seeds(seeds).start().await.expect("it starts");
-    let third = papers.keyless("/usa/n3").seeds(seeds).start().await.expect("it starts");
+    let second = papers.keyless("/usa/n2").seeds(seeds).start().await.expect("node starts");
+    let third = papers.keyless("/usa/n3").seeds(seeds).start().await.expect("node starts");
     let nodes = [&first, &second, &third];
     for node in nodes {
-        patiently(node.wait_for_members(3)).await.expect("it runs");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     let mut heard = second.group("news").subscribe();
     let (mut shunned, news) = (third.group("news").subscribe(), first.group("news"));
@@ -289,10 +295,14 @@ async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
     }
     let mut number = 0_u32;
     for epoch in 1..=2 {
-        second.directives().give(NewDirective::Rotate).await.expect("everybody may");
+        second
+            .directives()
+            .give(NewDirective::Rotate)
+            .await
+            .expect("any member may rotate the key");
         // Messages go on while the group moves.
         for _ in 0..40 {
-            news.publish(number.to_le_bytes().to_vec()).await.expect("it runs");
+            news.publish(number.to_le_bytes().to_vec()).await.expect("publish succeeds");
             number += 1;
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -310,12 +320,16 @@ async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
             assert_eq!(message.payload[..], expected.to_le_bytes());
         }
     }
-    let who = NamePattern::parse("spiffe://example.org/usa/n3").expect("a pattern");
-    first.directives().give(NewDirective::Quarantine { who, lasts: None }).await.expect("it may");
-    first.directives().give(NewDirective::Rotate).await.expect("it may");
+    let who = NamePattern::parse("spiffe://example.org/usa/n3").expect("valid pattern");
+    first
+        .directives()
+        .give(NewDirective::Quarantine { who, lasts: None })
+        .await
+        .expect("rules allow it");
+    first.directives().give(NewDirective::Rotate).await.expect("rules allow it");
     wait_for_epoch(&nodes[..2], 3).await;
-    assert_eq!(third.directives().epoch().await.expect("it runs"), 2, "nobody gave it the key");
-    let standing = first.directives().list().await.expect("it runs");
+    assert_eq!(third.directives().epoch().await.expect("node is up"), 2, "nobody gave it the key");
+    let standing = first.directives().list().await.expect("node is up");
     assert_eq!(standing.len(), 2, "{standing:?}");
 }
 
@@ -324,13 +338,16 @@ async fn existing_handles_enforce_rules_updated_by_a_directive() {
     let papers = Papers::new("govern");
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"join /**\", \"govern\"]\n";
-    fs::write(&policy, text).expect("a file");
-    let node = papers.member("/usa/n1").policy_file(&policy).start().await.expect("it starts");
+    fs::write(&policy, text).expect("file is writable");
+    let node = papers.member("/usa/n1").policy_file(&policy).start().await.expect("node starts");
     let group = node.group("news");
     group.publish("x").await.expect_err("no rule allows it");
     let wider = text.replace("govern", "publish **");
-    let wider = PolicyFile::parse(&wider, &policy).expect("a policy").policy().clone();
-    node.directives().give(NewDirective::Rules(Some(wider))).await.expect("it governs");
+    let wider = PolicyFile::parse(&wider, &policy).expect("valid policy").policy().clone();
+    node.directives()
+        .give(NewDirective::Rules(Some(wider)))
+        .await
+        .expect("the node may change rules");
     patiently(async {
         while group.publish("x").await.is_err() {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -340,7 +357,7 @@ async fn existing_handles_enforce_rules_updated_by_a_directive() {
     node.directives()
         .give(NewDirective::Rules(None))
         .await
-        .expect("the first rules decide about that");
+        .expect("the initial rules allow the reset");
     patiently(async {
         while group.publish("x").await.is_ok() {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -354,22 +371,22 @@ async fn roots_change_while_members_run() {
     let (old, new) = (Papers::new("old-root"), Papers::new("new-root"));
     let root = |papers: &Papers| papers.folder.join("root.crt");
     let [old_root, new_root] =
-        [&old, &new].map(|papers| fs::read_to_string(root(papers)).expect("a file"));
-    let first = old.member("/usa/n1").start().await.expect("it starts");
+        [&old, &new].map(|papers| fs::read_to_string(root(papers)).expect("file is readable"));
+    let first = old.member("/usa/n1").start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = old.member("/usa/n2").seeds(seeds).start().await.expect("it starts");
+    let second = old.member("/usa/n2").seeds(seeds).start().await.expect("node starts");
     let later = new.member("/usa/n3").trust_file(root(&old)).seeds(seeds);
-    let later = later.start().await.expect("it starts: it trusts both");
+    let later = later.start().await.expect("a node that trusts both roots starts");
     for node in [&first, &second] {
-        patiently(node.wait_for_members(2)).await.expect("it runs");
+        patiently(node.wait_for_members(2)).await.expect("node is up");
     }
     assert!(first.members().await.iter().all(|member| member.id != later.id()));
-    fs::write(root(&old), old_root.clone() + &new_root).expect("a file");
+    fs::write(root(&old), old_root.clone() + &new_root).expect("file is writable");
     for node in [&first, &second, &later] {
-        patiently(node.wait_for_members(3)).await.expect("it runs");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     // Members do not use roots under which their own certificates are not valid.
-    fs::write(root(&old), &new_root).expect("a file");
+    fs::write(root(&old), &new_root).expect("file is writable");
     for node in [&first, &second] {
         patiently(async {
             while node.alarms().iter().all(|alarm| alarm.kind != "security_files") {
@@ -379,7 +396,7 @@ async fn roots_change_while_members_run() {
         .await;
         assert_eq!(node.member_count(), 3);
     }
-    fs::write(root(&old), &old_root).expect("a file");
+    fs::write(root(&old), &old_root).expect("file is writable");
     for node in [&first, &second] {
         let is_alone = async {
             while node.members().await.iter().any(|member| member.id == later.id()) {

@@ -20,20 +20,20 @@ async fn counts(node: &Node, agents: i64) {
     let mut table = node.table();
     let reached = async {
         loop {
-            let root = table.zone(&ZonePath::root()).await.expect("it runs");
+            let root = table.zone(&ZonePath::root()).await.expect("node is up");
             if root.summary.attributes.get("nmembers") == Some(&Value::Int(agents)) {
                 return;
             }
-            table.changed().await.expect("it runs");
+            table.changed().await.expect("node is up");
         }
     };
-    tokio::time::timeout(PATIENCE, reached).await.expect("it should not take this long");
+    tokio::time::timeout(PATIENCE, reached).await.expect("the wait timed out");
 }
 
 /// A folder of this test's own, empty.
 fn folder(name: &str) -> PathBuf {
     let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
-    std::fs::create_dir_all(&path).expect("a folder");
+    std::fs::create_dir_all(&path).expect("the directory is created");
     path
 }
 

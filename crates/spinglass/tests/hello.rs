@@ -17,7 +17,7 @@ fn program() {
 #[test]
 fn the_readme_shows_this_program() {
     let program = |text: &'static str| text.split_once("let node = ").map(|(_, rest)| rest);
-    let example = program(include_str!("../examples/hello.rs")).expect("it has a node");
+    let example = program(include_str!("../examples/hello.rs")).expect("the example starts a node");
     let readme = include_str!("../../../README.md");
     assert!(program(readme).is_some_and(|shown| shown.starts_with(example)));
 }

@@ -16,7 +16,7 @@ fn ship(speed: i64) -> Draft {
 
 /// The keys of a complete answer.
 pub(crate) async fn keys(node: &Node, topics: &str) -> Vec<String> {
-    let answer = patiently(node.items().query(topics, None, HOUR)).await.expect("it may");
+    let answer = patiently(node.items().query(topics, None, HOUR)).await.expect("rules allow it");
     assert!(answer.complete);
     answer.items.iter().map(|item| item.key().into()).collect()
 }

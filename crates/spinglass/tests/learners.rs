@@ -16,11 +16,11 @@ async fn fleet(count: usize) -> Vec<Node> {
     for at in 0..count {
         let seeds = [at / 2, at / 32 * 32].map(|seed| nodes.get(seed).map(Node::local_addr));
         let node = Node::builder().region(format!("/r{}", at / 32));
-        nodes.push(node.seeds(seeds.into_iter().flatten()).start().await.expect("it starts"));
+        nodes.push(node.seeds(seeds.into_iter().flatten()).start().await.expect("node starts"));
         sleep(Duration::from_millis(20)).await;
     }
     for node in &nodes {
-        node.wait_for_members(count).await.expect("it runs");
+        node.wait_for_members(count).await.expect("node is up");
     }
     nodes
 }
@@ -29,30 +29,30 @@ async fn run(count: usize) {
     let nodes = fleet(MEMBERS + count).await;
     let founders = Founders::of(MEMBERS as u8);
     let members = join_all(nodes[..MEMBERS].iter().map(async |node| {
-        let group = node.group("trades").ordered(founders).join().await.expect("it joins");
-        Replicated::join(&group, Words::default()).await.expect("it has the state")
+        let group = node.group("trades").ordered(founders).join().await.expect("join succeeds");
+        Replicated::join(&group, Words::default()).await.expect("the state is loaded")
     }));
     let members = members.await;
-    members[0].call("before").await.expect("it has a place");
+    members[0].call("before").await.expect("the call commits");
     let begun = Instant::now();
     let followers = join_all(nodes[MEMBERS..].iter().map(async |node| {
         let group = node.group("trades").ordered(Founders::none()).follow().await;
-        let group = group.expect("it follows");
-        let words = Replicated::join(&group, Words::default()).await.expect("it has the state");
-        (words, group.subscribe().await.expect("it runs"))
+        let group = group.expect("the learner joins");
+        let words = Replicated::join(&group, Words::default()).await.expect("the state is loaded");
+        (words, group.subscribe().await.expect("node is up"))
     }));
     let mut followers = followers.await;
     let follow_s = begun.elapsed().as_secs_f64();
     let mut slowest = Duration::ZERO;
     for number in 1..=MESSAGES {
         let begun = Instant::now();
-        members[number as usize % MEMBERS].call("after").await.expect("it has a place");
+        members[number as usize % MEMBERS].call("after").await.expect("the call commits");
         for (_, events) in &mut followers {
-            while !matches!(events.next().await.expect("it runs"), OrderedEvent::Message(_)) {}
+            while !matches!(events.next().await.expect("node is up"), OrderedEvent::Message(_)) {}
         }
         slowest = slowest.max(begun.elapsed());
     }
-    members[0].sync().await.expect("it runs");
+    members[0].sync().await.expect("node is up");
     let expected = members[0].read(Words::clone);
     assert_eq!((expected.counts["before"], expected.counts["after"]), (1, MESSAGES));
     assert!(followers.iter().all(|(words, _)| words.read(|words| *words == expected)));
@@ -63,6 +63,8 @@ async fn run(count: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_crowd_of_followers_gets_the_state_and_every_message() {
-    let count = std::env::var("FOLLOWERS").map_or(30, |count| count.parse().expect("a number"));
-    timeout(Duration::from_secs(60 + count as u64 / 2), run(count)).await.expect("in time");
+    let count = std::env::var("FOLLOWERS").map_or(30, |count| count.parse().expect("valid number"));
+    timeout(Duration::from_secs(60 + count as u64 / 2), run(count))
+        .await
+        .expect("the run ends in time");
 }

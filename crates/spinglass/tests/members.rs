@@ -30,7 +30,10 @@ async fn everybody_hears_everybody(nodes: &[Node]) {
     }
     for (from, node) in nodes.iter().enumerate() {
         for number in 0..100 {
-            node.group("news").publish(format!("{from}: {number}")).await.expect("it runs");
+            node.group("news")
+                .publish(format!("{from}: {number}"))
+                .await
+                .expect("publish succeeds");
         }
         for (_, subscription) in
             subscriptions.iter_mut().enumerate().filter(|(index, _)| *index != from)
@@ -63,7 +66,7 @@ impl Flood {
         let flood = Self(Arc::clone(&ceases));
         let to: Vec<SocketAddr> = members.iter().map(Node::local_addr).collect();
         std::thread::spawn(move || {
-            let socket = UdpSocket::bind("127.0.0.1:0").expect("there is a port");
+            let socket = UdpSocket::bind("127.0.0.1:0").expect("a port is free");
             // A short header of an unknown boot, followed by bytes that can't be opened.
             let mut datagram = [0x5a; 200];
             datagram[..2].copy_from_slice(&[1, 0]);
@@ -209,9 +212,9 @@ async fn a_sender_faster_than_its_pace_waits_and_loses_nothing() {
     let group = nodes[0].group("news");
     let publish = async {
         for number in 0..20_000_u32 {
-            group.publish(number.to_string()).await.expect("it runs");
+            group.publish(number.to_string()).await.expect("publish succeeds");
         }
-        group.flush().await.expect("it runs");
+        group.flush().await.expect("node is up");
     };
     let hear = async {
         for number in 0..20_000_u32 {
@@ -322,7 +325,7 @@ async fn close_sends_queued_messages_before_leaving() {
 #[tokio::test]
 async fn a_subscription_to_a_dropped_node_ends() {
     let nodes = members(1, |_, builder| builder).await;
-    let (news, all) = (nodes[0].group("news"), nodes[0].groups("#").expect("a pattern"));
+    let (news, all) = (nodes[0].group("news"), nodes[0].groups("#").expect("valid pattern"));
     drop(nodes);
     // The node's task has not run since.
     let (mut by_name, mut by_pattern) = (news.subscribe(), all.subscribe());
@@ -334,7 +337,7 @@ async fn a_subscription_to_a_dropped_node_ends() {
 #[tokio::test]
 async fn all_callers_wait_for_a_node_that_leaves() {
     let nodes = members(1, |_, builder| builder).await;
-    nodes[0].group("news").publish("the last").await.expect("it runs");
+    nodes[0].group("news").publish("the last").await.expect("publish succeeds");
     let leaves = async || {
         nodes[0].leave(Duration::from_secs(9)).await.expect("everything is sent");
         UdpSocket::bind(nodes[0].local_addr()).is_ok()
@@ -433,15 +436,15 @@ async fn traffic_is_counted_per_peer_and_excludes_dropped_datagrams() {
     let to_first = async || {
         let traffic = second.traffic().await.into_iter();
         let mut there = traffic.filter(|traffic| traffic.address == first.local_addr());
-        there.next().expect("they have met")
+        there.next().expect("the peer has a traffic entry")
     };
     assert!(to_first().await.sent_bytes > 0 && to_first().await.heard.is_some());
     assert!(matches!(second.drop_packets(1.5, 1), Err(StartError::DropProbability(_))));
-    second.drop_packets(1.0, 1).expect("a probability");
+    second.drop_packets(1.0, 1).expect("valid probability");
     let deaf = to_first().await.received_bytes;
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(to_first().await.received_bytes, deaf, "what is dropped is not heard");
-    second.drop_packets(0.0, 1).expect("a probability");
+    second.drop_packets(0.0, 1).expect("valid probability");
     patiently(async {
         while to_first().await.received_bytes == deaf {
             tokio::time::sleep(Duration::from_millis(20)).await;

@@ -56,14 +56,15 @@ async fn founded(nodes: &[Node]) -> Vec<Ordered> {
     let founders = Founders::of(nodes.len() as u8);
     let joins = nodes.iter().map(|node| node.group("trades").ordered(founders).join());
     let joined = patiently(futures_util::future::join_all(joins)).await;
-    joined.into_iter().map(|joined| joined.expect("it joins")).collect()
+    joined.into_iter().map(|joined| joined.expect("join succeeds")).collect()
 }
 
 /// The next messages, with their places.
 async fn messages(events: &mut OrderedEvents, count: usize) -> Vec<(Position, Bytes)> {
     let mut messages = Vec::new();
     while messages.len() < count {
-        if let OrderedEvent::Message(message) = patiently(events.next()).await.expect("it runs") {
+        if let OrderedEvent::Message(message) = patiently(events.next()).await.expect("node is up")
+        {
             messages.push((message.position, message.payload));
         }
     }
@@ -111,7 +112,7 @@ async fn a_member_that_joins_gets_the_state_and_order_survives_its_sequencer() {
     assert_eq!(patiently(late.call("word")).await, Ok(21));
 
     let sequencer = joined.status().sequencer;
-    let place = nodes.iter().position(|node| node.id() == sequencer).expect("it is a founder");
+    let place = nodes.iter().position(|node| node.id() == sequencer).expect("a founder leads");
     drop(nodes.remove(place));
     assert_eq!(patiently(late.call("word")).await, Ok(22));
     until(|| joined.status().sequencer != sequencer).await;

@@ -17,7 +17,7 @@ struct Folder(PathBuf);
 impl Folder {
     fn new(name: &str) -> Self {
         let path = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder");
+        fs::create_dir_all(&path).expect("the directory is created");
         Self(path)
     }
 
@@ -41,8 +41,8 @@ async fn nodes() -> Vec<Node> {
 
 async fn join(node: &Node, file: &Path) -> (Ordered, Replicated<Words>) {
     let group = node.group("words").ordered(Founders::of(MEMBERS as u8)).on_disk(file);
-    let group = patiently(group.join()).await.expect("it joins");
-    let words = Replicated::join(&group, Words::default()).await.expect("it has no state yet");
+    let group = patiently(group.join()).await.expect("join succeeds");
+    let words = Replicated::join(&group, Words::default()).await.expect("no state is attached yet");
     (group, words)
 }
 

@@ -10,11 +10,11 @@ use crate::common::{members, next_message, patiently};
 use crate::items::HOUR;
 
 pub(crate) async fn echo(node: &Node, topics: &str) {
-    let mut worker = node.topic(topics).serve().await.expect("it may");
+    let mut worker = node.topic(topics).serve().await.expect("rules allow it");
     tokio::spawn(async move {
         while let Some(job) = worker.next().await {
             let reply = Draft { headers: job.headers.clone(), payload: job.payload.clone() };
-            job.reply(reply).expect("it fits");
+            job.reply(reply).expect("the reply fits");
         }
     });
 }
@@ -35,7 +35,7 @@ pub(crate) async fn once_served(node: &Node, topic: &str) -> Result<Reply, RpcEr
 /// Waits until a sender knows the present workers of a member.
 async fn introduce(sender: &Node, member: &Node) {
     echo(member, &member.id().to_string()).await;
-    once_served(sender, &member.id().to_string()).await.expect("it replies");
+    once_served(sender, &member.id().to_string()).await.expect("worker replies");
 }
 
 #[tokio::test]

@@ -30,7 +30,7 @@ async fn an_instance_comes_and_goes_everywhere() {
     first.report(Health::Failing, "refused").await.unwrap();
     let seen = usable(&nodes[2], "web", 1).await.get("web");
     assert_eq!((seen.len(), seen[0].service.reason.as_str()), (2, "refused"));
-    let picked = nodes[2].services().pick("web").await.unwrap().expect("there is one");
+    let picked = nodes[2].services().pick("web").await.unwrap().expect("an instance is usable");
     assert_eq!(picked.address.port(), 8081);
     assert_eq!(nodes[2].services().pick("nothing").await, Ok(None));
 
@@ -44,7 +44,7 @@ async fn an_instance_comes_and_goes_everywhere() {
     patiently(seen.wait_for(is_left)).await.unwrap();
     // A machine takes its services with it.
     let mut nodes = nodes.into_iter();
-    nodes.next().expect("the first one").close().await.unwrap();
+    nodes.next().expect("the first node exists").close().await.unwrap();
     assert!(usable(&nodes.next().unwrap(), "web", 0).await.names().next().is_none());
 }
 

@@ -134,10 +134,10 @@ async fn store_clients_fail_over_when_their_replica_dies() {
     for store in &stores {
         patiently(store.get("key")).await.unwrap();
     }
-    let guest = (0..7).find(|at| stores[*at].status().is_none()).expect("there are two");
+    let guest = (0..7).find(|at| stores[*at].status().is_none()).expect("a client exists");
     let (guest_node, guest) = (nodes.remove(guest), stores.remove(guest));
     for number in 1..=3 {
-        let holder = (0..nodes.len()).find(|at| stores[*at].status().is_some()).expect("some");
+        let holder = (0..nodes.len()).find(|at| stores[*at].status().is_some()).expect("a replica");
         let dead = nodes[holder].id();
         drop((nodes.remove(holder), stores.remove(holder)));
         let written = async {
@@ -147,7 +147,7 @@ async fn store_clients_fail_over_when_their_replica_dies() {
         let written = tokio::time::timeout(Duration::from_secs(60), written).await;
         let states: Vec<_> = stores.iter().map(Store::status).collect();
         assert!(written.is_ok(), "no answer after death {number} of {dead}: {states:?}");
-        let entry = patiently(guest.get("key")).await.unwrap().expect("it is there");
+        let entry = patiently(guest.get("key")).await.unwrap().expect("entry exists");
         assert_eq!(entry.value, number.to_string());
         // Otherwise most of them would be dead at once.
         let has_it = |store: &Store| {

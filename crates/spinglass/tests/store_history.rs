@@ -80,7 +80,7 @@ async fn calls_keep_their_order_while_agents_die_and_packets_are_lost() {
     let mut absent = Err(StoreError::Group(OrderedError::Unknown));
     while absent == Err(StoreError::Group(OrderedError::Unknown)) {
         let set = store.set("key0", "x", Some(Position(1)));
-        absent = timeout(PATIENCE, set).await.expect("it answers");
+        absent = timeout(PATIENCE, set).await.expect("a reply arrives");
     }
     assert!(matches!(absent, Err(StoreError::Conflict(_))), "{absent:?}");
 }

@@ -11,7 +11,7 @@ async fn agent(name: &str, region: &str, seed: Option<&Node>) -> Node {
     let mut config = Config::lan();
     config.table.round = Duration::from_millis(100);
     let builder = Node::builder().config(config).name(name).region(region);
-    builder.seeds(seed.map(Node::local_addr)).start().await.expect("it starts")
+    builder.seeds(seed.map(Node::local_addr)).start().await.expect("node starts")
 }
 
 /// Waits until an agent sees this value in the root's summary.
@@ -19,14 +19,14 @@ async fn root_says(node: &Node, name: &str, value: Value) {
     let mut table = node.table();
     let reached = async {
         loop {
-            let root = table.zone(&ZonePath::root()).await.expect("it runs");
+            let root = table.zone(&ZonePath::root()).await.expect("node is up");
             if root.summary.attributes.get(name) == Some(&value) {
                 return;
             }
-            table.changed().await.expect("it runs");
+            table.changed().await.expect("node is up");
         }
     };
-    tokio::time::timeout(PATIENCE, reached).await.expect("it should not take this long");
+    tokio::time::timeout(PATIENCE, reached).await.expect("the wait timed out");
 }
 
 #[tokio::test]
@@ -73,18 +73,18 @@ async fn an_object_is_fetched_from_its_owner() {
     let region = ZonePath::parse("/usa").unwrap();
     let named = async {
         loop {
-            let zone = table.zone(&region).await.expect("it runs");
+            let zone = table.zone(&region).await.expect("node is up");
             let mut values = zone.rows.iter().filter_map(|row| row.row.attributes().get("doc"));
             if let Some(value) = values.next() {
                 return value.clone();
             }
-            table.changed().await.expect("it runs");
+            table.changed().await.expect("node is up");
         }
     };
-    let value = tokio::time::timeout(PATIENCE, named).await.expect("it should not take so long");
+    let value = tokio::time::timeout(PATIENCE, named).await.expect("the wait timed out");
     assert_eq!(value, name.to_value());
     let fetched = tokio::time::timeout(PATIENCE, other.table().object(&value)).await;
-    assert!(fetched.expect("it should not take so long").unwrap() == content);
+    assert!(fetched.expect("the wait timed out").unwrap() == content);
     let none = other.table().object(&Value::text("no object")).await;
     assert!(matches!(none, Err(TableError::NoObject(_))));
     let error = owner.table().put_object("doc", vec![0; (16 << 20) + 1]).await;

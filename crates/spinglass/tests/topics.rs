@@ -11,14 +11,14 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
     let nodes = members(3, |_, builder| builder).await;
     let [sender, fifth, all] = &nodes[..] else { panic!("three") };
-    fifth.group("news").set_rating(Rating::new(0.2).expect("a share"));
+    fifth.group("news").set_rating(Rating::new(0.2).expect("valid share"));
     let (mut some, mut every) =
         (subscribe_to(fifth, "news").await, subscribe_to(all, "news").await);
     let (news, count) = (sender.group("news"), 100_u8);
     for number in 0..count {
         // So that each message has its own packet.
-        news.publish(vec![number]).await.expect("it runs");
-        news.flush().await.expect("it runs");
+        news.publish(vec![number]).await.expect("publish succeeds");
+        news.flush().await.expect("node is up");
     }
     for number in 0..count {
         assert_eq!(*next_message(&mut every).await, [number]);
@@ -31,8 +31,8 @@ async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
     // A member that takes all from now on receives the next message.
     fifth.group("news").set_rating(Rating::ALL);
     fifth.stats().await;
-    news.publish(vec![count]).await.expect("it runs");
-    let last = got.last().copied().expect("some");
+    news.publish(vec![count]).await.expect("publish succeeds");
+    let last = got.last().copied().expect("a message arrived");
     let mut next = next_message(&mut some).await;
     // It may also receive messages that it left out before, if others announce them now.
     while next[0] < count {
@@ -50,7 +50,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     let (mut some, mut every) =
         (subscribe_to(reader, "news").await, subscribe_to(all, "news").await);
     let news = sender.group("news");
-    news.publish(vec![0]).await.expect("it runs");
+    news.publish(vec![0]).await.expect("publish succeeds");
     assert_eq!(*next_message(&mut some).await, [0]);
     assert_eq!(*next_message(&mut every).await, [0]);
     drop(some);
@@ -61,7 +61,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
         sent += 1;
         assert!(sent < 200, "it still comes");
         let before = reader.stats().await.protocol.packets_received;
-        news.publish(vec![sent]).await.expect("it runs");
+        news.publish(vec![sent]).await.expect("publish succeeds");
         assert_eq!(*next_message(&mut every).await, [sent]);
         tokio::time::sleep(Duration::from_millis(50)).await;
         let after = reader.stats().await.protocol.packets_received;
@@ -71,7 +71,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     };
     for _ in 0..20 {
         sent += 1;
-        news.publish(vec![sent]).await.expect("it runs");
+        news.publish(vec![sent]).await.expect("publish succeeds");
         assert_eq!(*next_message(&mut every).await, [sent]);
     }
     assert_eq!(reader.stats().await.protocol.packets_received, received);
@@ -79,7 +79,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     let last = loop {
         sent += 1;
         assert!(sent < 250, "it does not come again");
-        news.publish(vec![sent]).await.expect("it runs");
+        news.publish(vec![sent]).await.expect("publish succeeds");
         let next = tokio::time::timeout(Duration::from_millis(200), next_message(&mut again));
         if let Ok(message) = next.await {
             break message;
@@ -93,14 +93,14 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
 async fn messages_for_all_are_delivered_regardless_of_the_share() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
-    reader.group("readings").set_rating(Rating::new(0.001).expect("a share"));
+    reader.group("readings").set_rating(Rating::new(0.001).expect("valid share"));
     let mut heard = subscribe_to(reader, "readings").await;
     let readings = sender.group("readings");
     let alarms = readings.for_all();
     assert_eq!(alarms.name(), readings.name());
     for number in 0..100_u8 {
-        readings.publish("as ever").await.expect("it runs");
-        alarms.publish(vec![number]).await.expect("it runs");
+        readings.publish("as ever").await.expect("publish succeeds");
+        alarms.publish(vec![number]).await.expect("publish succeeds");
     }
     let mut got = Vec::new();
     while got.len() < 100 {
@@ -125,7 +125,7 @@ async fn a_slow_conflating_subscriber_gets_the_latest_value_of_each_key() {
     let values = sender.group("values");
     let sent: Vec<[u8; 2]> = (0..100).map(|value| [value % 2, value]).collect();
     for value in &sent {
-        values.publish(value.to_vec()).await.expect("it runs");
+        values.publish(value.to_vec()).await.expect("publish succeeds");
     }
     for value in &sent {
         assert_eq!(*next_message(&mut all).await, *value);
@@ -138,16 +138,16 @@ async fn a_slow_conflating_subscriber_gets_the_latest_value_of_each_key() {
 async fn a_filter_chooses_by_headers() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
-    let dear = Filter::parse("price > 10 AND symbol LIKE 'I%'").expect("a condition");
+    let dear = Filter::parse("price > 10 AND symbol LIKE 'I%'").expect("valid filter");
     let mut heard = reader.group("trades").subscribe_to(Wanted::live().only(dear));
     reader.stats().await;
     let trades = sender.group("trades");
     for (symbol, price) in [("IBM", 9.5), ("IBM", 12.5), ("AAPL", 200.0), ("INTC", 20.0)] {
-        let draft = Draft::from(symbol).header("symbol", symbol).expect("a name");
-        let draft = draft.header("price", price).expect("a name");
-        trades.publish(draft).await.expect("it runs");
+        let draft = Draft::from(symbol).header("symbol", symbol).expect("valid name");
+        let draft = draft.header("price", price).expect("valid name");
+        trades.publish(draft).await.expect("publish succeeds");
     }
-    trades.publish("no trade").await.expect("it runs");
+    trades.publish("no trade").await.expect("publish succeeds");
     let mut got = Vec::new();
     while got.len() < 2 {
         if let Some(Event::Message(message)) = patiently(heard.next()).await {
@@ -157,7 +157,7 @@ async fn a_filter_chooses_by_headers() {
     assert!(got.iter().map(|message| &message.payload[..]).eq([&b"IBM"[..], b"INTC"]));
     assert_eq!(got[0].headers.get("price"), Some(&12.5.into()));
     assert!(Draft::from("x").header("no name", 1).is_err());
-    let large = Draft::from("x").header("name", "x".repeat(2_000).as_str()).expect("a name");
+    let large = Draft::from("x").header("name", "x".repeat(2_000).as_str()).expect("valid name");
     let refused = trades.publish(large).await.expect_err("it is too large");
     assert!(matches!(refused, PublishError::TooLarge(_)), "{refused}");
 }
@@ -165,33 +165,33 @@ async fn a_filter_chooses_by_headers() {
 #[tokio::test]
 async fn a_pattern_brings_each_topic_that_matches_by_its_name() {
     let mut nodes = members(3, |_, builder| builder).await;
-    let mut groups = nodes[1].groups("grid/+/hz").expect("a pattern");
+    let mut groups = nodes[1].groups("grid/+/hz").expect("valid pattern");
     let (mut heard, mut beside) = (groups.subscribe(), nodes[1].group("grid/ny/hz").subscribe());
     for (topic, text) in [("grid/ny/mw", "700"), ("grid/ny/hz", "50"), ("grid/nj/hz", "49")] {
-        nodes[2].group(topic).publish(text).await.expect("it runs");
+        nodes[2].group(topic).publish(text).await.expect("publish succeeds");
     }
     let mut got = Vec::new();
     while got.len() < 2 {
         if let Some(Event::Message(message)) = patiently(heard.next()).await {
-            let topic = nodes[1].topic_text(message.stream.topic).expect("it is known by now");
+            let topic = nodes[1].topic_text(message.stream.topic).expect("the topic name is known");
             got.push((topic.to_string(), message.payload));
         }
     }
     got.sort();
     assert_eq!(got, [("grid/nj/hz".into(), "49".into()), ("grid/ny/hz".into(), "50".into())]);
     assert_eq!(next_message(&mut beside).await, "50");
-    let mut all = nodes[1].groups("#").expect("a pattern").subscribe();
+    let mut all = nodes[1].groups("#").expect("valid pattern").subscribe();
     groups.set_rating(Rating::NONE);
     drop(beside);
     nodes[1].stats().await;
-    nodes[2].group("grid/ny/hz").publish("51").await.expect("it runs");
+    nodes[2].group("grid/ny/hz").publish("51").await.expect("publish succeeds");
     assert_eq!(next_message(&mut all).await, "51");
     assert!(nodes[1].groups("grid/#/hz").is_err());
-    let patterns = (0..70).map(|at| nodes[0].groups(&format!("{at}/#")).expect("a pattern"));
+    let patterns = (0..70).map(|at| nodes[0].groups(&format!("{at}/#")).expect("valid pattern"));
     let mut taken: Vec<Subscription> = patterns.map(|groups| groups.subscribe()).collect();
     assert!(patiently(taken[69].next()).await.is_none(), "there are too many");
     // Subscriptions without matching topics end with the node, too.
-    nodes.remove(0).close().await.expect("it runs");
+    nodes.remove(0).close().await.expect("node is up");
     let ends = async { while taken[0].next().await.is_some() {} };
     patiently(ends).await;
 }
@@ -202,7 +202,7 @@ async fn a_late_subscriber_gets_the_retained_messages() {
     let (prices, mut first) = (nodes[0].group("prices"), subscribe_to(&nodes[1], "prices").await);
     prices.keep(Keep::Last(3));
     for price in 0..10_u8 {
-        prices.publish(vec![price]).await.expect("it runs");
+        prices.publish(vec![price]).await.expect("publish succeeds");
         // So that each message has its own packet.
         assert_eq!(*next_message(&mut first).await, [price]);
     }
@@ -224,7 +224,7 @@ async fn retained_messages_are_replayed_only_to_the_subscription_that_requests_t
     let mut live = subscribe_to(&nodes[1], "prices").await;
     prices.keep(Keep::Last(3));
     for price in 0..10_u8 {
-        prices.publish(vec![price]).await.expect("it runs");
+        prices.publish(vec![price]).await.expect("publish succeeds");
         assert_eq!(*next_message(&mut live).await, [price]);
     }
     let mut asked = Vec::new();
@@ -236,7 +236,7 @@ async fn retained_messages_are_replayed_only_to_the_subscription_that_requests_t
         }
         assert!(got.len() >= 3 && got.is_sorted_by(|one, next| one + 1 == *next), "{got:?}");
         asked.push(late);
-        prices.publish(vec![price]).await.expect("it runs");
+        prices.publish(vec![price]).await.expect("publish succeeds");
         for heard in asked.iter_mut().chain([&mut live]) {
             assert_eq!(*next_message(heard).await, [price]);
         }
@@ -250,7 +250,7 @@ async fn a_late_subscriber_gets_the_latest_value_of_each_key() {
     settings.keep(Keep::Latest(b'='));
     let said = ["a=1", "b=1", "c=1", "a=2", "b=2", "a=3"];
     for value in said {
-        settings.publish(value).await.expect("it runs");
+        settings.publish(value).await.expect("publish succeeds");
     }
     let mut late = nodes[1].group("settings").subscribe_from(Start::Buffered);
     let mut got = vec![next_message(&mut late).await];

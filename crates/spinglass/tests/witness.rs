@@ -13,7 +13,7 @@ const REQUESTS: &str = "&store/wanted/aaldgeihjl";
 async fn pair(nodes: &[Node]) -> Vec<Ordered> {
     let joins = nodes.iter().map(|node| node.group("pair").ordered(Founders::of(2)).join());
     let joined = patiently(futures_util::future::join_all(joins)).await;
-    joined.into_iter().map(|joined| joined.expect("it joins")).collect()
+    joined.into_iter().map(|joined| joined.expect("join succeeds")).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]

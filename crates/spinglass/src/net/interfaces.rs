@@ -58,7 +58,7 @@ mod tests {
     #[test]
     fn loopback_is_local_and_a_documentation_address_is_not() {
         let loopback = IpAddr::from([127, 0, 0, 1]);
-        let listed = addresses().expect("this process may ask");
+        let listed = addresses().expect("interfaces can be listed");
         assert!(listed.iter().any(|entry| entry.ip == loopback), "{listed:?}");
         assert!(is_local(loopback) && !is_local([192, 0, 2, 77].into()));
     }

@@ -102,7 +102,8 @@ impl World {
 
     fn write(&mut self, plan: &Assignment) {
         if plan.number == self.stored.number && *plan != self.stored {
-            self.stored = Assignment::parse(&plan.encode(), plan.number + 1).expect("one owner");
+            self.stored =
+                Assignment::parse(&plan.encode(), plan.number + 1).expect("the plan is valid");
         }
     }
 

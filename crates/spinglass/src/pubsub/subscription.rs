@@ -486,11 +486,12 @@ mod tests {
 
     #[test]
     fn filtered_out_messages_use_no_queue_capacity() {
-        let filter = Filter::parse("price > 97").expect("a condition");
+        let filter = Filter::parse("price > 97").expect("valid filter");
         let queue = Queue::new(LIMITS, Wanted::live().only(filter));
         let priced = |at: u64| match message(1, at, 30) {
             Event::Message(message) => {
-                let headers = Draft::default().header("price", at as i64).expect("a name").headers;
+                let headers =
+                    Draft::default().header("price", at as i64).expect("valid name").headers;
                 Event::Message(Message { headers, ..message })
             }
             other => other,

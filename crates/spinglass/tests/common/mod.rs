@@ -11,7 +11,7 @@ use spinglass::{Builder, Event, Node, Subscription};
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) async fn patiently<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, future).await.expect("it should not take this long")
+    tokio::time::timeout(PATIENCE, future).await.expect("the wait timed out")
 }
 
 /// Waits until something is true.
@@ -33,10 +33,10 @@ pub(crate) async fn members(
     for index in 0..count {
         let seeds = nodes.first().map(Node::local_addr);
         let builder = Node::builder().seeds(seeds);
-        nodes.push(describe(index, builder).start().await.expect("it starts"));
+        nodes.push(describe(index, builder).start().await.expect("node starts"));
     }
     for node in &nodes {
-        patiently(node.wait_for_members(count)).await.expect("it runs");
+        patiently(node.wait_for_members(count)).await.expect("node is up");
     }
     nodes
 }

@@ -31,17 +31,17 @@ pub(crate) struct Evil {
 
 impl Evil {
     pub(crate) async fn start(tls: &Tls) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("it listens");
-        let url = format!("wss://{}", listener.local_addr().expect("it is bound"));
-        let pem = fs::read(tls.certificate()).expect("a file");
-        let certificate = CertificateDer::from_pem_slice(&pem).expect("a certificate");
-        let key = PrivateKeyDer::from_pem_file(tls.key()).expect("a key");
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("the relay binds");
+        let url = format!("wss://{}", listener.local_addr().expect("the socket is bound"));
+        let pem = fs::read(tls.certificate()).expect("file is readable");
+        let certificate = CertificateDer::from_pem_slice(&pem).expect("valid certificate");
+        let key = PrivateKeyDer::from_pem_file(tls.key()).expect("valid private key");
         let config = ServerConfig::builder_with_provider(aws_lc_rs::default_provider().into())
             .with_safe_default_protocol_versions()
-            .expect("versions")
+            .expect("the default TLS versions are supported")
             .with_no_client_auth()
             .with_single_cert(vec![certificate], key)
-            .expect("they fit");
+            .expect("the key matches the certificate");
         let mut task = JoinSet::new();
         task.spawn(serve(listener, TlsAcceptor::from(Arc::new(config))));
         Self { url, _task: task }
@@ -49,22 +49,23 @@ impl Evil {
 }
 
 async fn serve(listener: TcpListener, acceptor: TlsAcceptor) {
-    let (stream, _) = listener.accept().await.expect("a member");
-    let stream = acceptor.accept(stream).await.expect("TLS");
+    let (stream, _) = listener.accept().await.expect("a member connects");
+    let stream = acceptor.accept(stream).await.expect("the TLS handshake succeeds");
     #[expect(clippy::result_large_err, reason = "the callback's type is tungstenite's")]
     let choose = |_: &Request, mut response: Response| {
         let subprotocol = HeaderValue::from_static("spinglass-relay-1");
         response.headers_mut().insert("sec-websocket-protocol", subprotocol);
         Ok(response)
     };
-    let mut socket = accept_hdr_async(stream, choose).await.expect("a WebSocket");
-    let udp = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
-    let address = udp.local_addr().expect("it is bound");
+    let mut socket =
+        accept_hdr_async(stream, choose).await.expect("the WebSocket handshake succeeds");
+    let udp = UdpSocket::bind("127.0.0.1:0").await.expect("a port is free");
+    let address = udp.local_addr().expect("the socket is bound");
     let challenge = FromRelay::Challenge { version: VERSION, nonce: [0; 32] };
-    socket.send(Message::Binary(challenge.encode())).await.expect("it is there");
-    let _proof = socket.next().await.expect("it answers").expect("a proof");
+    socket.send(Message::Binary(challenge.encode())).await.expect("send succeeds");
+    let _proof = socket.next().await.expect("a reply arrives").expect("the proof is readable");
     let welcome = FromRelay::Welcome(address).encode();
-    socket.send(Message::Binary(welcome)).await.expect("it is there");
+    socket.send(Message::Binary(welcome)).await.expect("send succeeds");
     let mut buffer = vec![0; 65_536];
     let (mut kept_out, mut kept_in) = (Vec::new(), Vec::new());
     let mut count = 0;
@@ -73,7 +74,7 @@ async fn serve(listener: TcpListener, acceptor: TlsAcceptor) {
             said = socket.next() => {
                 let Some(Ok(said)) = said else { return };
                 let Message::Binary(said) = said else { continue };
-                let run = Outgoing::parse(&said).expect("a run");
+                let run = Outgoing::parse(&said).expect("valid datagram batch");
                 for datagram in run.datagrams() {
                     for (to, bytes) in mischief(datagram, &run.to, &mut kept_out, &mut count) {
                         let _ = udp.send_to(&bytes, to).await;

@@ -42,7 +42,7 @@ struct Running {
 
 impl Running {
     async fn start(listen: &str, tls: &Tls, guard: Guard, limits: Limits) -> Self {
-        let listen = listen.parse().expect("an address");
+        let listen = listen.parse().expect("valid listen address");
         let settings = Settings {
             listen,
             public: None,
@@ -50,10 +50,10 @@ impl Running {
             door: Door { tls: tls.server(), guard },
             limits,
         };
-        let (relay, keeper) = Relay::bind(settings).await.expect("it listens");
+        let (relay, keeper) = Relay::bind(settings).await.expect("the relay binds");
         let (url, watch) = (format!("wss://{}", relay.local_addr()), relay.watch());
         let mut task = JoinSet::new();
-        task.spawn(async { relay.run().await.expect("it runs") });
+        task.spawn(async { relay.run().await.expect("node is up") });
         Self { url, watch, keeper, task }
     }
 
@@ -94,7 +94,7 @@ async fn talk(nodes: &[&Node], count: u32) {
         for number in 0..count {
             for node in nodes {
                 let text = number.to_string();
-                node.group("news").publish(text).await.expect("it runs");
+                node.group("news").publish(text).await.expect("publish succeeds");
             }
             if number % 16 == 0 {
                 tokio::time::sleep(Duration::from_millis(1)).await;
@@ -124,22 +124,22 @@ async fn talk(nodes: &[&Node], count: u32) {
 
 /// Each node sets an attribute, and waits until it sees those of all.
 async fn set_and_see(nodes: &[&Node]) {
-    let region = ZonePath::parse("/usa").expect("a path");
+    let region = ZonePath::parse("/usa").expect("valid zone path");
     for (number, node) in (0..).zip(nodes) {
-        node.table().set("load", number).await.expect("it runs");
+        node.table().set("load", number).await.expect("node is up");
     }
     for node in nodes {
         let mut table = node.table();
         let seen = async {
             loop {
-                let zone = table.zone(&region).await.expect("it runs");
+                let zone = table.zone(&region).await.expect("node is up");
                 let loads = zone.rows.iter().filter_map(|row| row.row.attributes().get("load"));
                 let mut loads: Vec<_> = loads.filter_map(Value::as_int).collect();
                 loads.sort_unstable();
                 if loads == (0..nodes.len() as i64).collect::<Vec<_>>() {
                     break;
                 }
-                table.changed().await.expect("it runs");
+                table.changed().await.expect("node is up");
             }
         };
         patiently("to see all rows", seen).await;
@@ -151,21 +151,21 @@ async fn a_member_behind_a_relay_is_a_member_like_others() {
     let tls = Tls::new("like-others");
     let relay = Running::for_group(&tls).await;
     let loss = |builder: Builder, seed| builder.drop_probability(0.05, seed);
-    let first = loss(member(), 1).start().await.expect("it starts");
+    let first = loss(member(), 1).start().await.expect("node starts");
     let seeds = [first.local_addr()];
     let mut direct = vec![first];
     for seed in 2..=4 {
-        direct.push(loss(member().seeds(seeds), seed).start().await.expect("it starts"));
+        direct.push(loss(member().seeds(seeds), seed).start().await.expect("node starts"));
     }
-    let inside = loss(relayed(&relay, &tls).seeds(seeds), 5).start().await.expect("it starts");
+    let inside = loss(relayed(&relay, &tls).seeds(seeds), 5).start().await.expect("node starts");
     let nodes: Vec<_> = direct.iter().chain([&inside]).collect();
     for node in &nodes {
-        patiently("to meet", node.wait_for_members(5)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(5)).await.expect("node is up");
     }
     talk(&nodes, 200).await;
     set_and_see(&nodes).await;
     let seen = direct[0].members().await;
-    let record = seen.iter().find(|member| member.id == inside.id()).expect("it is there");
+    let record = seen.iter().find(|member| member.id == inside.id()).expect("entry exists");
     assert_eq!(record.address, inside.local_addr(), "which is the relay's port");
     assert!(direct[0].stats().await.runtime.datagrams_direct > 20, "direct datagrams are counted");
     let direct = inside.stats().await.runtime.datagrams_direct;
@@ -180,17 +180,17 @@ async fn a_member_behind_a_relay_is_a_member_like_others() {
 async fn a_connection_passes_through_a_relay() {
     let tls = Tls::new("connection");
     let relay = Running::for_group(&tls).await;
-    let server = member().start().await.expect("it starts");
+    let server = member().start().await.expect("node starts");
     let store = Store::with_options(&server, StoreOptions::default().expect(1));
     let value = vec![7; 1_000_000];
-    patiently("to write", store.set("large", value.clone(), None)).await.expect("it is stored");
+    patiently("to write", store.set("large", value.clone(), None)).await.expect("write succeeds");
     let inside =
-        relayed(&relay, &tls).seeds([server.local_addr()]).start().await.expect("it starts");
+        relayed(&relay, &tls).seeds([server.local_addr()]).start().await.expect("node starts");
     let client = Store::with_options(&inside, StoreOptions::default().role(VotingRole::Client));
-    patiently("to connect", client.get("small")).await.expect("it is read");
+    patiently("to connect", client.get("small")).await.expect("read succeeds");
     let before = server.stats().await.protocol.packets_published;
-    let entry = patiently("to read", client.get("large")).await.expect("it is read");
-    assert!(entry.expect("it is there").value == value);
+    let entry = patiently("to read", client.get("large")).await.expect("read succeeds");
+    assert!(entry.expect("entry exists").value == value);
     let published = server.stats().await.protocol.packets_published - before;
     assert!(published < 400, "the value has come on a topic, in {published} packets");
     assert_eq!(inside.stats().await.runtime.datagrams_direct, 0);
@@ -210,13 +210,13 @@ async fn is_at(node: &Node, fits: impl Fn(SocketAddr) -> bool) {
 async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_new_one() {
     let tls = Tls::new("comes-back");
     let relay = Running::for_group(&tls).await;
-    let first = member().start().await.expect("it starts");
+    let first = member().start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = member().seeds(seeds).start().await.expect("it starts");
-    let inside = relayed(&relay, &tls).seeds(seeds).start().await.expect("it starts");
+    let second = member().seeds(seeds).start().await.expect("node starts");
+    let inside = relayed(&relay, &tls).seeds(seeds).start().await.expect("node starts");
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
     }
     talk(&nodes, 20).await;
     let before = inside.local_addr();
@@ -270,7 +270,7 @@ async fn certificates_and_rules_decide_who_may_use_a_relay() {
     let papers = Papers::new("relay-rules");
     let policy = "[[rule]]\nwho = \"spiffe://example.org/usa/ithaca/n1\"\n\
                   allow = [\"door relay\"]\n";
-    let policy = PolicyFile::parse(policy, Path::new("policy.toml")).expect("rules");
+    let policy = PolicyFile::parse(policy, Path::new("policy.toml")).expect("valid policy");
     let guard =
         Guard::Certified { verifier: papers.verifier(), policy: Some(policy.policy().clone()) };
     let relay = Running::start("127.0.0.1:0", &tls, guard, Limits::default()).await;
@@ -289,9 +289,9 @@ async fn certificates_and_rules_decide_who_may_use_a_relay() {
     let error = with_relay(Node::builder()).await.expect_err("no certificate");
     assert_eq!(refused(error), Refusal::Unproven);
     let outside = papers.member("/usa/ithaca/n3").seeds([inside.local_addr()]);
-    let outside = outside.start().await.expect("it starts");
+    let outside = outside.start().await.expect("node starts");
     for node in [&inside, &outside] {
-        patiently("to meet", node.wait_for_members(2)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(2)).await.expect("node is up");
     }
     talk(&[&inside, &outside], 10).await;
     assert_eq!(relay.watch.counters().refused, 3);
@@ -306,10 +306,10 @@ async fn a_revoked_member_reconnects_to_the_relay_with_a_renewed_certificate() {
     let key = SigningKey::generate();
     let inside = papers.member_with("/usa/n1", &key);
     let inside = inside.relay(&relay.url).relay_trust_file(tls.certificate());
-    let inside = inside.path(PathChoice::Relay).start().await.expect("it is let in");
+    let inside = inside.path(PathChoice::Relay).start().await.expect("the relay admits the node");
     let address = inside.local_addr();
     let mut verifier = papers.verifier();
-    verifier.add_revocations(papers.revoke("/usa/n1")).expect("there is room");
+    verifier.add_revocations(papers.revoke("/usa/n1")).expect("the revocation list fits");
     // A file that can't be used raises an alarm, which ends when a good one has been read.
     let is_told = async |told: bool| {
         let tells = || inside.alarms().iter().any(|alarm| alarm.kind == "security_files");
@@ -317,7 +317,7 @@ async fn a_revoked_member_reconnects_to_the_relay_with_a_renewed_certificate() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    std::fs::write(papers.certificate("/usa/n1"), "no certificate").expect("a file");
+    std::fs::write(papers.certificate("/usa/n1"), "no certificate").expect("file is writable");
     patiently("to tell that the file is none", is_told(true)).await;
     let _ = papers.member_with("/usa/n1", &key);
     patiently("to read the new one", is_told(false)).await;
@@ -344,14 +344,14 @@ async fn an_unreachable_or_untrusted_relay_is_detected_at_start() {
     assert!(error.contains("TLS failed"), "{error}");
     let error = Node::builder().relay("wss://192.0.2.1").start().await.expect_err("no key");
     assert!(matches!(error, StartError::NoGroupKeyForRelay), "{error}");
-    let elsewhere = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let url = format!("wss://{}", elsewhere.local_addr().expect("bound"));
+    let elsewhere = std::net::TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    let url = format!("wss://{}", elsewhere.local_addr().expect("the listener is bound"));
     drop(elsewhere);
     let always = start(&url, &tls).path(PathChoice::Relay).start().await;
     let error = always.expect_err("nobody there").to_string();
     assert!(error.contains("cannot reach"), "{error}");
     // A member that may have a direct path starts without the relay.
-    let auto = start(&url, &tls).start().await.expect("it starts");
+    let auto = start(&url, &tls).start().await.expect("node starts");
     let late = Guard::Keys(GroupKeys::from_key(GROUP).relay_keys());
     let listen = url.trim_start_matches("wss://");
     let late = Running::start(listen, &tls, late, Limits::default()).await;
@@ -369,15 +369,15 @@ async fn an_unreachable_or_untrusted_relay_is_detected_at_start() {
 async fn datagrams_that_a_relay_alters_replays_or_forges_are_rejected() {
     let tls = Tls::new("evil");
     let evil = evil::Evil::start(&tls).await;
-    let first = member().start().await.expect("it starts");
+    let first = member().start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = member().seeds(seeds).start().await.expect("it starts");
+    let second = member().seeds(seeds).start().await.expect("node starts");
     let inside = member().relay(&evil.url).relay_trust_file(tls.certificate()).seeds(seeds);
     let inside = inside.path(PathChoice::Relay);
     let inside = inside.start().await.expect("the relay lets in everybody");
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
     }
     // Checks that each message comes once, whole, in order, and from its true sender.
     talk(&nodes, 200).await;
@@ -398,16 +398,16 @@ async fn datagrams_that_a_relay_alters_replays_or_forges_are_rejected() {
 async fn a_directly_reachable_member_leaves_its_relay() {
     let tls = Tls::new("leaves");
     let relay = Running::for_group(&tls).await;
-    let first = member().start().await.expect("it starts");
+    let first = member().start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = member().seeds(seeds).start().await.expect("it starts");
+    let second = member().seeds(seeds).start().await.expect("node starts");
     let recording = tls.certificate().with_extension("rec");
     let inside = auto(&relay, &tls).seeds(seeds).record(&recording);
-    let inside = inside.start().await.expect("it starts");
+    let inside = inside.start().await.expect("node starts");
     let by_relay = inside.local_addr();
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
     }
     talk(&nodes, 20).await;
     is_at(&inside, |address| address != by_relay).await;
@@ -421,7 +421,7 @@ async fn a_directly_reachable_member_leaves_its_relay() {
         let mut before = 0;
         loop {
             // A separate thread writes the recording.
-            let recording = std::fs::read(&recording).expect("it was recorded");
+            let recording = std::fs::read(&recording).expect("the recording exists");
             let has_left = entries(&recording).any(|entry| matches!(entry, Entry::Leave { .. }));
             if has_left && recording.len() == before {
                 break recording;
@@ -433,7 +433,7 @@ async fn a_directly_reachable_member_leaves_its_relay() {
     replays(&patiently("to be written", written).await);
     // A member that is set to be direct does not use the relay.
     let relay = Running::for_group(&tls).await;
-    let direct = auto(&relay, &tls).path(PathChoice::Direct).start().await.expect("it starts");
+    let direct = auto(&relay, &tls).path(PathChoice::Direct).start().await.expect("node starts");
     assert_eq!(direct.stats().await.relay.connections, 0);
     assert_eq!(relay.watch.counters().connections, 0, "it is not even asked");
 }
@@ -453,7 +453,7 @@ fn replays(recording: &[u8]) {
     let moves = |entry: &Entry<'_>| matches!(entry, Entry::SetAddress { .. });
     let moved = entries(recording).filter(moves).count();
     assert!(asked >= 2 && moved >= 1, "asked {asked} times, moved {moved} times");
-    let report = replay(recording).expect("the same happens again");
+    let report = replay(recording).expect("the replay matches the recording");
     assert!(report.messages > 0, "{report:?}");
 }
 
@@ -463,16 +463,16 @@ async fn a_certified_member_switches_from_its_relay_to_a_direct_path() {
     let papers = Papers::new("relay-certified");
     let guard = Guard::Certified { verifier: papers.verifier(), policy: None };
     let relay = Running::start("127.0.0.1:0", &tls, guard, Limits::default()).await;
-    let first = papers.member("/usa/n1").start().await.expect("it starts");
+    let first = papers.member("/usa/n1").start().await.expect("node starts");
     let seeds = [first.local_addr()];
-    let second = papers.member("/usa/n2").seeds(seeds).start().await.expect("it starts");
+    let second = papers.member("/usa/n2").seeds(seeds).start().await.expect("node starts");
     let inside = papers.member("/usa/n3").seeds(seeds);
     let inside = inside.relay(&relay.url).relay_trust_file(tls.certificate());
-    let inside = inside.start().await.expect("it is let in by its certificate");
+    let inside = inside.start().await.expect("the relay accepts the certificate");
     let by_relay = inside.local_addr();
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("it runs");
+        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
     }
     is_at(&inside, |address| address != by_relay).await;
     talk(&nodes, 20).await;

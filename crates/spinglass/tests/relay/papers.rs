@@ -17,12 +17,12 @@ impl Tls {
     pub(crate) fn new(name: &str) -> Self {
         let name = format!("spinglass-relay-{name}-{}", std::process::id());
         let tls = Self(std::env::temp_dir().join(name));
-        fs::create_dir_all(&tls.0).expect("a folder");
+        fs::create_dir_all(&tls.0).expect("the directory is created");
         let names = ["127.0.0.1".to_owned(), "localhost".to_owned()];
         let CertifiedKey { cert, signing_key } =
-            generate_simple_self_signed(names).expect("a certificate");
-        fs::write(tls.certificate(), cert.pem()).expect("a file");
-        fs::write(tls.key(), signing_key.serialize_pem()).expect("a file");
+            generate_simple_self_signed(names).expect("valid certificate");
+        fs::write(tls.certificate(), cert.pem()).expect("file is writable");
+        fs::write(tls.key(), signing_key.serialize_pem()).expect("file is writable");
         tls
     }
 
@@ -35,7 +35,7 @@ impl Tls {
     }
 
     pub(crate) fn server(&self) -> ServerTls {
-        ServerTls::load(&self.certificate(), &self.key()).expect("its own files")
+        ServerTls::load(&self.certificate(), &self.key()).expect("valid TLS files")
     }
 }
 
@@ -53,23 +53,25 @@ pub(crate) struct Papers {
 }
 
 fn lifetime() -> Lifetime {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
+    let now =
+        SystemTime::now().duration_since(UNIX_EPOCH).expect("the clock is past 1970").as_secs();
     Lifetime { now, seconds: 3600 }
 }
 
 impl Papers {
     pub(crate) fn new(name: &str) -> Self {
         let folder = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a folder");
-        let domain = TrustDomain::parse("example.org").expect("a domain");
-        let root = Authority::root(&domain, SigningKey::generate(), lifetime()).expect("a root");
-        fs::write(folder.join("root.crt"), root.certificate().pem()).expect("a file");
+        fs::create_dir_all(&folder).expect("the directory is created");
+        let domain = TrustDomain::parse("example.org").expect("valid trust domain");
+        let root =
+            Authority::root(&domain, SigningKey::generate(), lifetime()).expect("valid root");
+        fs::write(folder.join("root.crt"), root.certificate().pem()).expect("file is writable");
         Self { folder, root, domain }
     }
 
     pub(crate) fn verifier(&self) -> Verifier {
         let anchors = vec![self.root.certificate().clone()];
-        Verifier::new(self.domain.clone(), anchors).expect("a root")
+        Verifier::new(self.domain.clone(), anchors).expect("valid root")
     }
 
     pub(crate) fn certificate(&self, name: &str) -> PathBuf {
@@ -78,9 +80,9 @@ impl Papers {
 
     /// A list with the certificate that a member of this name has now.
     pub(crate) fn revoke(&self, name: &str) -> Revocations {
-        let chain = load_chain(&self.certificate(name)).expect("it was written");
-        let serial = chain.first().expect("a certificate").serial();
-        self.root.revoke(None, &[serial], lifetime().now).expect("it is the root's")
+        let chain = load_chain(&self.certificate(name)).expect("the certificate file loads");
+        let serial = chain.first().expect("valid certificate").serial();
+        self.root.revoke(None, &[serial], lifetime().now).expect("the root can revoke")
     }
 
     /// A member of this name with its own certificate.
@@ -91,9 +93,10 @@ impl Papers {
     /// A certified member with this name and key. It writes the certificate's file again.
     pub(crate) fn member_with(&self, name: &str, key: &SigningKey) -> Builder {
         let path = self.certificate(name);
-        let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("a name");
-        let issued = self.root.issue(&name, &key.public_key(), lifetime()).expect("within");
-        fs::write(&path, self.root.chain_pem(&issued)).expect("a file");
+        let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("valid name");
+        let issued =
+            self.root.issue(&name, &key.public_key(), lifetime()).expect("name is in scope");
+        fs::write(&path, self.root.chain_pem(&issued)).expect("file is writable");
         Node::builder()
             .signing_key(key.clone())
             .certificate_file(path)

@@ -92,7 +92,7 @@ impl Wake for TaskWaker {
 }
 
 fn with<T>(act: impl FnOnce(&mut World) -> T) -> T {
-    WORLD.with_borrow_mut(|world| act(world.as_mut().expect("a simulation runs")))
+    WORLD.with_borrow_mut(|world| act(world.as_mut().expect("a simulation is running")))
 }
 
 /// Runs `act` on the simulated world if it is accessible. For destructors, which may run after the
@@ -151,13 +151,16 @@ impl World {
                 self.advance();
                 continue;
             }
-            let id = *runnable.iter().nth(self.rng.index(runnable.len())).expect("in range");
+            let id = *runnable
+                .iter()
+                .nth(self.rng.index(runnable.len()))
+                .expect("the index is in range");
             runnable.remove(&id);
             let Some((process, ..)) = self.tasks.get(&id) else { continue };
             match &mut self.processes[process.0] {
                 ProcessState { is_dead: true, .. } => (),
                 ProcessState { parked: Some(parked), .. } => parked.push(id),
-                _ => return (id, self.tasks.remove(&id).expect("it was found")),
+                _ => return (id, self.tasks.remove(&id).expect("the chosen task exists")),
             }
         }
     }

@@ -260,7 +260,7 @@ fn a_small_mtu_raises_an_alarm_until_it_is_gone() {
         site.0.borrow_mut().plan.limit = Some(1172);
         assert!(sender.send_to(&receiver, 5000).await < MESSAGES);
         sleep(seconds(15)).await;
-        let alarm = sender.mtu_alarm().expect("an alarm");
+        let alarm = sender.mtu_alarm().expect("the MTU alarm is raised");
         let start =
             "the path to \"m1\" at 198.51.100.2:7710 in region \"/a\" drops datagrams of 1200";
         assert!(alarm.says.starts_with(start), "{alarm:?}");

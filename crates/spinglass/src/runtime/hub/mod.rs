@@ -448,7 +448,7 @@ mod tests {
     #[tokio::test]
     async fn a_pattern_subscription_receives_each_member_event_once() {
         let (mut hub, (reader, mut subscription)) = (Hub::default(), subscribed());
-        hub.add_pattern(Pattern::new("#").expect("a pattern"), Rating::ALL, reader);
+        hub.add_pattern(Pattern::new("#").expect("valid pattern"), Rating::ALL, reader);
         let (text, issuer): (Arc<str>, _) = ("a".into(), MemberId([7; 16]));
         (1..4).for_each(|topic| hub.meet(TopicId([topic; 8]), &text));
         for zone in ["/usa", "/eu"] {

@@ -387,7 +387,7 @@ fn a_founder_that_was_dropped_does_not_found_again() {
                 sleep(S / 1_000).await;
             }
         };
-        timeout(SERVICE_WITHIN, dropped).await.expect("it learns that it was dropped");
+        timeout(SERVICE_WITHIN, dropped).await.expect("the member detects its removal");
         cut();
         let read = |it: Client| async move { timeout(20 * S, it.store.get("key/new")).await };
         assert_eq!(cluster.at(founder, read).await, None);
