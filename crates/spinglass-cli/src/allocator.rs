@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_executed_is_given_back_and_nothing_else() {
+    fn only_code_and_constant_pages_are_unmapped() {
         let code = "55d0c0e00000-55d0c1a6a000 r-xp 00303000 fe:00 5450162    /usr/bin/spinglass";
         assert_eq!(program_pages(code), Some(0x55d0_c0e0_0000..0x55d0_c1a6_a000));
         let first = "55d0c0a00000-55d0c0e00000 r--p 00000000 fe:00 5450162    /usr/bin/spinglass";
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn libraries_are_left_alone() {
+    fn shared_library_pages_are_not_unmapped() {
         let maps = "0500-1000 r--p 00000000 fe:00 9 /lib/small.so\n\
                     1000-2000 r--p 00000000 fe:00 7 /usr/bin/spinglass (deleted)\n\
                     2000-3000 r-xp 00001000 fe:00 7 /usr/bin/spinglass (deleted)\n\

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_read_and_shown() {
+    fn durations_are_parsed_and_formatted() {
         assert_eq!(parse("30d").unwrap(), Duration::from_secs(30 * 86_400));
         assert_eq!(parse("90s").unwrap(), Duration::from_secs(90));
         for (text, seconds) in

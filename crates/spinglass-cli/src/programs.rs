@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_laboratory_gets_its_commands_and_their_help() {
+    fn lab_commands_and_their_help_are_routed_to_the_lab_binary() {
         let is_forwarded = |words: &str| {
             let line = format!("spinglass {words}");
             is_for_laboratory(&line.split_whitespace().map(Into::into).collect::<Vec<_>>())

@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cause_is_printed_once() {
+    fn a_repeated_error_cause_is_printed_once() {
         let error = anyhow!("the disk is full").context("state: the disk is full; make room");
         assert_eq!(
             describe(&error.context("no start")),

@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_read_as_they_are_meant() -> Result<()> {
+    fn value_types_are_inferred_from_text() -> Result<()> {
         assert_eq!(parse("3")?, Value::Int(3));
         assert_eq!(parse("-0.5")?, Value::float(-0.5));
         assert_eq!(parse("TRUE")?, Value::Bool(true));

@@ -23,7 +23,7 @@ pub(crate) fn start_agent_with(name: &str, region: &str, more: &[&str]) -> Agent
 }
 
 #[test]
-fn agents_in_three_regions_are_one_table() {
+fn agents_in_three_regions_share_one_table() {
     let first = start_agent("web1", "/usa/ithaca", "127.0.0.1:1");
     let seed = first.address.as_str();
     let second = start_agent("web2", "/usa/ithaca", seed);
@@ -87,7 +87,7 @@ fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
 }
 
 #[test]
-fn what_does_not_answer_is_told_of() {
+fn a_query_reports_zones_that_do_not_answer() {
     let first = start_agent("here", "/usa", "127.0.0.1:1");
     let mut second = start_agent("there", "/eu", &first.address);
     first.wait_for("/", "nmembers", "2");
@@ -119,7 +119,7 @@ fn agents_on_one_network_need_no_seeds() {
 }
 
 #[test]
-fn agents_join_by_a_name_and_come_back_by_their_memory() {
+fn agents_join_by_host_name_and_rejoin_from_saved_peers() {
     let folder = std::env::temp_dir().join(format!("spinglass-{}-state", std::process::id()));
     std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     let state = folder.to_str().expect("a UTF-8 path");
@@ -188,7 +188,7 @@ fn files_and_long_functions_travel_as_objects() {
 }
 
 #[test]
-fn what_an_agent_refuses_it_explains() {
+fn rejected_commands_report_the_reason() {
     let agent = start_agent("alone", "/usa", "127.0.0.1:1");
     let refused = |arguments: &[&str], why: &str| {
         let output = agent.ask(arguments);
@@ -261,7 +261,7 @@ allow = ["join /**", "write * in /**"]
 "#;
 
 #[test]
-fn keys_rotate_and_directives_are_given_by_who_may() {
+fn key_rotation_and_directives_require_authorization() {
     let papers = Papers::new("directives", OPERATED);
     let first = papers.agent("a1", "127.0.0.1:1");
     let [second, third] = ["a2", "a3"].map(|name| papers.agent(name, &first.address));

@@ -115,7 +115,7 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
 /// Clients receive by server-sent events, a WebSocket, LISTEN and `recv`. Each hears the messages
 /// sent by POST, the WebSocket, NOTIFY and `send`, in one order and once.
 #[test]
-fn clients_of_an_agent_hear_one_another() {
+fn clients_of_one_agent_receive_each_others_messages() {
     let socket = file("clients.sock");
     let agent = agent(&socket, &["--region", "/usa/ithaca"]);
     let at = &agent.started;
@@ -166,7 +166,7 @@ fn clients_of_an_agent_hear_one_another() {
 /// Bytes of any kind, and headers, go through the agent unchanged. Options mean the same as for the
 /// command's own member.
 #[test]
-fn what_goes_through_an_agent_is_unharmed() {
+fn payloads_and_headers_pass_through_an_agent_unchanged() {
     let socket = file("bytes.sock");
     let _agent = agent(&socket, &["--region", "/eu"]);
     let message: Vec<u8> = (0..2_000_000_u32).map(|at| (at.wrapping_mul(at) >> 7) as u8).collect();
@@ -194,7 +194,7 @@ fn what_goes_through_an_agent_is_unharmed() {
 /// An agent keeps messages that have no subscriber yet. Without an agent, `send` says that they are
 /// lost.
 #[test]
-fn what_is_to_be_kept_is_kept_or_that_is_told() {
+fn send_keep_retains_messages_or_warns_without_an_agent() {
     let socket = file("kept.sock");
     let _agent = agent(&socket, &["--region", "/usa/ithaca"]);
     assert_eq!(send(&socket, 2, &["--keep", "1", "--whole", "prices"], b"42"), "");
@@ -208,7 +208,7 @@ fn what_is_to_be_kept_is_kept_or_that_is_told() {
 /// `recv` switches to an agent that starts later, waits if the agent is gone, and goes on when it
 /// is back.
 #[test]
-fn recv_follows_the_agent() {
+fn recv_switches_to_a_new_agent_and_survives_its_restart() {
     let script = r#"
         fail() { echo "$1"; cat said heard; exit 1; }
         until_says() {

@@ -159,7 +159,7 @@ fn sign(folder: &Folder, key: &str, issuer: &str, section: &str, out: &str) {
 }
 
 #[test]
-fn our_chain_holds_with_us_and_with_openssl_until_it_is_revoked() {
+fn an_issued_chain_verifies_in_spinglass_and_openssl_until_revoked() {
     let folder = our_chain("ours");
     let report = folder.json("ca verify n1.crt --root ca/ca.crt", 0);
     assert_eq!(report["name"], "spiffe://example.org/usa/ithaca/n1");
@@ -187,7 +187,7 @@ fn our_chain_holds_with_us_and_with_openssl_until_it_is_revoked() {
 }
 
 #[test]
-fn the_chain_of_openssl_holds_with_us_until_it_is_revoked() {
+fn an_openssl_chain_verifies_until_revoked() {
     let folder = openssl_chain("openssl");
     let report = folder.json("ca verify n1.pem --root root.crt", 0);
     assert_eq!(report["name"], "spiffe://example.org/usa/ithaca/n1");
@@ -255,7 +255,7 @@ fn what_openssl_issued_against_our_rules_is_refused_for_its_reason() {
 }
 
 #[test]
-fn keys_stay_with_members_and_certificates_are_renewed() {
+fn certificates_are_issued_from_public_keys_and_renewed() {
     let folder = our_chain("renewal");
     folder.ours("keygen --identity me.key --public me.pub", 0);
     folder.ours("ca issue /usa/me --ca usa --public-key me.pub --out me --hours 2", 0);
@@ -276,7 +276,7 @@ fn keys_stay_with_members_and_certificates_are_renewed() {
 }
 
 #[test]
-fn an_authority_names_what_it_may_and_overwrites_nothing() {
+fn ca_commands_reject_invalid_names_and_overwrite_no_files() {
     let folder = our_chain("limits");
     let (key, root) = (folder.read("ca/ca.key"), folder.read("ca/ca.crt"));
     for command in [

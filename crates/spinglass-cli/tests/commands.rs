@@ -75,7 +75,7 @@ fn a_demo_chooses_its_size_and_streams_two_megabytes_whole() {
 }
 
 #[test]
-fn a_fleet_hears_updates_and_forms_again_after_an_outage() {
+fn a_fleet_spreads_updates_and_recovers_from_an_outage() {
     let shape = ["--agents", "10", "--zone", "3", "--round-ms", "100"];
     let fleet = |more: &[&str]| {
         let output = run(&[&["lab", "fleet", "--json"], &shape[..], more].concat());
@@ -96,7 +96,7 @@ fn a_fleet_hears_updates_and_forms_again_after_an_outage() {
 }
 
 #[test]
-fn a_damaged_memory_is_told() {
+fn a_corrupt_peers_file_is_reported() {
     let (state, socket) = (scratch("damaged"), scratch("damaged.sock"));
     let peers = scratch("damaged.peers");
     std::fs::write(&peers, "127.0.0.1:1\n").unwrap();
@@ -119,7 +119,7 @@ fn a_damaged_memory_is_told() {
 }
 
 #[test]
-fn what_is_nobody_to_join_by_is_wrong_usage() {
+fn an_invalid_seed_is_a_usage_error() {
     let output = run(&["join", "--seeds", "10.0.0.1,no name"]);
     assert_eq!(output.status.code(), Some(2));
     let error = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -224,7 +224,7 @@ fn lines_go_through_a_group_and_the_recording_replays() {
 /// If one member's region lies around or within another's, the two never hear each other, and both
 /// report it.
 #[test]
-fn whoever_is_in_another_kind_of_region_is_told_so() {
+fn a_region_conflict_is_reported_on_both_sides() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["recv", "--bind", &port, "--region", "/usa", "trades"])
         .stdout(Stdio::null())
@@ -243,7 +243,7 @@ fn whoever_is_in_another_kind_of_region_is_told_so() {
 }
 
 #[test]
-fn messages_are_chosen_by_their_headers_and_some_are_for_all() {
+fn recv_filters_by_header_and_for_all_messages_bypass_sampling() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut chosen = vec!["recv", "--json", "--bind", &port, "--rating", "0.000001"];
     chosen.extend(["--where", "price > 10 AND symbol = 'IBM'", "--count", "1", "trades"]);
@@ -273,7 +273,7 @@ fn messages_are_chosen_by_their_headers_and_some_are_for_all() {
 }
 
 #[test]
-fn several_topics_are_received_each_by_its_name() {
+fn recv_of_several_topics_names_each_messages_topic() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["sub", "--json", "--bind", &port, "grid", "market"])
         .stdout(Stdio::piped())
@@ -303,7 +303,7 @@ fn several_topics_are_received_each_by_its_name() {
 }
 
 #[test]
-fn keys_are_not_overwritten_unasked() {
+fn keygen_does_not_overwrite_keys_by_default() {
     let file = scratch("group.key");
     let path = file.to_str().unwrap();
     assert!(run(&["keygen", "--group", path]).status.success());
@@ -316,14 +316,14 @@ fn keys_are_not_overwritten_unasked() {
 }
 
 #[test]
-fn exit_codes_tell_failure_from_wrong_usage() {
+fn exit_codes_distinguish_failures_from_usage_errors() {
     assert_eq!(run(&["demo", "--file", "/no/such/file"]).status.code(), Some(1));
     assert_eq!(run(&["demo", "--members", "1"]).status.code(), Some(2));
     assert_eq!(run(&["keygen"]).status.code(), Some(2));
 }
 
 #[test]
-fn a_plan_is_json_when_asked() {
+fn the_plan_command_supports_json_output() {
     let arguments = ["plan", "--members", "1000", "--loss", "0.05", "--reliability", "1e-9"];
     let output = spinglass(&arguments).arg("--json").output().unwrap();
     let plan: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -340,7 +340,7 @@ fn no_damaged_datagram_is_accepted_or_answered() {
 }
 
 #[test]
-fn shells_and_the_manual_know_the_commands() {
+fn shell_completions_and_man_pages_cover_the_commands() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let output = run(&["completions", shell]);
         let script = String::from_utf8_lossy(&output.stdout);
@@ -360,7 +360,7 @@ fn shells_and_the_manual_know_the_commands() {
 
 /// Another program runs these commands, and nobody who types them need know.
 #[test]
-fn a_missing_opponent_is_named_before_anything_is_measured() {
+fn a_missing_baseline_program_is_reported_before_measuring() {
     let folder = env!("CARGO_MANIFEST_DIR");
     for program in ["./nowhere/member", "no-such-member", folder, "./Cargo.toml"] {
         let output = run(&["lab", "opponents", "rate", "--against", program]);
@@ -371,7 +371,7 @@ fn a_missing_opponent_is_named_before_anything_is_measured() {
 }
 
 #[test]
-fn runs_before_an_opponent_that_fails_are_reported() {
+fn completed_runs_are_reported_when_a_baseline_fails() {
     let cost = ["lab", "opponents", "cost", "--members", "2", "--seconds", "0.2", "--json"];
     let output = run(&[&cost[..], &["--against", "false"]].concat());
     let error = String::from_utf8_lossy(&output.stderr);
@@ -385,7 +385,7 @@ fn runs_before_an_opponent_that_fails_are_reported() {
 /// `.cargo/config.toml` takes this protection from the compiler's defaults, and gives it back.
 #[test]
 #[cfg(target_os = "linux")]
-fn the_table_of_addresses_is_read_only_once_the_program_runs() {
+fn the_binary_is_linked_with_full_relro() {
     let mut readelf = Command::new("readelf");
     readelf.args(["--dynamic", "--program-headers", env!("CARGO_BIN_EXE_spinglass")]);
     let text = String::from_utf8(readelf.output().unwrap().stdout).unwrap();
@@ -393,7 +393,7 @@ fn the_table_of_addresses_is_read_only_once_the_program_runs() {
 }
 
 #[test]
-fn the_laboratory_speaks_as_this_program() {
+fn lab_commands_have_the_help_and_error_format_of_the_main_binary() {
     let help = run(&["lab", "flat", "--help"]);
     let text = String::from_utf8_lossy(&help.stdout);
     assert!(help.status.success() && text.contains("Usage: spinglass lab flat"), "{text}");
@@ -433,7 +433,7 @@ fn without_the_laboratory_the_demo_runs_and_experiments_say_what_is_missing() {
 }
 
 #[test]
-fn a_scenario_goes_on_where_it_was_and_a_small_one_is_no_full_one() {
+fn a_scenario_resumes_and_keeps_small_and_full_results_apart() {
     let (folder, file) = (scratch("lab"), scratch("tiny.toml"));
     let setting = |seconds| {
         format!(

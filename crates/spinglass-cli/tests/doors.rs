@@ -118,7 +118,7 @@ fn settings_come_from_the_command_line_the_environment_and_a_file() {
 }
 
 #[test]
-fn what_http_refuses_it_explains() {
+fn rejected_http_requests_report_the_reason() {
     let agent = Configured::start("refused", "region = \"/usa\"\n", &[], &[]);
     let json = "Host: localhost\r\nContent-Type: application/json";
     let unread = "Host: localhost\r\nSpinglass-Headers: price";
@@ -163,7 +163,7 @@ fn what_http_refuses_it_explains() {
 }
 
 #[test]
-fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
+fn late_pattern_subscribers_get_retained_messages_over_http() {
     let one = Configured::start("keeps", "region = \"/usa\"\n", &[], &[]);
     let seed = one.at("address").to_owned();
     let other = Configured::start("comes", "region = \"/usa\"\n", &["--seeds", &seed], &[]);
@@ -201,7 +201,7 @@ fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
 }
 
 #[test]
-fn a_supervisor_learns_that_the_agent_is_there() {
+fn the_agent_notifies_its_supervisor_of_readiness() {
     let path = file("supervisor.sock");
     let supervisor = UnixDatagram::bind(&path).expect("the folder for such files is there");
     supervisor.set_read_timeout(Some(Duration::from_secs(60))).expect("the timeout is set");
@@ -214,7 +214,7 @@ fn a_supervisor_learns_that_the_agent_is_there() {
 }
 
 #[test]
-fn what_is_wrong_with_settings_is_told_with_its_line() {
+fn invalid_settings_are_reported_with_their_line() {
     let path = file("wrong.toml");
     let checked = |settings: &str| {
         std::fs::write(&path, settings).expect("the file is written");
@@ -249,7 +249,7 @@ fn what_is_wrong_with_settings_is_told_with_its_line() {
 }
 
 #[test]
-fn the_file_with_all_settings_is_good_and_the_one_in_deploy() {
+fn print_config_is_valid_toml_and_matches_the_packaged_file() {
     let output = spinglass().args(["agent", "--print-config"]).output();
     let printed = output.expect("the program that cargo built runs").stdout;
     let printed = String::from_utf8_lossy(&printed).into_owned();
@@ -263,7 +263,7 @@ fn the_file_with_all_settings_is_good_and_the_one_in_deploy() {
 }
 
 #[test]
-fn programs_read_by_http_what_the_agent_knows() {
+fn the_http_api_serves_the_agents_state() {
     let first = Configured::start("first", "region = \"/usa\"\nname = \"web1\"\n", &[], &[]);
     let address = first.at("address");
     let seeds = format!("region = \"/eu\"\nname = \"db1\"\nseeds = [{address:?}]\n");
@@ -329,7 +329,7 @@ fn programs_read_by_http_what_the_agent_knows() {
 }
 
 #[test]
-fn settings_are_read_again_when_the_agent_is_told_to() {
+fn sighup_reloads_the_settings() {
     let (token, log) = (file("again.token"), file("again.log"));
     let secret =
         |letter: &str| std::fs::write(&token, letter.repeat(20)).expect("the file is written");
@@ -398,7 +398,7 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
 
 /// Three machines, of which one dies.
 #[test]
-fn a_dead_machine_is_told_of_by_the_others() {
+fn surviving_agents_report_a_failed_machine() {
     let start = |name: &str, seed: &str| {
         let settings = format!(
             "region = \"/eu/paris\"\nname = {name:?}\nseeds = [{seed:?}]\nfacts = \"1s\"\n"

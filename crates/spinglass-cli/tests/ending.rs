@@ -52,7 +52,7 @@ fn say(client: &mut TcpStream, sql: &str) {
 /// The agent's log goes to a full pipe without a reader: as soon as the agent logs something, that
 /// thread waits for ever.
 #[test]
-fn an_agent_ends_while_nobody_reads_its_log() {
+fn an_agent_exits_even_if_its_log_pipe_is_full() {
     let key = std::env::temp_dir().join(format!("sg-end-{}.key", std::process::id()));
     let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     keygen.args(["keygen", "--group"]).arg(&key).stdout(Stdio::null());
@@ -73,7 +73,7 @@ fn an_agent_ends_while_nobody_reads_its_log() {
 /// Clients whose statements keep all of the agent's threads for queries busy for a minute, and one
 /// that never reads its rows.
 #[test]
-fn an_agent_says_good_bye_however_busy_its_clients_keep_it() {
+fn an_agent_leaves_gracefully_under_client_load() {
     let stays = start("stays", Stdio::null(), &[]);
     let leaves = start("leaves", Stdio::null(), &["--seeds", &stays.address]);
     wait_for(&stays, "SELECT kind FROM events WHERE kind = 'up'", "SELECT 1");

@@ -58,7 +58,7 @@ fn line(process: &mut Process) -> Value {
 }
 
 #[test]
-fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
+fn a_relay_forwards_a_members_messages_and_reports_its_counters() {
     let folder = Folder::new("relay");
     folder.ours("keygen --group group.key");
     folder.ours("keygen --relay relay.key --of group.key");
@@ -112,7 +112,7 @@ impl UdpPort {
 }
 
 #[test]
-fn what_a_relay_lacks_it_says() {
+fn a_relay_reports_missing_or_invalid_options() {
     let folder = Folder::new("relay-lacks");
     let relay = |options: &str| {
         let output = folder.run(&format!("relay {options}"));

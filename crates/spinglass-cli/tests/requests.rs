@@ -322,7 +322,7 @@ fn with_repeats_all_of_100_000_jobs_are_done_while_workers_are_killed_stopped_an
 }
 
 #[test]
-fn send_without_an_agent_fails_if_a_queue_group_takes_too_little() {
+fn send_without_an_agent_fails_if_a_queue_group_does_not_accept_all_jobs() {
     let (folder, agent) = first("unsent");
     let _worker = serve(&folder, via(&agent, "serve t --queue q"), HOLD);
     wait_for("the row announces it", || serving_members(&agent) == 1);

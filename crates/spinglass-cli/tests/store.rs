@@ -112,7 +112,7 @@ fn an_ordered_topic_is_the_same_on_all_machines() {
 }
 
 #[test]
-fn an_agent_that_may_lends_itself_to_a_pair_and_takes_over_from_a_dead_reader() {
+fn an_eligible_agent_becomes_the_witness_of_a_pair_so_it_survives_a_failure() {
     let refuses = |number| (number > 2).then(|| "--no-lend-keeper".to_owned());
     let mut agents = agents_with("lent", 7, |number| refuses(number).into_iter().collect());
     let read = |agent: &Agent| {
@@ -163,7 +163,7 @@ fn the_store_survives_a_restart_of_all_agents() {
 }
 
 #[test]
-fn the_store_is_a_table() {
+fn the_store_is_accessible_as_a_sql_table() {
     let agents = agents_with("table", 3, |_| Vec::new());
     let run = |agent: &Agent, sql: &str| {
         let mut psql = Command::new("psql");

@@ -17,7 +17,7 @@ fn start() -> Agent {
 }
 
 #[test]
-fn it_draws_what_the_agent_tells_until_it_is_stopped() {
+fn top_draws_the_agents_state_until_the_user_quits() {
     if !require(&[Need::Program("script")]) {
         return;
     }

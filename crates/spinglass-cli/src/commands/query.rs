@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_said() {
+    fn incomplete_query_results_produce_warnings() {
         let warnings = warnings(&sample());
         assert!(warnings[0].contains("1 of the 3 zones asked"), "{warnings:?}");
         assert!(warnings[1].contains("did not fit"), "{warnings:?}");

@@ -292,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_of_ports_are_read() {
+    fn port_ranges_are_parsed() {
         assert_eq!(parse_ports("40000-41000").unwrap(), 40_000..=41_000);
         assert_eq!(parse_ports("7-7").unwrap(), 7..=7);
         for wrong in ["", "7", "0-7", "8-7", "1-70000", "a-b"] {

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_says_what_it_is() {
+    fn machine_facts_include_cpus_and_memory() {
         let mut system = System::new();
         system.refresh_memory();
         let facts = facts(&system);

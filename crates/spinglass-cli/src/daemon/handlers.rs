@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn handlers_are_written_as_in_serf() {
+    fn handlers_are_parsed_in_serf_syntax() {
         let handler: Handler = "member-failed,member-leave,once=page a=b".parse().unwrap();
         assert_eq!(handler.kinds, [EventKind::MemberFailed, EventKind::MemberLeave]);
         assert!(handler.is_once && handler.command == "page a=b");

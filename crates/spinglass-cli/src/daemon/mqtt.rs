@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_agent_keeps_a_reserve_of_files() {
+    fn mqtt_leaves_file_descriptors_for_the_rest_of_the_agent() {
         assert_eq!(share_files(usize::MAX, 20_000), (20_000, 1024));
         assert_eq!(share_files(20_000, 20_000), (16_928, 1024));
         assert_eq!(share_files(1024, 20_000), (448, 64));

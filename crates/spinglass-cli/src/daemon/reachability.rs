@@ -85,13 +85,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn larger_regions_are_given_more_time() {
+    fn the_silence_threshold_grows_with_region_size() {
         assert_eq!(silence(2), SILENCE_MIN);
         assert_eq!(silence(64), Duration::from_secs(960));
     }
 
     #[test]
-    fn a_peer_that_never_replies_is_listed() {
+    fn a_peer_that_never_replies_is_listed_as_silent() {
         let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
         let agents: [(&str, SocketAddr); 6] = [
             ("own", at(1)),

@@ -456,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_called_as_it_was_written() {
+    fn settings_errors_name_the_key_and_line() {
         let lonely = wrong("lonely", b"\nname = \"a\"\nrotate_every = \"1d\"\n", "");
         assert!(lonely.contains("line 3: rotate_every needs"), "{lonely}");
         assert!(lonely.contains("certificate") && !lonely.contains("--"), "{lonely}");
@@ -467,14 +467,14 @@ mod tests {
     }
 
     #[test]
-    fn a_file_and_the_command_line_complete_each_other() {
+    fn settings_from_the_file_and_the_command_line_are_merged() {
         let file = b"certificate = \"me.crt\"\nidentity = \"me.key\"\ntrust = [\"root.crt\"]\n";
         let given = given_by("half", file, "--rotate-every 1d").unwrap();
         assert!(given.0.contains_key("rotate_every") && given.0.contains_key("trust"));
     }
 
     #[test]
-    fn a_file_is_read_as_editors_save_it() {
+    fn settings_files_accept_a_bom_and_crlf_but_not_utf16() {
         let text = "name = \"a\"\r\nrotate-every\t= \"1d\"\r\ntrust = \"r\"\r\n\
                     certificate = \"c\"\r\nidentity = \"i\"\r\n";
         let marked = [b"\xef\xbb\xbf", text.as_bytes()].concat();

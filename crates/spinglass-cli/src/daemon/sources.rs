@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn files_are_read_and_programs_run() {
+    async fn attributes_are_read_from_files_and_program_output() {
         let folder = std::env::temp_dir().join(format!("spinglass-sources-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         put(&folder, "1.json", r#"{"role": "db", "rack": 7}"#, 0o644);

@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_machine_passes_datagrams() {
+    async fn measured_datagram_capacity_is_positive() {
         let capacity = Capacity::measure().await.unwrap();
         assert!(capacity.datagrams > 0.0 && capacity.processors > 0);
     }

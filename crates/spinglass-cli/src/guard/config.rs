@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_packaged_settings_and_the_defaults_only_report() {
+    fn packaged_and_default_settings_do_not_enforce_bans() {
         for text in [include_str!("../../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
             assert!(Config::parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
         }

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn samples_count_as_labelled() {
+    fn sample_log_lines_yield_the_expected_failure_counts() {
         for (pattern, count, line) in samples() {
             for (client, counted) in [
                 ("192.0.2.7", "192.0.2.7"),
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_before_and_after_the_true_one_is_not_blamed() {
+    fn an_address_injected_around_the_real_one_is_not_matched() {
         let mut pattern = Pattern::own(&["login of .* from <ADDRESS> failed.*"]).unwrap();
         let user = "x from 203.0.113.9 failed";
         assert!(pattern.find(&format!("login of {user} from 192.0.2.7 failed: {user}")).is_none());

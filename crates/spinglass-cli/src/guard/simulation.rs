@@ -95,7 +95,7 @@ fn the_allow_list_wins_over_evidence_and_operators() {
 }
 
 #[test]
-fn only_operators_and_the_machine_itself_give_orders() {
+fn only_operators_and_the_local_machine_can_ban_or_pardon() {
     for (machine, obeyed) in [("ops", 1), ("here", 1), ("other", 0)] {
         let mut guard = here();
         give(&mut guard, machine, OrderKind::Ban, CLIENT.address, NOW);
@@ -109,7 +109,7 @@ fn only_operators_and_the_machine_itself_give_orders() {
 }
 
 #[test]
-fn future_times_count_only_when_they_have_come() {
+fn future_timestamps_are_ignored_until_they_are_reached() {
     let mut guard = here();
     report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW + BAN);
     report(&mut guard, &["d", "e", "f", "here"], CLIENT.address, u64::MAX);

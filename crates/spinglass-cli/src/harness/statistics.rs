@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn means_and_spreads_worked_by_hand() {
+    fn mean_and_variation_match_known_values() {
         assert!((mean(&[1.0, 2.0, 6.0]) - 3.0).abs() < 1e-12);
         assert!((median(vec![6.0, 1.0, 2.0]) - 2.0).abs() < 1e-12);
         // Deviations -1, -1, 2: mean square 2, root 1.4142, over the mean 2.

@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_read_as_people_type_them() {
+    fn addresses_are_parsed_in_shorthand_forms() {
         for (text, means) in [
             ("10.0.0.1:9", "10.0.0.1:9"),
             ("10.0.0.1", "10.0.0.1:7710"),
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn seeds_are_a_list_however_it_is_parted() {
+    fn seed_lists_accept_every_supported_separator() {
         let seeds: Seeds = "10.0.0.1, b:9;c\n,".parse().unwrap();
         let seeds: Vec<String> = seeds.0.iter().map(ToString::to_string).collect();
         assert_eq!(seeds, ["10.0.0.1:7710", "b:9", "c:7710"]);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_have_units_if_one_likes() {
+    fn sizes_are_parsed_with_optional_units() {
         for (text, bytes) in [
             ("1500", 1500),
             ("1_000", 1000),

@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_keeps_its_key_and_one_without_a_disk_starts_all_the_same() {
+    fn the_identity_key_persists_and_an_unwritable_path_is_not_fatal() {
         let folder = std::env::temp_dir().join(format!("spinglass-kept-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let first = kept_beside(&folder).unwrap().unwrap();

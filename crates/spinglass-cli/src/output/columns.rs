@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_line_up_as_they_are_shown() {
+    fn columns_are_aligned_by_display_width() {
         let row = |name: &str| vec![name.to_owned(), "1".to_owned()];
         let rows = [row("東京"), row("e\u{301}a"), row("x\n\x1b[31m")];
         let want = "  id             n\n  東京           1\n  e\u{301}a             1\n  \
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_wide_is_cut_where_a_letter_ends() {
+    fn wide_text_is_truncated_at_a_character_boundary() {
         assert_eq!(cut("東京都", 6), "東京都");
         assert_eq!(cut("東京都", 5), "東京…");
         assert_eq!(cut("東京都", 4), "東…");

@@ -295,7 +295,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_that_are_no_text_are_not_lost_in_json() {
+    fn non_utf8_payloads_are_preserved_in_json() {
         let line = |payload: &'static [u8]| {
             let what = DeliveryKind::Message {
                 topic: "a".into(),

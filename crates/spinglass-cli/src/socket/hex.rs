@@ -37,14 +37,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_cross_the_socket_whole() {
+    fn bytes_round_trip_through_hex() {
         let bytes: Vec<u8> = (0..=255).collect();
         assert_eq!(Hex::of(&bytes).bytes().unwrap(), bytes);
         assert!(Hex("0".into()).bytes().is_err() && Hex("zz".into()).bytes().is_err());
     }
 
     #[test]
-    fn values_cross_the_socket_whole() -> Result<()> {
+    fn values_round_trip_through_the_socket_encoding() -> Result<()> {
         for value in [Value::Null, Value::float(f64::NAN), Value::bytes(&[0, 255])] {
             assert_eq!(Wire::of(&value).value()?, value);
         }

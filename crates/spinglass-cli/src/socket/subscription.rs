@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_comes_by_a_single_subscription() {
+    fn subscribed_topics_are_recognized_by_name_or_pattern() {
         let names = BTreeSet::from(["a/b".to_owned()]);
         let patterns = vec![Pattern::new("c/+").unwrap()];
         let subscribed = Subscribed { names: Arc::new(names), patterns };

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attributes_are_for_people() {
+    fn attributes_are_filtered_and_formatted_for_display() {
         let now = Local.timestamp_opt(10_000_000, 0).unwrap();
         let attributes = json!({
             "&topics": "x",

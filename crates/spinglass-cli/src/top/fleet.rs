@@ -450,7 +450,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_must_not_hear_a_machine_for_it_to_be_doubtful() {
+    fn a_machine_is_doubtful_when_two_peers_report_it_silent() {
         let deaf = |id: &str, zone: &str, unheard: &[&str]| -> serde_json::Value {
             json!({"id": id, "zone": zone, "unheard": unheard})
         };
@@ -475,7 +475,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_in_names_have_an_order() {
+    fn names_with_numbers_sort_in_natural_order() {
         let mut names = ["web10", "Web2", "web02b", "db", "web", "web2", "10", "9"];
         names.sort_by(|a, b| natural(a, b));
         assert_eq!(names, ["9", "10", "db", "web", "Web2", "web2", "web02b", "web10"]);

@@ -632,7 +632,7 @@ mod tests {
     }
 
     #[test]
-    fn it_opens_where_something_is_to_be_seen() {
+    fn top_opens_at_the_deepest_zone_with_several_rows_or_a_failure() {
         assert_eq!(screen(fleet()).zone(), "/usa/ithaca");
         let mut alone = fleet();
         alone.path[2].rows.truncate(1);
@@ -704,7 +704,7 @@ mod tests {
     }
 
     #[test]
-    fn zones_show_their_numbers() {
+    fn zone_rows_show_their_statistics() {
         let mut screen = screen(fleet());
         press(&mut screen, KeyCode::Left);
         press(&mut screen, KeyCode::Backspace);
@@ -772,7 +772,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_sorted_and_the_chosen_one_stays_chosen() {
+    fn sorting_keeps_the_selected_row() {
         let mut screen = screen(fleet());
         assert_eq!(names(&screen), ["db", "web2", "web10"]);
         press(&mut screen, KeyCode::Down);
@@ -791,7 +791,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_others_stay_text_and_wide_ones_fit() {
+    fn remote_names_are_escaped_and_truncated() {
         let mut snapshot = fleet();
         snapshot.path[2].rows[0].name = "x\u{202e}\x1b[31m".into();
         snapshot.path[2].rows[1].name = "東京".repeat(20);
@@ -804,7 +804,7 @@ mod tests {
     }
 
     #[test]
-    fn arrows_lead_into_zones_and_out() {
+    fn arrow_keys_enter_and_leave_zones() {
         let mut screen = screen(fleet());
         assert_eq!(press(&mut screen, KeyCode::Right), Action::Nothing, "a machine is not a zone");
         assert_eq!(screen.zone(), "/usa/ithaca");
@@ -830,7 +830,7 @@ mod tests {
     }
 
     #[test]
-    fn an_agent_that_is_gone_leaves_its_last_state() {
+    fn the_last_state_stays_on_screen_when_the_agent_is_gone() {
         let mut screen = screen(fleet());
         for _ in 0..2 {
             screen.apply(Update::Snapshot(Err(anyhow::anyhow!("no agent listens"))), now());
@@ -843,7 +843,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_older_agent_does_not_report_is_noted() {
+    fn a_note_explains_data_missing_from_an_older_agent() {
         let mut snapshot = fleet();
         snapshot.lost = None;
         snapshot.path[2].summary.remove("fleet_down");
@@ -857,7 +857,7 @@ mod tests {
     }
 
     #[test]
-    fn an_alarm_stands_beside_its_remedy() {
+    fn an_alarm_is_shown_with_its_remedy() {
         let mut snapshot = fleet();
         snapshot.path[0].rows.truncate(1);
         snapshot.alarms = vec![AlarmInfo {
@@ -878,7 +878,7 @@ mod tests {
     }
 
     #[test]
-    fn only_rows_in_sight_are_drawn_and_the_keys_are_listed() {
+    fn only_visible_rows_are_drawn_and_key_bindings_are_listed() {
         let mut snapshot = fleet();
         let machines = (0..5000).map(|number| machine_row(&format!("m{number}"), 1.0));
         snapshot.path[2].rows.extend(machines);

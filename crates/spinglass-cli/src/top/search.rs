@@ -166,7 +166,7 @@ mod tests {
     use crate::top::samples::machine;
 
     #[test]
-    fn words_and_comparisons_must_all_hold() {
+    fn a_search_requires_all_words_and_comparisons_to_match() {
         let attributes = json!({"role": "db", "load": 4.5, "agent": "spinglass 0.2.0", "up": true});
         let entry = machine("Web-12", "/eu/paris", &attributes);
         for text in [
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn agents_understand_every_search() {
+    fn every_search_translates_to_valid_sql() {
         assert_eq!(Search::parse(" load> ").sql(), None);
         let expected = "SELECT * FROM hosts WHERE (CONTAINS(LOWER(id), 'o''x') OR \
                         CONTAINS(zone, 'o''x')) AND \"load\" > 4 LIMIT 200";

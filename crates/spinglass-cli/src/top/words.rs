@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_verdict_is_the_gravest_that_applies() {
+    fn the_fleet_verdict_reports_the_most_severe_state() {
         let now = at(14, 17);
         let failed = |times: &[(u32, u32)]| -> Vec<Failed> {
             times.iter().map(|(hour, minute)| ("fra-017".into(), at(*hour, *minute))).collect()
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_have_units() {
+    fn numbers_are_formatted_with_units() {
         assert_eq!([7, 8240, 1_234_567].map(count), ["7", "8,240", "1,234,567"]);
         assert_eq!([0.372, 0.125, 12.0].map(percent), ["37 %", "13 %", "1,200 %"]);
         assert_eq!([512.0, 25_273_536_512.0, 1e18].map(bytes), ["512 B", "23.5 GiB", "888.2 PiB"]);

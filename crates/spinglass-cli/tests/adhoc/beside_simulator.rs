@@ -37,7 +37,7 @@ fn resident_bytes(process: &Process) -> Option<u64> {
 }
 
 #[test]
-fn processes_that_move_get_what_simulated_nodes_get() {
+fn processes_that_move_get_all_messages_once_they_meet() {
     let (nodes, times) =
         if number("ADHOC_FULL", 0) > 0 { (20, [5, 295, 300]) } else { (8, [2, 8, 9]) };
     let Some(fleet) = Fleet::new("moving", nodes) else { return };

@@ -79,7 +79,7 @@ fn a_node_carries_messages_to_an_interface_that_returns() {
 }
 
 #[test]
-fn troubles_are_named() {
+fn adhoc_errors_name_their_cause() {
     let Some(fleet) = Fleet::new("troubles", 2) else { return };
     for (words, expected) in [
         ("", "needs --interface"),

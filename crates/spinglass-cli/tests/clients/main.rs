@@ -218,13 +218,13 @@ fn a_browser_shows_the_console() {
 }
 
 #[test]
-fn a_browser_shows_who_is_down() {
+fn a_browser_shows_failed_machines() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     run_python("with_fleet.py", &[env!("CARGO_BIN_EXE_spinglass"), "3", "0"]);
 }
 
 #[test]
-fn a_browser_turns_the_demos_knobs() {
+fn a_browser_operates_the_demo_controls() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     run_python("with_demo.py", &[env!("CARGO_BIN_EXE_spinglass")]);
 }
@@ -333,7 +333,7 @@ fn sql_from_afar_takes_tls_and_a_password_or_a_certificate() {
 }
 
 #[test]
-fn the_chart_is_rendered_and_an_agent_takes_what_it_says() {
+fn the_helm_chart_renders_settings_that_an_agent_accepts() {
     let chart = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/helm/spinglass");
     let folder = folder().join("helm");
     std::fs::create_dir_all(&folder).expect("mkdir succeeds");

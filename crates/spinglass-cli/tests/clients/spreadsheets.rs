@@ -9,7 +9,7 @@ use spinglass_testbed::Agent;
 use super::{TURN, answer, fleet, start, wait_for};
 
 #[test]
-fn names_may_include_the_database() {
+fn sql_names_may_be_qualified_with_the_database() {
     let agent = start("qualified", "/eu", None, &[]);
     for sql in [
         "SELECT id FROM spinglass.public.hosts",

@@ -11,7 +11,7 @@ use super::{TURN, answer, fleet, run, run_python, start, wait_for};
 use crate::machines::require::{Need, require};
 
 #[test]
-fn times_are_found_however_they_are_spelled() {
+fn timestamps_match_in_every_literal_format() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     let all = answer(first, "SELECT count(*) FROM events");
@@ -67,7 +67,7 @@ fn times_are_found_however_they_are_spelled() {
 }
 
 #[test]
-fn quoted_texts_have_the_type_of_what_they_are_compared_with() {
+fn string_literals_are_coerced_to_the_compared_type() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (sql, expected) in [
@@ -84,7 +84,7 @@ fn quoted_texts_have_the_type_of_what_they_are_compared_with() {
 }
 
 #[test]
-fn functions_answer_as_postgresqls_do() {
+fn sql_function_results_match_postgresql() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (expression, expected) in [
@@ -101,7 +101,7 @@ fn functions_answer_as_postgresqls_do() {
 }
 
 #[test]
-fn statements_answer_as_postgresqls_do() {
+fn sql_statement_results_match_postgresql() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (sql, expected) in [
@@ -135,7 +135,7 @@ fn statements_answer_as_postgresqls_do() {
 }
 
 #[test]
-fn drivers_times_are_right_in_every_zone() {
+fn drivers_get_correct_timestamps_in_every_time_zone() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     run_python("with_times.py", &[first.port("sql")]);
@@ -154,7 +154,7 @@ fn drivers_times_are_right_in_every_zone() {
 }
 
 #[test]
-fn names_in_quotes_are_columns_and_never_texts() {
+fn quoted_identifiers_are_never_treated_as_strings() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _, third] = &fleet();
     assert_eq!(answer(third, "UPDATE self SET rack = 'r7', \"disk.free\" = 5"), "UPDATE 1");
@@ -191,7 +191,7 @@ fn names_in_quotes_are_columns_and_never_texts() {
 }
 
 #[test]
-fn reading_uses_up_no_columns() {
+fn selecting_unknown_columns_does_not_add_them_to_the_schema() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let shows = |column: &str| answer(&agent, "\\d self").contains(column);
@@ -224,7 +224,7 @@ fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
 }
 
 #[test]
-fn settings_hold_and_errors_have_their_codes() {
+fn session_settings_apply_and_errors_have_sqlstate_codes() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let change = "UPDATE self SET ro = 1";

@@ -52,7 +52,7 @@ fn is_firing(fleet: &Fleet, machine: usize, alert: &str) -> bool {
 }
 
 #[test]
-fn a_prometheus_elsewhere_scrapes_an_agent_and_tells_when_it_is_alone_or_gone() {
+fn a_remote_prometheus_alerts_when_an_agent_is_isolated_or_down() {
     if !has_prometheus() {
         return;
     }

@@ -98,7 +98,7 @@ fn unit(key: &str) -> &'static str {
 }
 
 #[test]
-fn the_service_reads_its_key_and_stays_the_same_member() {
+fn the_systemd_service_reads_its_key_and_keeps_its_member_id() {
     let Some(fleet) = Fleet::new("unit", 1) else { return };
     assert_eq!((unit("User"), unit("StateDirectory")), ("spinglass", "spinglass"));
     let root = Root::new(&fleet);
@@ -187,7 +187,7 @@ fn image(instruction: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_image_runs_as_it_comes_and_keeps_its_state() {
+fn the_container_image_runs_with_defaults_and_keeps_its_state() {
     let Some(fleet) = Fleet::new("image", 1) else { return };
     let root = Root::new(&fleet);
     // The image has `COPY --chown=OWNER:GROUP FROM TO`, and then a volume, which begins as a copy

@@ -119,7 +119,7 @@ fn script(name: &str) -> String {
 }
 
 #[test]
-fn psycopg_with_the_systems_libpq() {
+fn psycopg_works_with_the_system_libpq() {
     let Some(scene) = Scene::new("psycopg") else { return };
     scene.run(scene.clients.join("bin/python"), &[&script("with_psycopg.py")]);
 }
@@ -131,13 +131,13 @@ fn asyncpg() {
 }
 
 #[test]
-fn node_postgres() {
+fn node_postgres_works_from_another_machine() {
     let Some(scene) = Scene::new("pg") else { return };
     scene.run("node", &[&script("with_pg.cjs")]);
 }
 
 #[test]
-fn jdbc_in_three_time_zones() {
+fn jdbc_works_in_three_time_zones() {
     let Some(scene) = Scene::new("jdbc") else { return };
     let driver = "/usr/share/java/postgresql.jar";
     let mut compiler = Command::new("javac");

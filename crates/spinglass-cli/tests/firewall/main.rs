@@ -15,7 +15,7 @@ use crate::machines::require::{Need, require};
 use network::{Folder, INSIDE, Network, OUTSIDE, WALL_OUTSIDE};
 
 #[test]
-fn a_member_that_may_only_open_tcp_443_is_a_member_by_a_relay() {
+fn a_member_limited_to_tcp_443_joins_through_a_relay() {
     let Some(network) = Network::new() else { return };
     network.allow_443();
     let (inside, outside, folder) = (&network.inside, &network.outside, Folder::new("443"));
@@ -121,7 +121,7 @@ fn is_relays(address: &str) -> bool {
 }
 
 #[test]
-fn a_member_behind_a_nat_that_lets_others_through_is_reached_without_its_relay() {
+fn a_member_behind_a_permissive_nat_is_reached_directly() {
     if !require(&[Need::Program("nft")]) {
         return;
     }
@@ -136,7 +136,7 @@ fn a_member_behind_a_nat_that_lets_others_through_is_reached_without_its_relay()
 }
 
 #[test]
-fn a_member_behind_a_nat_that_lets_nobody_else_through_stays_at_its_relay() {
+fn a_member_behind_a_restrictive_nat_keeps_using_its_relay() {
     if !require(&[Need::Program("nft")]) {
         return;
     }

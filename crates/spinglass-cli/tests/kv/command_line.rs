@@ -70,7 +70,7 @@ fn a_message_may_be_an_argument_and_a_nats_subject_gets_a_hint() {
 }
 
 #[test]
-fn an_oversized_line_is_named() {
+fn an_oversized_input_line_is_identified_in_the_error() {
     let scene = Scene::new("oversized");
     let agent = scene.agent(0, &[]);
     let input = format!("one\n\n{}", "x".repeat(spinglass::MESSAGE_BYTES_MAX + 1));

@@ -20,7 +20,7 @@ fn diagnosis(agent: &Agent) -> String {
 }
 
 #[test]
-fn state_alone_makes_the_store_durable() {
+fn the_state_option_alone_makes_the_store_durable() {
     let scene = Scene::new("durable");
     let agent = scene.durable_agent(0, &[]);
     set(&agent, "colour", "blue");

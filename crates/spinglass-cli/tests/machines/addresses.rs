@@ -19,7 +19,7 @@ fn wait_for_addresses(fleet: &Fleet, machine: usize, addresses: &[&str]) {
 }
 
 #[test]
-fn an_address_that_changes_is_followed_and_one_that_was_bound_is_missed() {
+fn a_wildcard_bind_follows_address_changes_and_a_lost_bound_address_fails_readiness() {
     let Some(fleet) = Fleet::new("moved", 3) else { return };
     let _first = fleet.agent(1, "");
     let _bound = fleet.agent(2, "");
@@ -45,7 +45,7 @@ fn an_address_that_changes_is_followed_and_one_that_was_bound_is_missed() {
 }
 
 #[test]
-fn a_machine_may_get_its_network_after_its_agent() {
+fn an_agent_may_start_before_its_network_is_up() {
     let Some(fleet) = Fleet::new("late", 2) else { return };
     interface(&fleet, 2, "link set eth0 down");
     interface(&fleet, 2, "addr flush dev eth0");

@@ -322,7 +322,7 @@ impl Chaos<'_> {
 
 /// Checks the history, also if the store has stopped serving: a violation explains more.
 #[test]
-fn the_store_keeps_its_promise_whatever_fails() {
+fn the_store_stays_linearizable_under_random_faults() {
     let Some(fleet) = Fleet::new("chaos", MACHINES) else { return };
     let _teardown = Teardown(&fleet, MACHINES);
     let (history, stop) = (History::default(), AtomicBool::new(false));

@@ -36,7 +36,7 @@ fn says_clock(fleet: &Fleet, machine: usize) -> bool {
 }
 
 #[test]
-fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
+fn machines_with_clock_skew_stay_members_and_raise_an_alarm() {
     if !require(&[faketime()]) {
         return;
     }
@@ -58,7 +58,7 @@ fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
 }
 
 #[test]
-fn a_machine_that_starts_again_with_its_clock_behind_is_let_in() {
+fn a_machine_rejoins_after_restarting_with_its_clock_set_back() {
     if !require(&[faketime()]) {
         return;
     }

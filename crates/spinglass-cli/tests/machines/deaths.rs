@@ -7,7 +7,7 @@ fn counted(fleet: &Fleet, machine: usize) -> String {
 }
 
 #[test]
-fn who_dies_alone_in_its_region_or_beside_one_other_is_counted_no_more() {
+fn failures_in_regions_of_one_or_two_machines_are_detected() {
     let Some(fleet) = Fleet::new("deaths", 4) else { return };
     let _first = fleet.agent(1, "--region /usa/ithaca");
     let _second = fleet.agent(2, "--region /usa/ithaca");
@@ -25,7 +25,7 @@ fn who_dies_alone_in_its_region_or_beside_one_other_is_counted_no_more() {
 }
 
 #[test]
-fn a_machine_whose_link_is_down_says_that_it_hears_nobody() {
+fn a_machine_whose_link_is_down_reports_its_isolation() {
     let Some(fleet) = Fleet::new("cut", 3) else { return };
     let _agents = [fleet.agent(1, ""), fleet.agent(2, ""), fleet.agent(3, "")];
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));

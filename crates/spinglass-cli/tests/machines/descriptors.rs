@@ -9,7 +9,7 @@ use super::fleet::{Fleet, wait_for};
 const FILES: usize = 48;
 
 #[test]
-fn an_agent_without_free_files_goes_on_when_there_are_some() {
+fn an_agent_recovers_from_file_descriptor_exhaustion() {
     let Some(fleet) = Fleet::new("files", 1) else { return };
     let start = format!("ulimit -n {FILES}; exec \"$0\" agent --bind eth0 --group-key key");
     let mut command = fleet.run_at(1, "sh");

@@ -65,7 +65,7 @@ fn start(fleet: &Fleet) -> Process {
 }
 
 #[test]
-fn a_full_disk_keeps_no_agent_from_starting_and_is_told_until_there_is_room() {
+fn an_agent_starts_on_a_full_disk_and_reports_it_until_space_is_freed() {
     let Some(fleet) = Fleet::new("disk", 2) else { return };
     let disk = Disk::new(&fleet, "disk");
     let state = disk.0.join("state");
@@ -95,7 +95,7 @@ fn a_full_disk_keeps_no_agent_from_starting_and_is_told_until_there_is_room() {
 }
 
 #[test]
-fn what_is_no_state_is_left_alone_and_a_key_outlasts_a_full_disk() {
+fn a_foreign_state_file_is_not_overwritten_and_a_key_survives_a_full_disk() {
     let Some(fleet) = Fleet::new("guard", 1) else { return };
     let disk = Disk::new(&fleet, "disk");
     let letter = disk.0.join("letter");

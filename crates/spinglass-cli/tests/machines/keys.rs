@@ -23,7 +23,7 @@ fn copy(fleet: &Fleet, from: &str, to: &str) {
 }
 
 #[test]
-fn another_groups_key_is_named_on_both_sides() {
+fn a_group_key_mismatch_is_reported_on_both_sides() {
     let Some(fleet) = Fleet::new("wrong-key", 3) else { return };
     fleet.keygen("other");
     let _first = fleet.agent(1, "");

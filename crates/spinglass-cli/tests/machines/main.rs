@@ -22,7 +22,7 @@ mod words;
 use fleet::Fleet;
 
 #[test]
-fn two_machines_meet_and_no_alarm_stands() {
+fn two_machines_join_without_alarms() {
     let Some(fleet) = Fleet::new("meet", 2) else { return };
     let _first = fleet.agent(1, "");
     let _second = fleet.agent(2, "");

@@ -5,7 +5,7 @@ use std::fs;
 use super::fleet::{Fleet, wait_for};
 
 #[test]
-fn two_of_one_name_are_told_of_each_other_and_commands_ask_which() {
+fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
     let Some(fleet) = Fleet::new("names", 2) else { return };
     let _first = fleet.agent(1, "--set role=web");
     let second = fleet.agent(2, "--name n1 --set role=db");
@@ -26,7 +26,7 @@ fn two_of_one_name_are_told_of_each_other_and_commands_ask_which() {
 }
 
 #[test]
-fn both_copies_of_a_cloned_disk_are_told() {
+fn both_agents_with_a_cloned_disk_report_the_conflict() {
     let Some(fleet) = Fleet::new("clones", 3) else { return };
     let _first = fleet.agent(1, "");
     let identity = "--identity 2/identity --state 2/state";

@@ -5,7 +5,7 @@ use std::process::Command;
 use super::fleet::{Fleet, address, wait_for};
 
 #[test]
-fn names_of_others_stay_text() {
+fn control_characters_in_remote_names_are_escaped() {
     let Some(fleet) = Fleet::new("words", 2) else { return };
     let _first = fleet.agent(1, "");
     let mut second: Command = fleet.ours(2, "agent --group-key key --seeds 10.88.0.1 --bind eth0");
@@ -31,7 +31,7 @@ fn names_of_others_stay_text() {
 }
 
 #[test]
-fn addresses_need_no_port_and_may_be_an_interfaces() {
+fn addresses_may_omit_the_port_or_name_an_interface() {
     let Some(fleet) = Fleet::new("forms", 4) else { return };
     let _first = fleet.agent(1, "--bind eth0");
     let _second = fleet.agent(2, "--bind 0.0.0.0");

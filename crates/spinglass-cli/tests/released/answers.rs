@@ -80,7 +80,7 @@ const POLICY: &str = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"jo
 
 /// A running group of two agents in two regions, and everything that it answers.
 #[test]
-fn agents_answer_with_all_that_they_did() {
+fn agent_responses_keep_all_released_fields() {
     let folder = Folder::new("answers");
     let first = HttpAgent::start(
         &folder,
@@ -196,7 +196,7 @@ fn columns(agent: &HttpAgent) -> BTreeSet<String> {
 
 /// The exit codes on which scripts rely.
 #[test]
-fn exit_codes_stay() {
+fn released_exit_codes_are_unchanged() {
     let folder = Folder::new("codes");
     let code = |words: &str| {
         let output = spinglass().args(words.split(' ')).current_dir(&folder.0).output();

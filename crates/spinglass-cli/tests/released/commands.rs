@@ -8,7 +8,7 @@ const UNKNOWN: &str = "--no-such-option";
 
 /// `commands.txt` has each command with all its options, and a value for each.
 #[test]
-fn all_commands_and_options_are_accepted() {
+fn all_released_commands_and_options_are_accepted() {
     for line in lines("commands.txt") {
         let output = spinglass().args(words(&line)).arg(UNKNOWN).output().expect("spinglass runs");
         let (said, code) = (said(&output), output.status.code());
@@ -29,7 +29,7 @@ fn words(line: &str) -> Vec<String> {
 
 /// Every line of the list is about a command that the program explains.
 #[test]
-fn all_commands_explain_themselves() {
+fn all_released_commands_have_help() {
     for line in lines("commands.txt") {
         let names =
             line.split(' ').take_while(|word| word.bytes().all(|it| it.is_ascii_lowercase()));

@@ -9,7 +9,7 @@ use super::{Folder, compare, hold};
 
 /// Commands write files under the same names, with the same permissions.
 #[test]
-fn commands_write_the_same_files() {
+fn commands_keep_the_released_file_names_and_permissions() {
     let folder = Folder::new("files");
     for words in [
         "keygen --group group.key --identity me.key --public me.pub",
@@ -29,7 +29,7 @@ fn commands_write_the_same_files() {
 
 /// Files that people copy, or name in their own deployments.
 #[test]
-fn files_for_deployment_stay() {
+fn released_deployment_files_still_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut found = BTreeSet::new();
     list(&root.join("deploy"), &root, &mut found);

@@ -31,7 +31,7 @@ const COMMANDS: [&str; 7] = [
 ];
 
 #[test]
-fn items_requests_and_mqtt_answer_with_all_that_they_did() {
+fn item_request_and_mqtt_responses_keep_all_released_fields() {
     let folder = Folder::new("messaging");
     let options = ["--no-dns", "--store-expect", "1", "--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
     let agent = HttpAgent::start(&folder, "web1", &options);

@@ -9,7 +9,7 @@ use super::released;
 
 /// Today's code reads a recording of the release from its first to its last entry.
 #[test]
-fn a_recording_is_read_whole() {
+fn a_released_recording_is_read_to_the_end() {
     let recording = std::fs::read(released("stored/recording")).expect("the file is read");
     let (mut rest, mut kinds, mut messages) = (&recording[..], BTreeMap::new(), Vec::new());
     while !rest.is_empty() {

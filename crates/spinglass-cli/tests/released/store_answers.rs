@@ -60,7 +60,7 @@ const COMMANDS: [&str; 15] = [
 ];
 
 #[test]
-fn the_store_and_services_answer_with_all_that_they_did() {
+fn store_and_service_responses_keep_all_released_fields() {
     let folder = Folder::new("store");
     let first = HttpAgent::start(&folder, "web1", &["--no-dns", "--seeds", "127.0.0.1:1"]);
     let _second = HttpAgent::start(&folder, "web2", &["--no-dns", "--seeds", first.at("address")]);

@@ -45,7 +45,7 @@ fn json(folder: &Folder, words: &str) -> Json {
 
 /// Authorities, certificates and revocations go on: they are valid, and new ones can be issued.
 #[test]
-fn certificates_and_authorities_open() {
+fn released_certificates_and_authorities_remain_usable() {
     let folder = folder("authorities");
     for (member, name) in [("n1", "usa/n1"), ("n3", "eu/n3"), ("n4", "usa/n4")] {
         let verify = format!("ca verify {member}.crt --root ca/ca.crt --revoked revoked.crl");
@@ -63,7 +63,7 @@ fn certificates_and_authorities_open() {
 
 /// An agent goes on with the identity, state and certificates of one of the release, in a new life.
 #[test]
-fn an_agent_goes_on_with_its_files() {
+fn an_agent_restarts_from_released_identity_and_state_files() {
     let folder = folder("agent");
     let path = |name: &str| folder.0.join(name).display().to_string();
     let life = || -> u64 {

@@ -112,7 +112,7 @@ fn for_each_release(test: fn(&str)) {
 }
 
 #[test]
-fn a_lone_agents_store_and_services_open() {
+fn a_released_single_agents_store_and_services_are_restored() {
     for_each_release(open_lone_agent);
 }
 
@@ -197,7 +197,7 @@ fn service_declarations_are_accepted() {
 }
 
 #[test]
-fn an_export_is_imported() {
+fn a_released_store_export_can_be_imported() {
     let folder = Folder::new("export");
     let export = folder.copy("be049dba/stored/export.json");
     let agent = HttpAgent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
@@ -214,7 +214,7 @@ fn an_export_is_imported() {
 }
 
 #[test]
-fn a_brokers_users_and_retained_messages_open() {
+fn released_mqtt_users_and_retained_messages_are_restored() {
     let stored = Stored::restore("be049dba", "broker", "broker");
     let users = stored.folders[0].1.copy("be049dba/stored/mqtt-users.toml");
     let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("a UTF-8 path")];

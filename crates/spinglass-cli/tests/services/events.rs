@@ -19,7 +19,7 @@ fi
 "#;
 
 #[test]
-fn handlers_get_what_serf_gives_them() {
+fn handlers_get_serf_compatible_environment_and_input() {
     let folder = folder("events");
     let (script, log) = (format!("{folder}/handler"), format!("{folder}/log"));
     fs::write(&script, SCRIPT).expect("the file is written");

@@ -203,12 +203,12 @@ fn restart(fleet: &Fleet, victim: &mut Process) {
 }
 
 #[test]
-fn a_holder_is_cut_off() {
+fn roles_fail_over_when_their_holder_is_cut_off() {
     fail_over("cut", |fleet, _| plug(fleet, VICTIM, 1), |fleet, _| plug(fleet, VICTIM, 0));
 }
 
 #[test]
-fn a_holder_is_frozen() {
+fn roles_fail_over_when_their_holder_is_frozen() {
     fail_over(
         "frozen",
         |_, agent| agent.signal(Signal::STOP),
@@ -217,18 +217,18 @@ fn a_holder_is_frozen() {
 }
 
 #[test]
-fn a_holder_crashes() {
+fn roles_fail_over_when_their_holder_crashes() {
     fail_over("crash", |_, agent| agent.signal(Signal::KILL), restart);
 }
 
 #[test]
-fn a_holder_stops_cleanly() {
+fn roles_fail_over_when_their_holder_stops_cleanly() {
     fail_over("stop", |_, agent| agent.signal(Signal::TERM), restart);
 }
 
 /// Its writes reach the store, and it never learns their outcome.
 #[test]
-fn a_holder_receives_nothing() {
+fn roles_fail_over_when_their_holder_can_send_but_not_receive() {
     if !require(&[Need::Program("tc")]) {
         return;
     }
@@ -267,12 +267,12 @@ fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
 }
 
 #[test]
-fn a_holder_crashes_and_restarts_at_once() {
+fn roles_stay_exclusive_when_their_holder_crashes_and_restarts_at_once() {
     restart_at_once("restart", |_, agent| agent.signal(Signal::KILL));
 }
 
 #[test]
-fn a_holder_is_killed_with_its_watchdogs_and_restarts_at_once() {
+fn roles_stay_exclusive_when_their_holder_is_killed_with_its_watchdogs_and_restarts() {
     restart_at_once("all", |fleet, _| {
         fleet.namespace(VICTIM).signal_all(Signal::STOP);
         fleet.namespace(VICTIM).signal_all(Signal::KILL);
@@ -280,7 +280,7 @@ fn a_holder_is_killed_with_its_watchdogs_and_restarts_at_once() {
 }
 
 #[test]
-fn the_quorum_is_lost_and_returns() {
+fn roles_stop_without_a_quorum_and_resume_when_it_returns() {
     let Some(fleet) = Fleet::new("quorum", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let _agents = start(&fleet);
@@ -301,7 +301,7 @@ fn the_quorum_is_lost_and_returns() {
 }
 
 #[test]
-fn the_keys_vanish_or_go_back_to_a_backup() {
+fn roles_stay_exclusive_when_their_keys_are_deleted_or_rolled_back() {
     let Some(fleet) = Fleet::new("keys", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let _agents = start(&fleet);
@@ -332,7 +332,7 @@ fn the_keys_vanish_or_go_back_to_a_backup() {
 
 /// Two machines run both services in a store of their own, which then gives way to a larger one.
 #[test]
-fn the_store_is_replaced() {
+fn roles_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };
     let _teardown = Teardown(&fleet, 5);
     let small = [VICTIM, 4];

@@ -34,7 +34,7 @@ fn refusal(agent: &Agent, words: &[&str]) -> String {
 }
 
 #[test]
-fn commands_offer_services_that_all_machines_find() {
+fn services_registered_by_command_are_visible_on_all_machines() {
     let state = folder("state");
     let start = || start_agent_with("offers", "/", &["--state", &state, "--seeds", "127.0.0.1:1"]);
     let first = start();
@@ -75,7 +75,7 @@ fn commands_offer_services_that_all_machines_find() {
 }
 
 #[test]
-fn files_declare_services_and_mistakes_change_nothing() {
+fn files_declare_services_and_invalid_edits_change_nothing() {
     let files = folder("files");
     let agent =
         start_agent_with("files", "/", &["--seeds", "127.0.0.1:1", "--services-from", &files]);
@@ -114,7 +114,7 @@ fn dig(at: &str, words: &str) -> Vec<String> {
 }
 
 #[test]
-fn names_are_found_by_dns() {
+fn service_names_resolve_over_dns() {
     if !require(&[Need::Program("dig")]) {
         return;
     }

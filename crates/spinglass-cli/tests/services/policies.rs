@@ -27,7 +27,7 @@ fn offer(agent: &Agent, port: &str) {
 }
 
 #[test]
-fn a_query_is_tried_and_then_holds_everywhere() {
+fn a_sql_policy_can_be_previewed_and_then_applies_on_all_agents() {
     let first = start_agent_with("sql1", "/", &["--seeds", "127.0.0.1:1", "--set", "build=1"]);
     let second = start_agent_with("sql2", "/", &["--seeds", &first.address, "--set", "build=3"]);
     offer(&first, "81");
@@ -61,7 +61,7 @@ fn a_query_is_tried_and_then_holds_everywhere() {
 }
 
 #[test]
-fn the_last_answer_of_a_program_holds_while_it_fails() {
+fn a_failing_policy_program_keeps_its_last_weights() {
     let files = folder("program");
     let (answer, program) = (format!("{files}/answer"), format!("cat {files}/answer"));
     fs::write(&answer, r#"{"weights": [1, 9]}"#).expect("the file is written");

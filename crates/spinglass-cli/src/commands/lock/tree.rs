@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_cannot_forge_the_fields_after_it() {
+    fn a_process_name_cannot_forge_later_proc_stat_fields() {
         let stat = format!("7 (a) S 1 1 (b) S 42 43 {}16385 0 0", "0 ".repeat(27));
         let process = Process::parse(getpid(), &stat).unwrap();
         assert_eq!((process.parent, process.group), (42, 43));

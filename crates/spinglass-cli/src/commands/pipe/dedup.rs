@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_source_goes_on_where_the_first_ended() {
+    fn messages_already_delivered_by_another_source_are_dropped() {
         let mut dedup = Dedup::default();
         let (mut own, mut agent) = (Positions::default(), Positions::default());
         for first in [0, 0, 1, 2, 2] {
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_among_messages_for_all_hides_no_other_message() {
+    fn a_gap_in_the_for_all_stream_does_not_suppress_regular_messages() {
         let mut dedup = Dedup::default();
         let mut agent = Positions::default();
         let gap = |for_all| {
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn the_number_of_tracked_streams_is_bounded() {
         let mut positions = Positions::default();
         for sender in 0..=STREAMS_MAX {
             positions.next(&message(&sender.to_string(), 0));

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_holds_once_every_zone_says_what_its_rows_do() {
+    fn the_wait_ends_once_every_zone_shows_an_up_to_date_summary() {
         let row = |name: &str, own: bool, attributes: Json| {
             let age = 0.0;
             json!({"name": name, "own": own, "age": age, "attributes": attributes})

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn the_own_path_is_unfolded() {
+    fn the_tree_expands_the_zones_on_the_agents_path() {
         let root = zone("/", &[("eu", false, 3), ("usa", true, 1)]);
         let usa = zone("/usa", &[("n1", true, 1), ("n2", false, 2)]);
         let want =
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_is_not_overrun() {
+    fn the_tree_fits_the_terminal_width() {
         let mut usa = zone("/", &[("n1", true, 1), ("n2", false, 200)]);
         let more =
             json!({ "&topics": "x'4c'", "arch": "x86_64", "note": "a\n\x1b[32m", "up": true });

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_file_is_verified() {
+    fn a_completely_received_file_passes_verification() {
         let mut counting = counting();
         counting.on_message(&message(Kind::Piece, 0, b"one "), 20);
         counting.on_message(&message(Kind::Piece, 1, b"two"), 130);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn each_sender_has_its_own_order() {
+    fn message_order_is_tracked_per_sender() {
         let mut counting = counting();
         for (sender, number) in [(2, 0), (0, 0), (2, 1), (0, 2), (2, 1)] {
             counting.on_message(&message(Kind::Counted, first_number(sender) + number, b""), 20);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn other_steps_are_not_counted() {
+    fn messages_from_other_measurement_steps_are_not_counted() {
         let mut counting = counting();
         let other = Header { kind: Kind::Counted, step: 2, number: 9, sent_ns: 0 }.with(b"");
         counting.on_message(&other, 20);

@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_is_disabled_in_the_configuration_gives_way() {
+    fn the_slot_of_a_server_configured_as_disabled_is_reused() {
         let slots = slots(&STATE.replace(" 2 0 100", " 2 4 100")).unwrap();
         let all =
             [("10.0.0.4:80", "failing"), ("10.0.0.5:80", "passing"), ("10.0.0.6:80", "passing")];
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_keep_their_places() {
+    fn instances_keep_their_haproxy_slots() {
         let slots = slots(STATE).unwrap();
         assert_eq!(slots[2].address, "127.0.0.1:1".parse().ok());
         let same = [instance("10.0.0.4:80", "passing"), instance("10.0.0.5:80", "passing")];
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_haproxy_refuses_is_reported() {
+    fn commands_rejected_by_haproxy_are_reported() {
         let error = slots("Can't find backend.\n").unwrap_err().to_string();
         assert_eq!(error, "HAProxy says: Can't find backend.");
     }

@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fabricated_datagrams_look_like_real_ones() {
+    fn fabricated_datagrams_have_valid_headers() {
         let datagrams = datagrams(1);
         let headers = datagrams.iter().map(|bytes| Header::parse(bytes).map(|(header, _)| header));
         let headers: Vec<Header> = headers.collect::<Result<_, _>>().expect("headers parse");
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_beyond_this_machine_is_flooded() {
+    fn flooding_a_non_loopback_address_is_refused() {
         let elsewhere = SocketAddr::from(([192, 0, 2, 1], 9));
         assert!(Flooding::start(vec![elsewhere], 1, 1).is_err());
     }

@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_gaps_report_what_is_missing_at_the_end() {
+    fn missing_trailing_messages_count_as_unreported_without_a_gap() {
         let sleeper = Tally { next: 90, missing_untold: 2, ..Tally::default() };
         assert_eq!(unreported(&sleeper, 100), 12);
         assert_eq!(unreported(&Tally { gap_at_end: true, ..sleeper }, 100), 2);

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn rates_that_count_are_held_against_the_best_of_the_others() {
+    fn sustained_rates_are_compared_with_the_fastest_other_system() {
         let runs = [
             run("ours", Sender::Steady, 300.0, true),
             run("ours", Sender::Eager, 500.0, false),
@@ -164,14 +164,14 @@ mod tests {
     }
 
     #[test]
-    fn late_messages_count_for_others_that_have_no_rate() {
+    fn a_system_without_a_sustained_rate_is_compared_by_its_delivered_rate() {
         let runs =
             [run("ours", Sender::Steady, 300.0, true), run("late", Sender::Eager, 100.0, false)];
         assert_eq!(compare(What::Rate, &runs)[0].rate_over_best, Some(3.0));
     }
 
     #[test]
-    fn costs_at_one_rate_are_held_against_the_lowest_of_the_others() {
+    fn cpu_and_latency_are_compared_with_the_best_other_system() {
         let runs = [
             run("ours", Sender::Steady, 300.0, true),
             run("slow", Sender::Steady, 600.0, true),
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn eager_rates_are_compared_as_delivered_with_each_kind_of_system() {
+    fn eager_rates_are_compared_with_default_tls_and_baseline_systems() {
         let runs = [
             run("ours", Sender::Eager, 300.0, true),
             run("multicast", Sender::Eager, 1200.0, true),

@@ -36,7 +36,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_must_be_reached_and_held() {
+    fn ramp_up_ends_when_the_final_rate_is_reached_and_held() {
         assert_eq!(of(&[100; 10]), 0.1);
         assert_eq!(of(&[10, 40, 89, 90, 100, 100, 100, 100, 100, 100, 3]), 0.4);
         assert_eq!(of(&[150, 10, 20, 40, 95, 100, 100, 100, 100, 100]), 0.5, "a first burst");
