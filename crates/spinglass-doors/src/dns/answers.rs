@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn an_oversized_dns_answer_omits_records_without_setting_the_truncation_flag() {
+    fn a_dns_response_is_marked_truncated_only_if_answer_records_do_not_fit() {
         let (asked, mut spare) = (question("web.service.spinglass", TYPE::SRV), Vec::new());
         let request = Request::read(&asked, &mut spare).unwrap();
         assert_eq!(request.labels, ["web", "service", "spinglass"]);
