@@ -82,7 +82,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Test {
                 package: "spinglass",
-                name: "a_crowd_of_followers",
+                name: "many_learners_catch_up",
                 setting: ("FOLLOWERS", "300"),
             },
             quick: None,
