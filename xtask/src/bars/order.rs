@@ -82,7 +82,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Test {
                 package: "spinglass",
-                name: "many_learners_catch_up",
+                name: "a_crowd_of_followers",
                 setting: ("FOLLOWERS", "300"),
             },
             quick: None,
