@@ -204,9 +204,7 @@ fn another_primary_has_every_acknowledged_row() {
     as_postgres(&fleet, 2, &programs, &start);
     let mut agents: Vec<Process> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
-    assert!(
-        fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("spinglass runs").success()
-    );
+    assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("kv runs").success());
     wait_for("there is a primary", 60, || primary(&fleet).is_some());
     let ready = |machine: usize| {
         let both = fleet.says(VOTER, "kv get postgres/ledger");
