@@ -37,7 +37,7 @@ pub(crate) async fn keep_giving_back() {
     }
 }
 
-/// Whether a process is idle that has used so many seconds of a processor in an interval.
+/// Whether a process that used `seconds` of CPU time in one interval counts as idle.
 fn is_idle(seconds: f64) -> bool {
     seconds < QUIET * INTERVAL.as_secs_f64()
 }

@@ -20,7 +20,7 @@ use crate::help::heading;
 
 /// The modules that are logged: the library, the listeners, the relay and the agent.
 const SOURCE: &str = "spinglass";
-/// The exception, since commands report these errors themselves.
+/// The module that is not logged, since commands report its errors themselves.
 const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
 
 /// The format of log lines.

@@ -13,12 +13,12 @@ use spinglass_agent::escape::plain_lines;
 
 pub use columns::{cut, of_terminal, padded, table, width};
 
-/// The reader of the output.
+/// The output format of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
-    /// A person at a terminal.
+    /// Human-readable text.
     Text,
-    /// A program: JSON on standard output and nothing else there.
+    /// JSON for programs, with nothing else on standard output.
     Json,
 }
 
@@ -97,7 +97,7 @@ pub enum Verdict {
     Bad,
     /// The command was asked to stop, and ended cleanly: exit code 130.
     Interrupted,
-    /// It ran another program, which ended with this exit code.
+    /// The command ran another program, which ended with this exit code.
     Ended(u8),
 }
 

@@ -81,7 +81,7 @@ impl Port {
         Ok(opened.inspect_err(|error| tracing::warn!(%error, "cannot serve {}", self.option)).ok())
     }
 
-    /// The same for a listener with a UDP socket at the same port.
+    /// Like `open`, but also binds a UDP socket at the same port.
     ///
     /// # Errors
     /// As [`open`](Self::open).

@@ -14,15 +14,15 @@ use crate::output::{Unread, Verdict};
 /// How a command spends its time, and how it ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Manner {
-    /// It waits for others. Dropping it kills its children.
+    /// The command waits for I/O or other processes. Dropping it kills its children.
     Waits,
-    /// It only computes. It never yields, so it needs a thread of its own, or no interruption would
-    /// be noticed.
+    /// The command only computes. It never yields, so it needs a thread of its own, or no
+    /// interruption would be noticed.
     Computes,
-    /// It is an agent, which has to leave gracefully first, so it handles the request to end
-    /// itself.
+    /// The command is an agent, which has to leave gracefully first, so it handles the request to
+    /// end itself.
     Serves {
-        /// Whether a hang-up of the terminal is such a request.
+        /// Whether SIGHUP also stops the agent.
         ends_at_hang_up: bool,
     },
 }

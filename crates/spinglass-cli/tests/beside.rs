@@ -1,4 +1,4 @@
-//! `send`, `recv` and the agent's doors together: every client of an agent hears each message of
+//! `send`, `recv` and the agent's APIs together: every client of an agent receives each message of
 //! the others once.
 
 use std::io::{BufRead as _, BufReader, Read, Write as _};
@@ -112,7 +112,7 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
     (process.into(), input, lines)
 }
 
-/// Clients receive by server-sent events, a WebSocket, LISTEN and `recv`. Each hears the messages
+/// Clients receive by server-sent events, a WebSocket, LISTEN and `recv`. Each gets the messages
 /// sent by POST, the WebSocket, NOTIFY and `send`, in one order and once.
 #[test]
 fn clients_of_one_agent_receive_each_others_messages() {

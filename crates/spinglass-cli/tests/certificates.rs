@@ -130,7 +130,8 @@ certificate = usa.crt
 private_key = usa.key
 ";
 
-/// The same chain, made by openssl: root.crt, usa.crt, n1.crt, and n1.pem with both.
+/// A root, an intermediate CA and a member, made by openssl: root.crt, usa.crt, n1.crt, and n1.pem
+/// with both.
 fn openssl_chain(name: &str) -> Folder {
     let folder = Folder::new(name);
     folder.write("openssl.cnf", CONFIG);

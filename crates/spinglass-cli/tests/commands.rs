@@ -221,7 +221,7 @@ fn lines_go_through_a_group_and_the_recording_replays() {
     std::fs::remove_file(recording).unwrap();
 }
 
-/// If one member's region lies around or within another's, the two never hear each other, and both
+/// If one member's region lies around or within another's, the two cannot communicate, and both
 /// report it.
 #[test]
 fn a_region_conflict_is_reported_on_both_sides() {
@@ -358,7 +358,7 @@ fn shell_completions_and_man_pages_cover_the_commands() {
     std::fs::remove_dir_all(&folder).unwrap();
 }
 
-/// Another program runs these commands, and nobody who types them need know.
+/// `spinglass` hands `lab` commands to another program, transparently to the user.
 #[test]
 fn a_missing_baseline_program_is_reported_before_measuring() {
     let folder = env!("CARGO_MANIFEST_DIR");

@@ -1,4 +1,4 @@
-//! The agent's doors: its settings file, the facts about its machine, and HTTP.
+//! The agent's interfaces: its settings file, the facts about its machine, and HTTP.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
@@ -23,7 +23,7 @@ fn file(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("spinglass-doors-{}-{name}", std::process::id()))
 }
 
-/// An agent with a settings file, and a client of its HTTP door.
+/// An agent with a settings file, and a client of its HTTP server.
 struct Configured(Agent);
 
 impl Deref for Configured {

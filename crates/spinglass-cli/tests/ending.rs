@@ -1,4 +1,4 @@
-//! An agent ends when it is told to, however busy its clients keep it, and says good-bye if it can.
+//! An agent stops on request, however busy its clients keep it, and leaves gracefully if it can.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

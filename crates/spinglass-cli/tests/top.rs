@@ -7,7 +7,7 @@ use spinglass_testbed::Agent;
 
 use crate::machines::require::{Need, require};
 
-/// Starts an agent without a door for HTTP.
+/// Starts an agent without an HTTP server.
 fn start() -> Agent {
     let socket = std::env::temp_dir().join(format!("spinglass-{}-top.sock", std::process::id()));
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));

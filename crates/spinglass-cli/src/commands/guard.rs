@@ -104,7 +104,7 @@ enum Action {
 #[derive(Debug, Serialize)]
 struct Explanation {
     address: String,
-    /// `None` if no guard runs here.
+    /// The guard's bans; `None` if no guard runs on this machine.
     bans: Option<Vec<BanInfo>>,
     /// The times of failures, by rule and machine.
     failures_ms: BTreeMap<String, BTreeMap<String, BTreeSet<u64>>>,
@@ -216,7 +216,7 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
     Ok(why)
 }
 
-/// Like `grep`, it fails if no line matches.
+/// Runs `guard test`. Like `grep`, it fails if no line matches.
 async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict> {
     let config = Config::read(&settings.config)?;
     let rule = config.rules.iter().find(|rule| rule.name == name);

@@ -103,7 +103,7 @@ fn change(path: &Path, is_begun: bool, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Makes the keys.
+/// Runs `keygen`.
 ///
 /// # Errors
 /// A file exists and `--force` was not given, or can't be written.

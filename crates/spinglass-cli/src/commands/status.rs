@@ -69,15 +69,15 @@ struct Agent {
     name: String,
     address: String,
     region: String,
-    /// Whether it uses the public development key.
+    /// Whether the agent uses the public development key.
     development: bool,
 }
 
 #[derive(Debug, Serialize)]
 struct Members {
-    /// In the whole fleet.
+    /// The number of live machines in the whole fleet.
     alive: u64,
-    /// In the agent's region.
+    /// The number of failed machines in the agent's region.
     failed: Option<usize>,
 }
 

@@ -21,7 +21,7 @@ use crate::socket::protocol::Hex;
 
 /// The time between two reads of the machines' attributes, so that a dead one's are known.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
-/// Messages on topics that wait to be taken.
+/// Maximum number of topic messages queued for the consumer.
 const MESSAGES_MAX: usize = 256;
 /// Senders whose last packet is remembered.
 const STREAMS_MAX: usize = 4096;
@@ -30,15 +30,15 @@ const STREAMS_MAX: usize = 4096;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum EventKind {
-    /// A machine has come.
+    /// A machine has joined.
     MemberJoin,
-    /// It said good-bye.
+    /// A machine has left gracefully.
     MemberLeave,
-    /// It is silent.
+    /// A machine has stopped responding.
     MemberFailed,
     /// A message has come on this topic, or on one that matches this pattern.
     Topic(String),
-    /// The same, for a script that expects Serf's user event.
+    /// Like `Topic`, for a script that expects Serf's user event.
     User(String),
 }
 
@@ -82,12 +82,12 @@ impl fmt::Display for EventKind {
     }
 }
 
-/// A machine, as programs see it.
+/// A machine, as event handlers see it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Machine {
     pub(crate) name: String,
     pub(crate) address: String,
-    /// Its attributes that are texts, numbers or truths.
+    /// The machine's string, numeric and boolean attributes.
     pub(crate) attributes: BTreeMap<String, String>,
 }
 
@@ -114,16 +114,16 @@ impl Machine {
     }
 }
 
-/// An event.
+/// An event to pass to a handler.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct HandlerEvent {
     #[serde(rename = "occasion")]
     pub(crate) kind: EventKind,
     /// A name of the event that is the same at all agents.
     pub(crate) id: String,
-    /// The machine that it is about, or this one for a message.
+    /// The machine that the event concerns; for a message, the local machine.
     pub(crate) machine: Machine,
-    /// The message.
+    /// The payload, if the event is a message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) message: Option<Hex>,
     /// Whether messages of its topic were lost before this one.
@@ -131,14 +131,15 @@ pub(crate) struct HandlerEvent {
     pub(crate) follows_gap: bool,
 }
 
-/// Events of some kinds, as they happen.
+/// A live stream of events of the selected kinds.
 #[derive(Debug)]
 pub(crate) struct EventSource {
     kinds: Vec<EventKind>,
     members: Subscription,
     table: Table,
     known: BTreeMap<MemberId, Machine>,
-    /// Those whose arrival is reported, or was before the start. The table may be ahead of events.
+    /// Members whose join was reported, or that were present at the start. The table may be ahead
+    /// of events.
     present: BTreeSet<MemberId>,
     own: MemberId,
     /// An event that was taken by a call that was cancelled before it could report it.
@@ -151,7 +152,7 @@ pub(crate) struct EventSource {
 }
 
 impl EventSource {
-    /// Begins to watch. `reports_present`: machines that are there already count as coming.
+    /// Starts watching. With `reports_present`, existing machines are reported as joining.
     pub(crate) async fn new(
         node: &Arc<Node>,
         kinds: Vec<EventKind>,

@@ -17,9 +17,9 @@ use spinglass_agent::history::Recorder;
 
 use super::facts::publish_fact;
 
-/// The function's name.
+/// The name of the default summary function.
 pub(crate) const NAME: &str = "fleet";
-/// Its text. Load is rounded to 5 % of the zone's processors, the share of memory to 5 %. Only some
+/// The SQL. Load is rounded to 5 % of the zone's processors, the share of memory to 5 %. Only some
 /// agents of a region publish `down`, all of them the same number; zones' numbers add up.
 pub(crate) const SQL: &str = "\
 SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
@@ -82,7 +82,7 @@ impl Fleet {
     }
 }
 
-/// A number; none for zero, so that the row has no attribute.
+/// Converts a count to a value. Zero gives no value, so that the row omits the attribute.
 fn count(count: usize) -> Value {
     if count == 0 { Value::Null } else { Value::Int(i64::try_from(count).unwrap_or(i64::MAX)) }
 }

@@ -22,20 +22,20 @@ use tokio::task::JoinSet;
 
 use super::events::{EventKind, EventSource, HandlerEvent, LossAlarm, Machine};
 
-/// The longest run of a program.
+/// Maximum run time of a handler.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
 /// Messages that wait while a program runs. When there are more, the oldest is dropped.
 const MESSAGES_MAX: usize = 1000;
 /// Bytes of a program's output that are logged.
 const LOGGED_BYTES_MAX: usize = 4096;
-/// The word among a handler's events that stands for "one machine of all".
+/// The keyword in a handler's event list that makes only one machine run it per event.
 const ONCE: &str = "once";
 
 /// A program, and the events at which it runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Handler {
     kinds: Vec<EventKind>,
-    /// Whether only one machine of all runs it for each event.
+    /// Whether only one machine runs the handler for each event.
     is_once: bool,
     command: String,
 }
@@ -168,7 +168,7 @@ pub(crate) fn as_declared(event: HandlerEvent, kinds: &[EventKind]) -> HandlerEv
     }
 }
 
-/// Starts a program about these events, in a process group of its own. Returns it, and its input.
+/// Starts a handler for these events in its own process group. Returns the child and its input.
 fn spawn(
     mut command: Command,
     batch: &[HandlerEvent],
@@ -219,7 +219,7 @@ async fn finish(child: Child, input: &[u8], bytes_max: usize) -> Result<(ExitSta
     Ok((output.status.with_context(late)?, output.text() + note))
 }
 
-/// Runs a program about these events. Returns its status, and the start of its output.
+/// Runs a handler for these events. Returns its status, and the start of its output.
 pub(crate) async fn run(
     command: Command,
     batch: &[HandlerEvent],

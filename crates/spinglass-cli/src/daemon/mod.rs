@@ -131,7 +131,7 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
 
 /// The longest time for which systemd is kept waiting while the store and MQTT catch up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time between two checks whether it has.
+/// The interval between readiness checks.
 const READY_POLL: Duration = Duration::from_millis(100);
 
 /// Reports to systemd that the agent is ready, if it waits for that, so that `systemctl restart`

@@ -71,7 +71,7 @@ impl Bound {
         Ok(Some(Self { endpoint, sockets, options }))
     }
 
-    /// Serves the agent's broker. That of a single agent listens when this returns.
+    /// Starts the agent's broker. Without other agents, it is listening when this returns.
     pub(super) async fn serve(self, agent: Agent) -> Running {
         let (stop, stopped) = oneshot::channel();
         let stopped = async { _ = stopped.await };
@@ -102,7 +102,7 @@ impl Bound {
 pub(super) struct Running {
     stop: oneshot::Sender<()>,
     task: JoinHandle<()>,
-    /// Its sender is dropped when the ports open.
+    /// A channel that closes when the ports open.
     opening: watch::Receiver<()>,
 }
 

@@ -16,7 +16,7 @@ use super::facts::publish_fact;
 
 /// The attribute that lists the silent agents.
 pub(crate) const UNHEARD: &str = "unheard";
-/// Maximum number of names in it.
+/// Maximum number of names in the attribute of silent agents.
 const NAMES_MAX: usize = 8;
 /// The interval between checks.
 const EVERY: Duration = Duration::from_secs(10);

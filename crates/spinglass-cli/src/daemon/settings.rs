@@ -58,7 +58,7 @@ fn place_in(arguments: &[OsString]) -> Option<usize> {
 pub(crate) fn with_variables(command: Command) -> Command {
     command.mut_subcommand(NAMES[0], |agent| {
         agent.mut_args(|argument| match key_of(&argument) {
-            // clap keeps the name for the life of the process.
+            // clap keeps the name for the lifetime of the process.
             Some(key) => {
                 let name: &str = variable(&key).leak();
                 argument.env(name).hide_env(true)
@@ -283,7 +283,8 @@ fn is_given(argument: &Arg, given: &ArgMatches) -> bool {
     matches!(source, Some(ValueSource::CommandLine | ValueSource::EnvVariable))
 }
 
-/// Whether they set an option that excludes this one, such as `--no-http` if the file has `http`.
+/// Whether the command line or the environment sets an option that excludes this one, such as
+/// `--no-http` if the file has `http`.
 fn is_excluded(argument: &Arg, agent: &Command, given: &ArgMatches) -> bool {
     let mut others = agent.get_arguments().filter(|other| is_given(other, given));
     others.any(|other| conflict(argument, other, agent))

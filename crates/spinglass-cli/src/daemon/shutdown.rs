@@ -16,7 +16,7 @@ use tokio::time::timeout;
 /// How long MQTT and services may take to stop after a signal. With the store's handover (20 s) and
 /// leaving, this fits into [`crate::ending::STOP_TIMEOUT`].
 const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long the node may take to send waiting messages and to say good-bye.
+/// How long the node may take to send waiting messages and to announce that it leaves.
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The parts of an agent that need to be stopped.

@@ -46,7 +46,7 @@ struct Begun {
     members: usize,
 }
 
-/// Runs until it is interrupted.
+/// Runs the demo with the console until it is interrupted.
 ///
 /// # Errors
 /// The members can't be run, a member ends, or the listener can't be opened.

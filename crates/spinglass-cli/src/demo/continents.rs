@@ -64,7 +64,7 @@ struct Counters {
 
 #[derive(Debug)]
 struct Datagram {
-    /// The proxy of its sender.
+    /// The proxy socket of the datagram's sender.
     from: Arc<UdpSocket>,
     to: SocketAddr,
     bytes: Vec<u8>,
@@ -96,7 +96,7 @@ impl Continents {
         )
     }
 
-    /// Starts the links and the members, and waits until all know all.
+    /// Starts the links and the members, and waits until all members know one another.
     pub(super) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
         let (proxies, advertised) = bind(count)?;
         // A member reports only the address that it advertises, so its own port is chosen here.
@@ -127,7 +127,7 @@ impl Continents {
     }
 }
 
-/// Opens so many ports on loopback.
+/// Binds `count` UDP sockets on loopback.
 fn bind(count: usize) -> Result<(Vec<std::net::UdpSocket>, Vec<SocketAddr>)> {
     let open = |_| {
         let socket = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;

@@ -85,7 +85,7 @@ impl Capacity {
         Scale::carried_by(self.datagrams, seconds)
     }
 
-    /// A sentence about the result.
+    /// A sentence that describes the measured capacity and the chosen demo size.
     pub(super) fn sentence(self, scale: Scale) -> String {
         let Self { datagrams, processors } = self;
         let processors =

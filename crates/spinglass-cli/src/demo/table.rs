@@ -22,7 +22,7 @@ const SUMMARY: (&str, &str) = ("hot", "SELECT MAX(load) AS load FROM zone");
 const CHANGES: [(f64, f64); 2] = [(0.4, 0.97), (0.7, 0.55)];
 /// The time of the installation, as a share of the stream's.
 const INSTALL_AT: f64 = 0.1;
-/// How long the root may take to follow.
+/// How long the root summary may take to reflect a change.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A change of the one machine's load.
@@ -34,7 +34,7 @@ struct Change {
     rounds: Option<f64>,
 }
 
-/// The results.
+/// The results of the demo's table phase.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct TableReport {
     round_ms: u64,

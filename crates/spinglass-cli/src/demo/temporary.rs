@@ -14,7 +14,7 @@ pub(super) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<P
     Ok(path)
 }
 
-/// The same, but the file gets the name without the random part unless another user has that.
+/// Writes a temporary file under a name without a random part, unless another user has that name.
 pub(super) fn write_named(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
     let path = write(stem, extension, content)?;
     let usual = path.with_file_name(format!("{stem}.{extension}"));

@@ -9,7 +9,7 @@ use ipnet::IpNet;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Address {
     V4(Ipv4Addr),
-    /// The first 64 bits.
+    /// The /64 prefix of an IPv6 address.
     V6(u64),
 }
 
@@ -21,8 +21,8 @@ impl Address {
         }
     }
 
-    /// Whether it is never banned: loopback, no host's address, or a /64 that unrelated clients
-    /// share (link-local, NAT64).
+    /// Whether the address is never banned: loopback, no host's address, or a /64 that unrelated
+    /// clients share (link-local, NAT64).
     pub(crate) fn is_reserved(self) -> bool {
         match self.network().addr() {
             IpAddr::V4(it) => it.is_loopback() || it.is_unspecified() || it.is_multicast(),

@@ -37,14 +37,14 @@ const SERIES_MAX: usize = 16;
 #[derive(Debug)]
 struct Claim {
     reporter: Arc<Reporter>,
-    /// `None` for evidence.
+    /// The kind of an operator's order; `None` for evidence.
     order: Option<OrderKind>,
     /// Distinguishes a reporter's items of evidence. 0 for an order.
     series: u64,
     /// The times of the failures, or the one time of the order.
     times: Box<[u64]>,
     expires_ms: u64,
-    /// It came over an earlier connection, and the agent has not repeated it yet.
+    /// Whether the claim came over an earlier connection, and the agent has not repeated it yet.
     is_stale: bool,
 }
 

@@ -10,7 +10,8 @@ use super::items::TIMES_MAX;
 use super::verdict::Threshold;
 
 pub(super) const ENTRIES_MAX: usize = 20_000;
-/// The second half is reserved for addresses that have failed more than once.
+/// Maximum number of shared entries. Half is reserved for addresses that have failed more than
+/// once.
 pub(super) const SHARED_MAX: usize = 5_000;
 
 #[derive(Debug, Default)]
@@ -18,7 +19,7 @@ pub(super) struct Entry {
     /// When counting began. It is part of the item's key, so that a machine that has restarted does
     /// not replace an earlier item that it has not fetched yet.
     pub(super) series: u64,
-    /// Ascending, without duplicates.
+    /// Failure times in ascending order, without duplicates.
     pub(super) times: Vec<u64>,
     pub(super) expires_ms: u64,
     is_shared: bool,

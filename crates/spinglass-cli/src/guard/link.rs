@@ -37,7 +37,8 @@ impl Link {
         self.complete[0].is_some()
     }
 
-    /// The same for evidence. Until then, a write may duplicate an item of an earlier run.
+    /// Whether the first fetch of the evidence is over. Until then, a write may duplicate an item
+    /// of an earlier run.
     pub(super) const fn has_evidence(&self) -> bool {
         self.complete[1].is_some()
     }

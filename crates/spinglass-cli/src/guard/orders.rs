@@ -6,7 +6,7 @@ use super::address::Address;
 use super::items::{self, OrderKind};
 use crate::socket::items::ItemWrite;
 
-/// As many as an agent can publish on one topic.
+/// Maximum number of orders: as many as an agent can publish on one topic.
 const ORDERS_MAX: usize = 10_000;
 
 pub(super) type Subject = (OrderKind, Address);
@@ -15,7 +15,7 @@ pub(super) type Subject = (OrderKind, Address);
 pub(super) struct Order {
     pub(super) given_ms: u64,
     pub(super) expires_ms: u64,
-    /// The member id under which the agent holds it, or `None` if it has to be put.
+    /// The member id under which the agent holds the order, or `None` if it has to be put.
     pub(super) publisher: Option<String>,
 }
 

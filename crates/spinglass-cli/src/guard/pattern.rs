@@ -16,7 +16,8 @@ const PLACEHOLDER: &str = "<ADDRESS>";
 const ADDRESS: &str = "(?P<address>(?-U:[0-9A-Fa-f:.]+))";
 /// sshd cuts its messages at this length. A cut message can end in the client's text.
 const SSHD_CUT_BYTES: usize = 500;
-/// The same for a classic syslog, which has 1,024 bytes for header and message.
+/// The length at which a classic syslog may cut a message: it has 1,024 bytes for header and
+/// message.
 const SYSLOG_CUT_BYTES: usize = 900;
 
 /// Failures of keyboard-interactive logins whose second line has not been read yet.

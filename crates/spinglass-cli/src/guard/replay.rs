@@ -10,9 +10,9 @@ const AGE_MAX_MS: i64 = 60_000;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Freshness {
     New,
-    /// It may have been counted before.
+    /// The line may have been counted before.
     Replayed,
-    /// Its timestamp is far from the present.
+    /// The line's timestamp is far from the present.
     Untimely,
 }
 

@@ -21,20 +21,20 @@ pub enum Mode {
     Trees,
 }
 
-/// The chosen way.
+/// How packets are spread: by IP multicast or by unicast.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Spread {
     multicast: Option<SocketAddr>,
 }
 
-/// The last byte of the group's address is random, so that experiments on one machine don't hear
-/// each other; 239.192.0.0/14 is for an organisation's own use (RFC 2365).
+/// The last byte of the group's address is random, to keep experiments on one machine apart;
+/// 239.192.0.0/14 is for an organisation's own use (RFC 2365).
 const GROUP_NETWORK: [u8; 3] = [239, 192, 77];
 /// How long the probe's datagram may take.
 const PROBE_TIME: Duration = Duration::from_millis(300);
 
 impl Spread {
-    /// Chooses the way; probes whether IP multicast works.
+    /// Chooses between IP multicast and unicast; probes whether IP multicast works.
     ///
     /// # Errors
     /// IP multicast was asked for and does not work.
@@ -47,7 +47,7 @@ impl Spread {
         }
     }
 
-    /// By this IP multicast group, which is known to work.
+    /// Spreads packets through this IP multicast group, which must be known to work.
     pub const fn by_group(group: SocketAddr) -> Self {
         Self { multicast: Some(group) }
     }

@@ -43,10 +43,10 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The program that members run.
 #[derive(Debug, Clone, Default)]
 pub enum Program {
-    /// The running one's command `member`.
+    /// The `member` command of the running program.
     #[default]
     Own,
-    /// The same command of another program of this package.
+    /// The `member` command of another program of this package.
     Ours(PathBuf),
     /// Another system's member, which needs no command.
     Theirs(PathBuf),
@@ -162,7 +162,7 @@ impl Processes {
         }
     }
 
-    /// Starts `count` members that join one another, and waits until all know all.
+    /// Starts `count` members, and waits until they all know one another.
     ///
     /// # Errors
     /// A member does not start, or they do not find each other in time.
@@ -240,7 +240,7 @@ impl Processes {
         Ok(processes)
     }
 
-    /// Waits until all members know all.
+    /// Waits until all members know one another.
     async fn await_all_known(&mut self) -> Result<()> {
         let (count, peers) = (self.count(), self.addresses());
         self.order_all(&Order::Await { members: count, peers }).await?;
@@ -622,7 +622,7 @@ pub fn set_stopped(pid: Pid, stopped: bool) {
 /// The memory that a process holds, in bytes.
 #[derive(Debug, Clone, Copy)]
 pub struct Resident {
-    /// All of its resident memory.
+    /// The process's total resident memory.
     pub bytes: u64,
     /// Memory that no file backs; the program's code is not part of it.
     pub private_bytes: u64,

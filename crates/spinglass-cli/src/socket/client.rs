@@ -191,7 +191,7 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
 pub(crate) struct Subscription {
     stream: BufReader<UnixStream>,
     input: BytesMut,
-    /// `None` after invalid input.
+    /// The event decoder; `None` after invalid input.
     decoder: Option<Decoder>,
     path: PathBuf,
 }

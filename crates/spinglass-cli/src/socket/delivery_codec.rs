@@ -42,7 +42,7 @@ pub(super) fn encode(
 pub(super) struct Decoder {
     /// The last event whose beginning was read, and its sender's incarnation.
     last: Option<(u64, DeliveryKind)>,
-    /// Whether its bytes are still to come.
+    /// Whether the last event's payload has yet to be read.
     is_pending: bool,
 }
 

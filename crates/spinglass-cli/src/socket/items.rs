@@ -82,7 +82,7 @@ impl Client {
         }
     }
 
-    /// Begins a watch, which lasts as long as the agent.
+    /// Starts a watch that runs until the agent stops.
     pub(crate) async fn watch_items(&self, selection: Selection) -> Result<ItemStream> {
         ItemStream::open(self, &Request::WatchItems { selection }).await
     }

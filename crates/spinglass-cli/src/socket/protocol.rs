@@ -86,7 +86,7 @@ pub(crate) enum Request {
     WriteItems { writes: Vec<ItemWrite> },
     /// Make this connection a stream of the matching items.
     QueryItems { selection: Selection, within: Duration },
-    /// The same, followed by their changes.
+    /// Like `QueryItems`, followed by the items' changes.
     WatchItems { selection: Selection },
     /// Read or change the fleet's store.
     Store(StoreRequest),
@@ -125,7 +125,7 @@ pub(crate) enum Request {
     Paths,
     /// The machines of the agent's region that failed and have not come back.
     Lost,
-    /// Say good-bye and stop.
+    /// Leave the group gracefully and stop.
     Leave,
 }
 
@@ -160,9 +160,9 @@ pub(crate) enum StoreRequest {
     Status,
     /// Dismiss the store's alarms.
     Dismiss,
-    /// The agents that are left while most of those that keep the store do not answer.
+    /// List the agents that remain after the store has lost its quorum.
     Survivors,
-    /// Go on with them alone.
+    /// Recover the store with only the surviving agents.
     Recover,
 }
 
@@ -253,12 +253,12 @@ pub(crate) enum ServiceRequest {
     },
 }
 
-/// The agents that are left of those that hold the store.
+/// The surviving replicas of the store.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct SurvivorsInfo {
     pub(crate) left: Vec<String>,
     pub(crate) members: usize,
-    /// Whether they surely have all that was ever written.
+    /// Whether the survivors are certain to have every write.
     pub(crate) complete: bool,
 }
 
@@ -266,9 +266,9 @@ pub(crate) struct SurvivorsInfo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct LockOptions {
     pub(crate) name: String,
-    /// Whether it waits while somebody else holds the lock.
+    /// Whether to wait if the lock is already held.
     pub(crate) waits: bool,
-    /// The name of work that only one of all does.
+    /// The name of a task that only one of the contenders should run.
     pub(crate) once: Option<String>,
     /// Whether the command understands [`Answer::Leased`]. Older agents ignore this field.
     #[serde(default)]
@@ -283,7 +283,7 @@ pub(crate) const LEASE_QUERY: &str = "lease_left";
 /// The end of the work for which a lock was held.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Finished {
-    /// Whether it is done, so that nobody repeats it.
+    /// Whether the work is done, so that no other holder repeats it.
     pub(crate) is_done: bool,
 }
 
@@ -309,7 +309,7 @@ pub(crate) enum DirectiveRequest {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Wire(pub(crate) String);
 
-/// Bytes, two digits each.
+/// Bytes encoded as hexadecimal text.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Hex(pub(crate) String);
 
@@ -318,7 +318,7 @@ pub(crate) struct Hex(pub(crate) String);
 pub(crate) struct AgentInfo {
     pub(crate) region: String,
     pub(crate) address: String,
-    /// Whether its group uses the public development key.
+    /// Whether the agent's group uses the public development key.
     pub(crate) development: bool,
     /// Members that the agent knows, itself included.
     pub(crate) members: usize,
@@ -388,7 +388,7 @@ pub(crate) enum Answer {
     Event(HandlerEvent),
     /// The lock is held, with this fencing token.
     Locked(u64),
-    /// The same, from an agent that answers [`LEASE_QUERY`].
+    /// Like `Locked`, from an agent that answers [`LEASE_QUERY`].
     Leased(u64),
     /// Milliseconds until the lock is lost, unless it is renewed.
     LeaseLeft(u64),
@@ -411,9 +411,9 @@ pub(crate) enum Answer {
     /// A watch waits for the store, for this reason.
     Waiting(String),
     Guard(GuardAck),
-    /// `None` if no guard is connected.
+    /// The guard's bans; `None` if no guard is connected.
     Bans(Option<Vec<BanInfo>>),
-    /// `None` if the agent does not serve MQTT.
+    /// The broker's statistics; `None` if the agent does not serve MQTT.
     Mqtt(Option<BrokerStats>),
     Paths(Vec<PathInfo>),
     /// The number of keys that were deleted.
@@ -425,11 +425,12 @@ pub(crate) enum Answer {
     Begun,
     /// The number of the stream's messages that the agent has accepted.
     Taken(u64),
-    /// The number of those that it has sent, for a client that asked for confirmations.
+    /// The number of the stream's messages that the agent has sent, for a client that asked for
+    /// confirmations.
     Flushed(u64),
     /// The reason why the request failed.
     Error(String),
-    /// The same with a code, for a request whose [`Envelope`] asked for one.
+    /// Like `Error`, with a code, for a request whose [`Envelope`] asked for one.
     Failure(Failure),
 }
 
@@ -461,13 +462,13 @@ pub(crate) struct Started {
     pub(crate) address: String,
     pub(crate) region: String,
     pub(crate) socket: String,
-    /// The address of its HTTP server, if open.
+    /// The address of the agent's HTTP server, if open.
     pub(crate) http: Option<String>,
-    /// The address of its SQL server, if open.
+    /// The address of the agent's SQL server, if open.
     pub(crate) sql: Option<String>,
-    /// The address of its DNS server, if open.
+    /// The address of the agent's DNS server, if open.
     pub(crate) dns: Option<String>,
-    /// The address of its first MQTT listener, if it has one.
+    /// The address of the agent's first MQTT listener, if it has one.
     pub(crate) mqtt: Option<String>,
 }
 

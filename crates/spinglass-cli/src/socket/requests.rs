@@ -18,7 +18,7 @@ pub(crate) struct Call {
     pub(crate) headers: Vec<(String, Wire)>,
     pub(crate) payload: Hex,
     pub(crate) timeout: Duration,
-    /// Whether the user has named none. Released agents then wait for `timeout`.
+    /// Whether the user gave no timeout. Released agents then wait for `timeout`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_default_timeout: bool,
     pub(crate) retry: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Call {
 pub(crate) struct Offer {
     pub(crate) topic: String,
     pub(crate) queue: Option<String>,
-    /// The number of jobs that it runs at a time.
+    /// The number of jobs that the worker runs concurrently.
     pub(crate) capacity: usize,
     #[serde(default)]
     pub(crate) repeats: u32,
@@ -59,7 +59,7 @@ pub(crate) struct JobInfo {
     pub(crate) sender: String,
     pub(crate) id: u64,
     pub(crate) again: bool,
-    /// `None` for a queue group's message.
+    /// The time until the request's deadline; `None` for a queue group's message.
     pub(crate) time_left: Option<Duration>,
     pub(crate) headers: Map<String, Json>,
     pub(crate) payload: Hex,

@@ -30,7 +30,7 @@ const FLEET: &str = "fleet_";
 /// The beginning of the name of an object.
 const OBJECT: &str = "object:";
 
-/// Whether an attribute is one for people.
+/// Whether an attribute is shown to users.
 pub(super) fn is_for_people(name: &str) -> bool {
     !name.starts_with('&') && !name.starts_with(FLEET) && !ELSEWHERE.contains(&name)
 }
@@ -40,7 +40,7 @@ pub(super) fn rank(name: &str) -> usize {
     KNOWN.iter().position(|known| *known == name).map_or(0, |at| at + 1)
 }
 
-/// The attributes for people, in order, each with its value.
+/// The attributes shown to users, in display order, with formatted values.
 pub(super) fn facts(attributes: &Map<String, Json>, now: DateTime<Local>) -> Vec<(String, String)> {
     let mut names: Vec<&String> = attributes.keys().filter(|name| is_for_people(name)).collect();
     names.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.cmp(b)));
@@ -64,7 +64,7 @@ pub(super) fn says(name: &str, value: Option<&Json>, now: DateTime<Local>) -> St
     plain(&text).into_owned()
 }
 
-/// `Linux (Debian GNU/Linux 12)` as `Debian 12`.
+/// Shortens an OS name, such as `Linux (Debian GNU/Linux 12)` to `Debian 12`.
 fn system(text: &str) -> String {
     let inner = text.strip_prefix("Linux (").and_then(|text| text.strip_suffix(')'));
     inner.unwrap_or(text).replace("GNU/Linux ", "")

@@ -65,7 +65,7 @@ impl Feed {
         Self { zone, question, updates, _tasks: tasks }
     }
 
-    /// Asks for this zone and this question from now on.
+    /// Sets the zone and the query to poll from now on.
     pub(super) fn want(&self, zone: &str, question: Option<Question>) {
         self.zone.send_if_modified(|wanted| {
             let is_new = wanted != zone;

@@ -13,19 +13,19 @@ use spinglass_agent::types::{AlarmInfo, HostsInfo, RowInfo, ZoneInfo};
 use super::requests::Snapshot;
 use super::words::Failed;
 
-/// The number of machines that must not hear another one for it to be doubtful. One alone may be
-/// deaf itself. In a region of two, one is enough.
+/// The number of peers that must report a machine as silent for it to be doubtful. A single peer
+/// may be at fault itself. In a region of two, one is enough.
 const WITNESSES: usize = 2;
-/// The attribute with the names of machines that a machine does not hear.
+/// The attribute that lists the peers from which a machine receives nothing.
 const UNHEARD: &str = "unheard";
 
 /// The state of a machine, or the most severe one in a zone. The most severe comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Health {
     Down,
-    /// Others do not hear it.
+    /// Other machines receive nothing from this machine.
     Doubtful,
-    /// It is up, and has an alarm.
+    /// The machine is up, and has an alarm.
     Alarm,
     Up,
 }
@@ -73,14 +73,14 @@ impl Counts {
 /// A machine or a zone, as a line of the table.
 #[derive(Debug, Clone)]
 pub(super) struct Entry {
-    /// Its name, safe to print.
+    /// The name of the machine or zone, safe to print.
     pub(super) name: String,
-    /// The zone that contains it.
+    /// The zone that contains this entry.
     pub(super) zone: String,
     pub(super) member: Option<String>,
-    /// Whether it is the agent's machine, or contains it.
+    /// Whether this entry is the agent's machine, or contains it.
     pub(super) is_own: bool,
-    /// Seconds since the last news of it.
+    /// Seconds since this entry was last updated.
     pub(super) age: Option<f64>,
     pub(super) health: Health,
     pub(super) kind: Kind,
@@ -90,9 +90,9 @@ pub(super) struct Entry {
 #[derive(Debug, Clone)]
 pub(super) enum Kind {
     Machine {
-        /// Since when it is down.
+        /// When the machine went down.
         since: Option<DateTime<Local>>,
-        /// Names of machines that do not hear it.
+        /// Names of the machines that receive nothing from this one.
         unheard_by: Vec<String>,
     },
     Zone(Counts),
@@ -128,7 +128,7 @@ impl Entry {
         }
     }
 
-    /// Whether it is the same machine or zone in a newer answer.
+    /// Whether both entries describe the same machine or zone.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         (&self.name, &self.zone, &self.member) == (&other.name, &other.zone, &other.member)
     }
@@ -158,14 +158,14 @@ impl Entry {
 pub(super) struct Usage {
     pub(super) load: Option<f64>,
     pub(super) cpus: Option<f64>,
-    /// Bytes.
+    /// Total memory in bytes.
     pub(super) memory: Option<f64>,
     /// The share of memory in use.
     pub(super) memory_used: Option<f64>,
 }
 
 impl Usage {
-    /// The outputs of the default summary.
+    /// Reads a zone's usage from the outputs of the default summary.
     pub(super) fn of_zone(summary: &Map<String, Json>) -> Self {
         Self {
             load: number(summary, "fleet_load"),
@@ -212,7 +212,8 @@ impl Doubts {
     }
 }
 
-/// The names of machines that at least `needed` others do not hear, with the names of these others.
+/// The names of machines that at least `needed` others report as silent, with the names of these
+/// others.
 fn doubted<'a>(rows: &[Named<'a>], needed: usize) -> BTreeMap<&'a str, Vec<&'a str>> {
     let mut doubted: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for &(name, attributes) in rows {
@@ -278,8 +279,8 @@ impl Fleet {
         self.lost().iter().filter_map(failed).collect()
     }
 
-    /// Where something is to be seen: the agent's region if it has several machines or a trouble,
-    /// or else the deepest zone around it that has several rows.
+    /// The zone to show first: the agent's region if it has several machines or a trouble, or else
+    /// the deepest zone around it that has several rows.
     pub(super) fn opening(&self) -> String {
         let has_several = |zone: &&ZoneInfo| zone.rows.len() > 1;
         let is_troubled = |zone: &&ZoneInfo| self.counts(zone).health() != Health::Up;
@@ -290,13 +291,13 @@ impl Fleet {
         found.or_else(|| self.region()).map_or_else(|| "/".into(), |zone| zone.path.clone())
     }
 
-    /// The numbers of the whole fleet.
+    /// Machine counts by state for the whole fleet.
     pub(super) fn total(&self) -> Counts {
         let counts = self.snapshot.path.first().map_or(Counts::NONE, |root| self.counts(root));
         Counts { alarms: counts.alarms.max(self.snapshot.alarms.len() as u64), ..counts }
     }
 
-    /// The numbers of a zone's machines.
+    /// Machine counts by state for one zone.
     pub(super) fn counts(&self, zone: &ZoneInfo) -> Counts {
         if !zone.region {
             let counts = zone.rows.iter().map(|row| self.counts_of_child(zone, row));

@@ -14,11 +14,11 @@ use crate::socket::protocol::{Answer, Request};
 /// The part of the fleet that an agent knows without asking others.
 #[derive(Debug, Clone)]
 pub(crate) struct Snapshot {
-    /// The zones of its path, root first, its region last.
+    /// The zones of the agent's path, root first, its region last.
     pub(crate) path: Vec<ZoneInfo>,
-    /// The machines of its region that failed; `None` if its release does not report them.
+    /// The machines of the agent's region that failed; `None` if its release does not report them.
     pub(crate) lost: Option<Vec<FailedMachineInfo>>,
-    /// Its alarms; none if its release does not report them.
+    /// The agent's alarms; empty if its release does not report them.
     pub(crate) alarms: Vec<AlarmInfo>,
 }
 

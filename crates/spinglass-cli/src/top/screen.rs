@@ -61,18 +61,18 @@ pub(super) enum Action {
     Stop,
 }
 
-/// The screen.
+/// The state of the `top` screen.
 #[derive(Debug)]
 pub(super) struct Screen {
     theme: Theme,
     fleet: Fleet,
     /// The path of the zone that is shown.
     zone: String,
-    /// Its rows, if it is not on the agent's path.
+    /// The rows of the displayed zone, if it is not on the agent's path.
     elsewhere: Option<ZoneInfo>,
-    /// Why it can't be read.
+    /// The error from reading the displayed zone.
     trouble: Option<String>,
-    /// Since when the agent does not answer, and why.
+    /// When the agent stopped answering, and why.
     silence: Option<(DateTime<Local>, String)>,
     /// The text of the search.
     search: String,
@@ -81,11 +81,11 @@ pub(super) struct Screen {
     answered: Option<Question>,
     found: Option<HostsInfo>,
     entries: Vec<Entry>,
-    /// Those that match the search, in the table's order.
+    /// Indices of the entries that match the search, in display order.
     rows: Vec<usize>,
     table: Table,
     chosen: usize,
-    /// The first row in sight, and the number of rows in sight.
+    /// The first visible row, and the number of visible rows.
     top: usize,
     in_sight: usize,
     /// Whether the user has opened the chosen machine.
@@ -96,7 +96,7 @@ pub(super) struct Screen {
 }
 
 impl Screen {
-    /// Begins with a zone that was read, or else where something is to be seen.
+    /// Creates a screen that shows the given zone, or else the one that `Fleet::opening` picks.
     pub(super) fn new(
         snapshot: Snapshot,
         zone: Option<ZoneInfo>,
@@ -193,7 +193,7 @@ impl Screen {
         self.entries.get(*self.rows.get(self.chosen)?)
     }
 
-    /// Computes the rows anew. The chosen one stays chosen, wherever it is now.
+    /// Recomputes the rows, and keeps the selected entry selected.
     fn arrange(&mut self) {
         let chosen = self.entry().cloned();
         let (mut entries, mut content) = (Vec::new(), Content::Machines);
@@ -285,7 +285,7 @@ impl Screen {
         true
     }
 
-    /// Searches for this from now on, and chooses the first row that matches.
+    /// Sets the search text, and selects the first matching row.
     fn search_for(&mut self, search: String) {
         let is_end = search.is_empty();
         if is_end {
@@ -653,7 +653,7 @@ mod tests {
     fn machines_that_are_down_stay_in_the_list() {
         let mut snapshot = fleet();
         snapshot.lost = Some(vec![lost("web10", "/usa/ithaca", &at(14, 5))]);
-        // Two others do not hear it.
+        // Two others report it as silent.
         for name in ["web2", "web3"] {
             let mut deaf = machine_row(name, 1.0);
             deaf.attributes.insert("unheard".into(), json!(["db"]));

@@ -6,12 +6,12 @@ use serde_json::Value as Json;
 use super::fleet::Entry;
 use crate::values::shown;
 
-/// The signs of comparisons. A longer one comes before its beginning.
+/// Comparison operators. Each comes before any operator that is a prefix of it.
 const SIGNS: [&str; 6] = ["!=", "<=", ">=", "=", "<", ">"];
 /// Maximum number of machines that a search finds in other zones.
 const FOUND_MAX: usize = 200;
 
-/// A search.
+/// A parsed search, all of whose terms must match.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Search(Vec<Term>);
 
@@ -137,7 +137,7 @@ fn number(text: &str) -> Option<String> {
     Some(if number.abs() < 1e15 { format!("{number}") } else { format!("{number:e}") })
 }
 
-/// A text in SQL.
+/// Quotes text as a SQL string literal.
 fn text(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }

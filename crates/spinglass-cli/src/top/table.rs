@@ -38,7 +38,7 @@ pub(super) enum Column {
     Zone,
     /// The number of a zone's machines.
     Machines,
-    /// The number of those that are down.
+    /// The number of a zone's machines that are down.
     Down,
     Load,
     Memory,
@@ -283,7 +283,7 @@ impl Column {
         }
     }
 
-    /// Whether it shows a machine's usage, or when it was last seen.
+    /// Whether the column shows a machine's usage, or when it was last seen.
     const fn is_usage(&self) -> bool {
         matches!(self, Self::Load | Self::Memory | Self::Heard)
     }

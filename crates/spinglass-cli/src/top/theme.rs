@@ -8,7 +8,7 @@ use ratatui::text::Span;
 
 use super::fleet::Health;
 
-/// Whether there are colours.
+/// The display style, with or without colours.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Theme {
     pub(super) is_coloured: bool,
@@ -26,7 +26,7 @@ impl Theme {
         if self.is_coloured { Style::new().fg(colour) } else { Style::new() }
     }
 
-    /// The style of texts about machines that are as this.
+    /// The text style for machines in this state.
     pub(super) fn of(self, health: Health) -> Style {
         match health {
             Health::Down => self.coloured(Color::Red).add_modifier(Modifier::BOLD),

@@ -65,12 +65,12 @@ pub(super) fn machines(counts: Counts) -> String {
     says
 }
 
-/// `1 machine`, `2 machines`.
+/// Formats a count with its noun: `1 machine`, `2 machines`.
 pub(super) fn several(number: u64, noun: &str) -> String {
     format!("{} {noun}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
-/// 8240 as `8,240`.
+/// Formats a number with thousands separators: `8,240`.
 pub(super) fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut says = String::new();
@@ -83,7 +83,7 @@ pub(super) fn count(number: u64) -> String {
     says
 }
 
-/// 0.372 as `37 %`.
+/// Formats a share as a percentage: 0.372 is `37 %`.
 pub(super) fn percent(share: f64) -> String {
     format!("{} %", count((100.0 * share).round() as u64))
 }
@@ -93,7 +93,7 @@ pub(super) fn part(value: f64, whole: f64) -> String {
     format!("{} of {}", tenths(value / 1024_f64.powi(step(whole))), bytes(whole))
 }
 
-/// 25273536512 as `23.5 GiB`.
+/// Formats a size in binary units: `23.5 GiB`.
 pub(super) fn bytes(value: f64) -> String {
     let step = step(value);
     let unit = UNITS.get(step as usize).copied().unwrap_or_default();
@@ -101,7 +101,7 @@ pub(super) fn bytes(value: f64) -> String {
     format!("{number} {unit}")
 }
 
-/// 0.25 as `0.3`.
+/// Formats a number with one decimal: 0.25 is `0.3`.
 fn tenths(value: f64) -> String {
     format!("{:.1}", (value * 10.0).round() / 10.0)
 }
@@ -121,7 +121,7 @@ pub(super) fn span(seconds: f64) -> String {
     format!("{} {name}", (seconds / size).floor().max(0.0))
 }
 
-/// `now`, `3 min ago`.
+/// Formats an age: `now`, `3 min ago`.
 pub(super) fn ago(seconds: f64) -> String {
     if seconds < 1.0 { "now".into() } else { format!("{} ago", span(seconds)) }
 }
@@ -132,7 +132,7 @@ pub(super) fn clock(then: DateTime<Local>, now: DateTime<Local>) -> String {
     then.format(if is_recent { "%H:%M" } else { "%-d %b" }).to_string()
 }
 
-/// Begins with a capital letter, and ends with a full stop.
+/// Formats text as a sentence, with a capital letter and a full stop.
 pub(super) fn sentence(text: &str) -> String {
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
     capital(text) + end
@@ -145,7 +145,7 @@ fn capital(text: &str) -> String {
     })
 }
 
-/// `a`, `a and b`, `a, b and c`, or `a, b and 7 more`.
+/// Formats a list: `a`, `a and b`, `a, b and c`, or `a, b and 7 more`.
 pub(super) fn list(items: &[String]) -> String {
     match items {
         [] => String::new(),

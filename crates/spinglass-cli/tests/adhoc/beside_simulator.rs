@@ -17,7 +17,8 @@ use super::{figure, fixes, node};
 use crate::machines::chaos::number;
 use crate::machines::fleet::{Fleet, address, wait_for};
 
-/// Changes who hears whom. The kernel drops datagrams from a machine to which it has no route.
+/// Changes which machines are in range of each other. The kernel drops datagrams from a machine to
+/// which it has no route.
 fn move_to(fleet: &Fleet, before: &mut Vec<Vec<usize>>, links: Vec<Vec<usize>>) {
     for (node, (old, new)) in before.iter().zip(&links).enumerate() {
         for other in

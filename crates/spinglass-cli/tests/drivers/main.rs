@@ -56,7 +56,7 @@ impl Scene {
         command
     }
 
-    /// Writes the group's key, the door's certificate, and its users.
+    /// Writes the group's key, the server's certificate, and its users.
     fn write_papers(&self) {
         let made =
             rcgen::generate_simple_self_signed(["door".to_owned()]).expect("signing succeeds");

@@ -48,7 +48,7 @@ const MASQUERADE: &str = "add table ip nat; \
     add chain ip nat post { type nat hook postrouting priority 100; }; \
     add rule ip nat post oifname out masquerade";
 
-/// The same rules, and a forwarded port.
+/// The masquerading rules, plus a forwarded port.
 fn forward() -> String {
     format!(
         "add table ip nat; \

@@ -109,7 +109,7 @@ impl Folder {
         self.try_send(namespace, options).expect("the command succeeds")
     }
 
-    /// The same, or the standard error of a command that fails.
+    /// Like `send`, but returns the command's standard error if it fails.
     pub(crate) fn try_send(&self, namespace: &Namespace, options: &str) -> Result<u64, String> {
         let seeds = format!("--seeds {OUTSIDE}:7710 --group-key group.key");
         let output = self.ours(namespace, &format!("send logs {seeds} {options}")).output();

@@ -55,7 +55,7 @@ pub(crate) fn ask(agent: &mut BufReader<UnixStream>, request: &Value) -> Option<
     serde_json::from_str(&line).ok()
 }
 
-/// Reads and writes at one machine's agent until told to stop.
+/// Reads and writes at one machine's agent until the stop flag is set.
 fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicBool) {
     let mut agent = None;
     for number in 0.. {
@@ -144,7 +144,7 @@ impl Drop for Stop<'_> {
     }
 }
 
-/// Something that happens to the fleet.
+/// A fault or membership change to apply to the fleet.
 #[derive(Debug, Clone, Copy)]
 enum Step {
     /// An agent is killed, and restarts with its state.
@@ -152,9 +152,10 @@ enum Step {
     Freeze,
     /// The network splits at random for a few seconds.
     ShortSplit,
-    /// The same, for longer than it takes to drop a member.
+    /// The network splits at random for longer than it takes to drop a member.
     LongSplit,
-    /// The oldest agent, at first the founder, is cut off for as long.
+    /// The oldest agent, at first the founder, is cut off for longer than it takes to drop a
+    /// member.
     LongCut,
     /// An agent stops cleanly, and restarts with its state.
     Restart,
@@ -172,7 +173,7 @@ const OTHERS: [Step; 6] =
 /// An agent's place in the fleet.
 struct Member {
     machine: usize,
-    /// Its number among all agents that ever ran, which names it and its state.
+    /// The agent's number among all agents that ever ran, which names it and its state.
     serial: usize,
     process: Process,
 }
@@ -181,7 +182,7 @@ struct Chaos<'a> {
     fleet: &'a Fleet,
     history: &'a History,
     dice: Dice,
-    /// The oldest first.
+    /// The fleet's agents, oldest first.
     agents: Vec<Member>,
     next_serial: usize,
 }

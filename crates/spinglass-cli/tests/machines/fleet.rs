@@ -14,12 +14,12 @@ use spinglass_testbed::{Namespace, Process, connect};
 use super::require::{Need, require};
 
 const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
-/// The program that a bar measures in place of the tests' own, slower build.
+/// The program that a benchmark measures in place of the tests' own, slower build.
 static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_PROGRAM").ok());
 
 /// Machines on one switch, taken down with the test, and a folder for their files.
 pub(crate) struct Fleet {
-    /// The switch's, then those of the machines.
+    /// The switch's namespace, then those of the machines.
     namespaces: Vec<Namespace>,
     pub(crate) folder: PathBuf,
 }

@@ -1,4 +1,4 @@
-//! Agents as processes, for the tests of their doors.
+//! Agents as processes, for the tests of their APIs.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
@@ -13,10 +13,10 @@ use super::{Folder, said, spinglass};
 
 /// The longest time that anything here takes.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The interval between two looks.
+/// The interval between polls.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// An agent with doors for HTTP and SQL, and a client of the first.
+/// An agent that serves HTTP and SQL, with an HTTP client for it.
 pub(crate) struct HttpAgent(Agent);
 
 impl Deref for HttpAgent {

@@ -61,7 +61,7 @@ fn released_certificates_and_authorities_remain_usable() {
     assert_eq!(json(&folder, "policy show --policy policy.toml").as_array().map(Vec::len), Some(2));
 }
 
-/// An agent goes on with the identity, state and certificates of one of the release, in a new life.
+/// An agent starts a new incarnation from a released agent's identity, state and certificates.
 #[test]
 fn an_agent_restarts_from_released_identity_and_state_files() {
     let folder = folder("agent");

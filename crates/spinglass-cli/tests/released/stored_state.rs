@@ -11,7 +11,7 @@ use super::{FOLDERS, Folder, read, released, said};
 
 /// The files of one fleet, and the answers of the released agents before they ended.
 struct Stored {
-    /// Its folder in `tests/released/`.
+    /// The fleet's folder in `tests/released/`.
     name: String,
     expected: Json,
     /// One folder for each agent, in the order of their names.

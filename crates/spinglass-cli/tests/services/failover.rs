@@ -22,7 +22,7 @@ const VICTIM: usize = 3;
 struct Journal {
     /// The machines that serve each partition, and the role `primary`.
     holders: BTreeMap<String, Vec<usize>>,
-    /// The last start of each: its machine and term.
+    /// The machine and term of the last start of each partition or role.
     terms: BTreeMap<String, (usize, u64)>,
     /// The records of the `once` handler's runs.
     runs: Vec<String>,
@@ -226,7 +226,7 @@ fn roles_fail_over_when_their_holder_stops_cleanly() {
     fail_over("stop", |_, agent| agent.signal(Signal::TERM), restart);
 }
 
-/// Its writes reach the store, and it never learns their outcome.
+/// The holder's writes reach the store, and it never learns their outcome.
 #[test]
 fn roles_fail_over_when_their_holder_can_send_but_not_receive() {
     if !require(&[Need::Program("tc")]) {

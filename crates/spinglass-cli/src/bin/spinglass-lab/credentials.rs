@@ -1,4 +1,4 @@
-//! Certificates and rules for members as processes. Their authority lives as long as they do.
+//! Certificates and policy rules for member processes. The CA exists only as long as they do.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -28,7 +28,7 @@ const PLAIN_SWITCH: &str =
 /// A link's loss is set in thousandths.
 const THOUSAND: f64 = 1000.0;
 
-/// The network.
+/// A bridged network with one namespace per member.
 #[derive(Debug)]
 pub(crate) struct Fabric {
     bridge: String,

@@ -110,7 +110,7 @@ fn command_line() -> clap::Command {
 /// Finds the agent's program, for experiments that start it.
 ///
 /// # Errors
-/// It is not there.
+/// The program cannot be found.
 fn agent_program() -> Result<PathBuf> {
     programs::find(programs::AGENT).with_context(|| {
         format!("there is no program {} beside this one or in PATH", programs::AGENT)

@@ -98,7 +98,8 @@ pub(crate) struct Measured {
     pub(crate) published_seconds: f64,
     /// How long messages were held back before the sender's node accepted them.
     pub(crate) held: Histogram,
-    /// How long a sample of them then waited for the pace. Only usual members report it.
+    /// How long sampled messages waited for pacing after the node accepted them. Only members with
+    /// default settings report this.
     pub(crate) queued: Histogram,
     /// Seconds until the slowest watched receiver had its last message.
     pub(crate) delivered_seconds: f64,
@@ -164,7 +165,7 @@ impl Measured {
         self.wire_bytes as f64 / self.deliveries().max(1) as f64
     }
 
-    /// How long messages took.
+    /// Latency statistics of the step's messages.
     pub(crate) fn times(&self) -> Times {
         let ages = self.ages();
         Times {
@@ -273,7 +274,7 @@ pub(crate) async fn run_while<G>(
     })
 }
 
-/// The interval between the questions whether receivers have everything.
+/// The interval between checks of whether the receivers have all messages.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn wire_bytes(tallies: &[Tally]) -> u64 {

@@ -22,10 +22,10 @@ pub(crate) enum Sender {
     Batches,
 }
 
-/// The search.
+/// A search for the highest message rate that a group sustains.
 #[derive(Debug)]
 pub(crate) struct Search<'a> {
-    /// The group.
+    /// The member processes under test.
     pub(crate) processes: &'a mut Processes,
     /// Bytes of each message.
     pub(crate) size: usize,
@@ -53,7 +53,7 @@ const CONFIRMATION_STEP: f64 = 0.95;
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(2);
 /// The pause between steps, so that late packets of one do not disturb the next.
 pub(crate) const REST_TIME: Duration = Duration::from_millis(300);
-/// The same after a step that was too much, from which the group has to recover.
+/// The pause after a step that overloaded the group, so that it can recover.
 const RECOVERY_TIME: Duration = Duration::from_secs(2);
 /// The width of the bins, which nothing here reads.
 pub(crate) const BIN: Duration = Duration::from_secs(1);

@@ -69,7 +69,7 @@ pub(super) async fn publish(
     Ok(Verdict::Good)
 }
 
-/// All messages of these topics.
+/// Options that subscribe to all messages of `topics`.
 pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
     SubscribeOptions {
         topics,

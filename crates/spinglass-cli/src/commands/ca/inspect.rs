@@ -168,7 +168,7 @@ fn show_file(path: &Path) -> Result<ShownFile> {
     Ok(ShownFile { file, certificates, revocations: None })
 }
 
-/// Shows files.
+/// Runs `ca show`.
 pub(super) fn show(options: &Show, format: Format) -> Result<Verdict> {
     let files: Result<Vec<ShownFile>> = options.files.iter().map(|path| show_file(path)).collect();
     format.print(&files?, |files| {

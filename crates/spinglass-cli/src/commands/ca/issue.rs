@@ -130,7 +130,7 @@ impl Created {
     }
 }
 
-/// Makes a root.
+/// Creates a root CA.
 pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let domain = TrustDomain::parse(&options.domain)?;
     let folder = Folder::new(&options.dir);

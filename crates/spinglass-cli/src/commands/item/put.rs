@@ -103,7 +103,7 @@ impl Feed<'_> {
         Ok(())
     }
 
-    /// Repeats a batch if the agent restarts: putting an item twice is harmless.
+    /// Sends a batch, and repeats it if the agent restarts: putting an item twice is harmless.
     async fn send(&self, writes: &[ItemWrite]) -> Result<Vec<Written>> {
         let mut outage = Outage::default();
         loop {

@@ -11,7 +11,7 @@ use spinglass_agent::items::{ItemInfo, ItemUpdate};
 use super::{Outage, Read, line};
 use crate::output::{Format, Verdict};
 
-/// Runs until it fails or is interrupted.
+/// Prints item updates until an error or an interruption.
 pub(super) async fn run(read: &Read, format: Format) -> Result<Verdict> {
     let mut stream = read.client.watch_items(read.selection()).await?;
     let (mut matches, mut outage) = (Matches::default(), Outage::default());

@@ -19,7 +19,7 @@ use crate::socket::protocol::{Hex, KeyValue, StoreRequest};
 /// The largest input: a full store in which every byte is escaped, with room for indentation.
 const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
 
-/// Writes nothing unless the whole snapshot has arrived.
+/// Exports the keys under `prefix`. Writes nothing unless the whole snapshot has arrived.
 pub(super) async fn export(prefix: &str, displaced: bool, client: &Client) -> Result<()> {
     let (revision, entries) = client::snapshot(client, prefix, displaced).await?;
     let entries = entries.into_iter().map(decode).collect::<Result<_>>()?;
@@ -36,7 +36,7 @@ fn decode(EntryInfo { key, revision, ttl, value }: EntryInfo) -> Result<(String,
     Ok((key, Entry { value, revision: Position(revision), lasts: ttl.map(Duration::from_secs) }))
 }
 
-/// Writes no key unless the whole input is valid.
+/// Imports keys from an export. Writes no key unless the whole input is valid.
 pub(super) async fn import(file: Option<&Path>, client: &Client, format: Format) -> Result<()> {
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.map_or_else(|| "standard input".into(), |file| file.display().to_string());

@@ -16,7 +16,7 @@ impl StoreStatus {
         !self.usable && self.availability != spinglass::Availability::Denied.name()
     }
 
-    /// Asks the agent.
+    /// Fetches the store's status from the agent.
     pub(crate) async fn of(client: &Client) -> Result<Self> {
         let Answer::StoreStatus(status) = client::call(client, StoreRequest::Status).await? else {
             return Err(unexpected());

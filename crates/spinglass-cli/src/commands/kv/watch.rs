@@ -22,12 +22,12 @@ use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, WatchRequest};
 
-/// How long the agent may be gone.
+/// How long a watch waits for its agent to return.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time between two attempts to reach it.
+/// The interval between attempts to reconnect to the agent.
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Runs until it fails or is interrupted.
+/// Prints changes of keys until an error or an interruption.
 pub(super) async fn watch(
     prefix: &str,
     from: Option<u64>,

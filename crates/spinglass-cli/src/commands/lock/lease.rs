@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-/// The time between two queries.
+/// The interval between queries for the lease's remaining time.
 const QUERY_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the agent may take to answer the first query. Nothing runs before that.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(6);

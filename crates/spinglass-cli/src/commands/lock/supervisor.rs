@@ -39,7 +39,8 @@ const SIGNAL_GRACE: Duration = Duration::from_secs(10);
 const SHORT_GRACE: Duration = LOCK_GRACE.saturating_sub(Duration::from_millis(750));
 /// The time between two rounds of SIGKILL, which catch processes that were forked meanwhile.
 const KILL_INTERVAL: Duration = Duration::from_millis(20);
-/// The same once [`LOCK_GRACE`] has passed, and what is left evidently cannot be killed.
+/// The interval between rounds of SIGKILL after [`LOCK_GRACE`], when the remaining processes
+/// evidently cannot be killed.
 const SLOW_KILL_INTERVAL: Duration = Duration::from_secs(1);
 /// Events that may wait for the main thread.
 const EVENTS_MAX: usize = 64;
@@ -348,7 +349,7 @@ impl Supervisor {
         self.kill_at = Some(self.kill_at.map_or(deadline, |earlier| earlier.min(deadline)));
     }
 
-    /// Releases the lock, and waits for the confirmation as long as the lease lasts.
+    /// Releases the lock, and waits for the confirmation until the lease expires.
     fn release(&self, has_succeeded: bool) {
         // A command that was asked to stop may exit with 0 without having done its work.
         let is_done = has_succeeded && self.interrupt.is_none();

@@ -19,7 +19,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// `None` if the process is gone.
+    /// Reads a process's status; `None` if the process is gone.
     pub(super) fn read(pid: Pid) -> Option<Self> {
         let stat = fs::read(format!("/proc/{}/stat", pid.as_raw_nonzero())).ok()?;
         Self::parse(pid, &String::from_utf8_lossy(&stat))

@@ -64,9 +64,9 @@ struct Source {
 struct Own {
     node: Arc<Node>,
     source: Source,
-    /// When to end it.
+    /// When to stop this member.
     until: Option<Instant>,
-    /// When to check whether something keeps it from meeting others.
+    /// When to check why this member has not found any others.
     checks_at: Option<Instant>,
 }
 

@@ -24,7 +24,7 @@ impl Jobs {
         self.lost += after.lost.saturating_sub(before.lost);
     }
 
-    /// Fails unless each of so many messages is done.
+    /// Fails unless the jobs of all `messages` are done.
     pub(super) fn check(self, messages: u64) -> Result<()> {
         let Self { done, failed, lost } = self;
         ensure!(

@@ -17,7 +17,7 @@ use crate::socket::ordered_client::{read_ordered, write_ordered};
 #[derive(Debug, Serialize)]
 struct Sent {
     messages: u64,
-    /// The position of the last one.
+    /// The position of the last message sent.
     position: u64,
 }
 

@@ -223,7 +223,7 @@ struct Sending<'a> {
     /// With `--wait`, how the messages have ended in queue groups.
     jobs: Jobs,
     input: Input,
-    /// The agent that it has last gone through.
+    /// The agent through which the command last sent.
     agent: Option<AgentInfo>,
     /// Whether an agent ended with accepted messages that it may not have sent.
     has_unconfirmed: bool,

@@ -1,4 +1,4 @@
-//! The life of a command that takes jobs: it connects, reconnects, withdraws and finishes.
+//! The lifecycle of a worker command: it connects, reconnects, withdraws and finishes its jobs.
 
 use std::future::pending;
 use std::pin::pin;
@@ -25,7 +25,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// A worker, whose `start` begins each job.
 pub(crate) struct Work<'a, S> {
     pub(crate) offer: Offer,
-    /// The number of jobs after which it withdraws.
+    /// The number of jobs after which the worker withdraws.
     pub(crate) jobs_left: u64,
     pub(crate) client: &'a Client,
     pub(crate) join: &'a Join,

@@ -28,7 +28,7 @@ use crate::socket::client::Client;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time in which HAProxy must answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
-/// The longest answer.
+/// Maximum size of a response from HAProxy.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
 /// Options of `haproxy`.

@@ -293,7 +293,7 @@ impl Client {
         self.call(&Request::Services(about)).await
     }
 
-    /// Asks, and asks `older` instead if the agent's release does not know the request.
+    /// Sends a service request, and falls back to `older` if the agent's release does not know it.
     pub(super) async fn call_services_or(
         &self,
         about: ServiceRequest,

@@ -24,7 +24,7 @@ impl Client {
         }
     }
 
-    /// The names of the region's services, likewise.
+    /// The names of the region's services. `None` while the agent is starting.
     pub(super) async fn proxy_names(&self) -> Result<Option<Vec<String>>> {
         match self.call_services_or(ServiceRequest::ProxyNames, ServiceRequest::List).await? {
             Answer::Names(names) => Ok(Some(names)),
@@ -35,7 +35,7 @@ impl Client {
     }
 }
 
-/// A command's current problems. Each is printed once, and is an alarm for as long as it lasts.
+/// A command's current problems. Each is printed once, and raises an alarm until it is resolved.
 #[derive(Debug, Default)]
 pub(super) struct Problems {
     current: Vec<String>,

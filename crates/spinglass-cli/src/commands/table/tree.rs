@@ -83,7 +83,7 @@ fn named(row: &RowInfo) -> String {
     format!("{}{mark}", plain(&row.name))
 }
 
-/// An agent has no zones below it.
+/// Whether a row describes an agent rather than a zone.
 fn is_agent(attributes: &Map<String, Json>) -> bool {
     attributes.get("depth").is_some_and(|depth| *depth == 0)
 }

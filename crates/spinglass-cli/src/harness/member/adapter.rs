@@ -17,7 +17,7 @@ const MESSAGE_BYTES: usize = 1 << 20;
 
 /// A system's client.
 pub trait Client {
-    /// The part that publishes.
+    /// The client's publishing handle.
     type Publisher: Publisher + Clone + 'static;
 
     /// Connects to others. Returns once this many members are connected, this one included, and

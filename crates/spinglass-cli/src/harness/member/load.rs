@@ -21,7 +21,7 @@ use crate::statistics::Histogram;
 /// A run of numbered messages.
 #[derive(Debug, Clone, Copy)]
 pub struct Emission {
-    /// The step that they belong to.
+    /// The measurement step that the messages belong to.
     pub step: u32,
     /// Number of messages; an eager sender may publish fewer.
     pub count: u64,
@@ -64,10 +64,10 @@ pub trait Publisher: Send + Sync {
 /// The messages that a sender has published.
 #[derive(Debug, Default)]
 pub struct Published {
-    /// Their number.
+    /// The number of messages published.
     pub count: u64,
-    /// How long each was held back: from the time when it was due until the system had taken it. A
-    /// message of an eager sender is due once the system has taken the one before.
+    /// How long each message was held back, from its due time until the system accepted it. An
+    /// eager sender's message is due once the previous one is accepted.
     pub held: Histogram,
 }
 

@@ -32,7 +32,7 @@ const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("16 is non-zero")
 /// Maximum number of events that wait while the process is stopped or not scheduled: seconds of the
 /// fastest streams, so that the benchmark measures the network and not this queue.
 const WAITING_EVENTS_MAX: usize = 1 << 20;
-/// Maximum number of bytes in them.
+/// Maximum total size of the waiting events, in bytes.
 const WAITING_BYTES_MAX: usize = 512 << 20;
 
 /// Runs the node until the commands end.

@@ -30,11 +30,11 @@ pub enum Kind {
 pub struct Header {
     /// The message's kind.
     pub kind: Kind,
-    /// The step that it belongs to.
+    /// The measurement step that the message belongs to.
     pub step: u32,
     /// The message's number within the step. The highest 16 bits are its sender's index.
     pub number: u64,
-    /// When it was published, on the machine's monotonic clock.
+    /// When the message was published, on the machine's monotonic clock.
     pub sent_ns: u64,
 }
 

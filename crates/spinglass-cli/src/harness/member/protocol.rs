@@ -50,7 +50,7 @@ pub struct Setup {
     pub record: Option<PathBuf>,
     /// Regions of the table, assigned to members in turn; if empty, all are in the root.
     pub regions: Vec<String>,
-    /// The member's number, which selects its region, its rating and its certificate.
+    /// The member's number, which selects its region, its share of messages and its certificate.
     pub index: usize,
     /// The table's round, in milliseconds; 0 for the default.
     pub table_round_ms: u64,
@@ -85,7 +85,7 @@ pub struct Setup {
     /// Use total order: the members are an ordered group.
     #[serde(default)]
     pub ordered: bool,
-    /// The number of the member that founds that group, and is its first sequencer.
+    /// The number of the member that founds the ordered group, and is its first sequencer.
     #[serde(default)]
     pub founder: usize,
 }
@@ -130,7 +130,7 @@ pub enum Order {
         #[serde(default)]
         peers: Vec<SocketAddr>,
     },
-    /// Count afresh.
+    /// Reset the counts and begin a new measurement step.
     Step(Step),
     /// Publish numbered messages.
     Emit {
@@ -147,7 +147,7 @@ pub enum Order {
     Eager {
         /// Bytes of each message, header included.
         bytes: usize,
-        /// For how long.
+        /// How long to publish, in seconds.
         seconds: f64,
     },
     /// Publish a file in pieces, then its length and hash.
@@ -161,7 +161,7 @@ pub enum Order {
     },
     /// Publish one line of text.
     Line {
-        /// The line.
+        /// The text to publish.
         text: String,
     },
     /// Send as fast as possible. Only for members without a node.
@@ -182,14 +182,14 @@ pub enum Order {
     },
     /// Install a summary at the table's root.
     Install {
-        /// Its name.
+        /// The summary's name.
         name: String,
-        /// Its text.
+        /// The summary's SQL.
         sql: String,
     },
     /// Drop this share of the packets that arrive, from now on.
     Drop {
-        /// From 0 to 1.
+        /// The drop probability, from 0 to 1.
         share: f64,
     },
     /// Report the table's root whenever it changes.
@@ -201,9 +201,9 @@ pub enum Order {
 /// The value that a root's summary is to have.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Watch {
-    /// The attribute.
+    /// The name of the watched attribute.
     pub name: String,
-    /// Its value.
+    /// The value to wait for.
     pub number: f64,
 }
 
@@ -211,9 +211,9 @@ pub struct Watch {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct About {
-    /// Its name and version, such as "NATS 2.9.10".
+    /// The system's name and version, such as "NATS 2.9.10".
     pub name: String,
-    /// How it protects messages, such as "in clear".
+    /// How the system protects messages, such as "in clear".
     pub protection: String,
     /// Further processes that this member started. Their processor time counts, too.
     pub processes: Vec<i32>,
@@ -237,7 +237,7 @@ pub enum Report {
     Published {
         /// The number of messages.
         count: u64,
-        /// How long it took, in seconds.
+        /// How long publishing took, in seconds.
         seconds: f64,
         /// How long messages were held back before the node accepted them, as a histogram's
         /// buckets.
@@ -278,7 +278,7 @@ pub struct Root {
 pub struct RootZone {
     /// The zone's name.
     pub name: String,
-    /// The number of agents in it.
+    /// The number of agents in the zone.
     pub members: i64,
     /// The load by the demo's summary, once that is installed.
     pub load: Option<f64>,
@@ -301,11 +301,11 @@ pub struct Progress {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Tally {
-    /// The step.
+    /// The number of the measurement step.
     pub step: u32,
     /// Messages received.
     pub messages: u64,
-    /// Bytes of these messages.
+    /// Total size of the received messages, in bytes.
     pub bytes: u64,
     /// Live lines received.
     pub lines: u64,
@@ -313,13 +313,13 @@ pub struct Tally {
     pub next: u64,
     /// Messages missing below `next`.
     pub missing: u64,
-    /// Those of the missing messages that no gap announced.
+    /// Missing messages that no gap announced.
     pub missing_untold: u64,
     /// Messages that came twice or out of order.
     pub disordered: u64,
     /// The number of gaps.
     pub gaps: u64,
-    /// The number of packets in these gaps.
+    /// The number of packets in all reported gaps.
     pub packets_lost: u64,
     /// Whether a gap came after the last message.
     pub gap_at_end: bool,
@@ -327,8 +327,8 @@ pub struct Tally {
     pub announced: Option<u64>,
     /// Whether the content has the hash that the sender announced.
     pub hash_matches: Option<bool>,
-    /// With many topics: the largest difference between the share of messages that came and the
-    /// rating.
+    /// With many topics: the largest difference between the received and the requested share of
+    /// messages.
     pub worst_off: f64,
     /// When the first message arrived.
     pub first_ns: u64,

@@ -118,7 +118,7 @@ impl Server {
             while answered.try_join_next().is_some() {}
             answered.spawn(async move {
                 let after = serve(stream, &node, &agent, &streams, datagram).await;
-                // A stream lasts long: it takes no permit from commands, and holds no node.
+                // A stream is long-lived: it takes no permit from commands, and holds no node.
                 drop((permit, node));
                 match after {
                     After::Nothing => (),

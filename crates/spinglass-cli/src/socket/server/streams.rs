@@ -4,7 +4,7 @@
 //! ```text
 //!  recv ── {"request":"subscribe",...} ──▶ agent     send ── {"request":"publish",...} ──▶ agent
 //!       ◀── "begun" ──────────────────────                ◀── "begun" ────────────────────
-//!       ◀── [life, event] as JSON, a line ─                ── length u32, bytes ──────────▶
+//!       ◀── [incarnation, event] JSON line                 ── length u32, bytes ──────────▶
 //!       ◀── the message's bytes ───────────                ◀── {"taken": count} ───────────
 //! ```
 //!

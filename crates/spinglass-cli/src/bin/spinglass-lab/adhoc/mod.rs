@@ -29,7 +29,7 @@ pub(crate) enum Adhoc {
     Demo(AdhocDemo),
 }
 
-/// One second of the film. Node 0 sends, and the next ones are the members.
+/// One second of the animation. Node 0 sends, and the following nodes are the members.
 #[derive(Debug, Serialize)]
 struct Picture {
     places: Vec<(f64, f64)>,
@@ -47,7 +47,7 @@ impl Picture {
     }
 }
 
-/// The end of one of the two runs.
+/// The final result of one run, with or without gossip.
 #[derive(Debug, Serialize)]
 struct Ending {
     name: &'static str,

@@ -31,7 +31,7 @@ pub(crate) struct Churn {
     seed: u64,
 }
 
-/// Runs the experiment.
+/// Runs the churn experiment.
 ///
 /// # Errors
 /// Too many agents would be replaced, or standard output can't be written.

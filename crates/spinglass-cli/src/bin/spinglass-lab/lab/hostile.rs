@@ -35,7 +35,7 @@ pub(crate) struct Hostile {
     seed: u64,
 }
 
-/// The results.
+/// The results of feeding damaged datagrams to a member.
 #[derive(Debug, Serialize)]
 struct Report {
     datagrams: u64,
@@ -79,7 +79,7 @@ const WALL_MS: u64 = 1_800_000_000_000;
 /// Damaged datagrams given at once, as sockets do.
 const BATCH: usize = 32;
 
-/// Runs the experiment.
+/// Runs the experiment with damaged datagrams.
 ///
 /// # Errors
 /// The two members can't be made.

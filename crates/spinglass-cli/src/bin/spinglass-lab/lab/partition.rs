@@ -36,7 +36,7 @@ pub(crate) struct Partition {
     lose_seed: bool,
 }
 
-/// The results.
+/// The results of the partition experiment.
 #[derive(Debug, Serialize)]
 struct Report {
     agents: usize,
@@ -44,9 +44,9 @@ struct Report {
     seeds: u64,
     /// The number of cuts along regions, and of cuts through them.
     cuts: [u64; 2],
-    /// The number of seeds after which the system became whole at all.
+    /// The number of seeds in which the system converged after the partition.
     whole: u64,
-    /// Seconds from healing until it was whole.
+    /// Median seconds from the end of the partition until convergence.
     whole_seconds_median: f64,
     whole_seconds_max: f64,
     returned: usize,
@@ -68,7 +68,7 @@ struct Line {
 /// Maximum number of failing seeds that are reported in full: a few show a pattern.
 const FAILURES_MAX: usize = 5;
 
-/// Runs the seeds.
+/// Runs the partition experiment for each seed.
 ///
 /// # Errors
 /// There is no seed to run, or standard output can't be written.

@@ -99,7 +99,7 @@ pub(super) const RATE_SHARE_MIN: f64 = 0.99;
 /// Maximum coefficient of variation.
 pub(super) const VARIATION_MAX: f64 = 0.05;
 
-/// Runs the experiment.
+/// Runs the perturbation experiment.
 ///
 /// # Errors
 /// The processes can't be run.

@@ -74,7 +74,8 @@ struct Run {
     x: f64,
     /// At members that are not stopped, the share of messages that arrived.
     delivered: f64,
-    /// The same at the worst of them; in figure 1 a share of the offered rate.
+    /// The share of messages at the worst member that is not stopped; in figure 1, a share of the
+    /// offered rate.
     worst: f64,
     /// The coefficient of variation of the worst member's samples, in figure 1.
     variation: f64,

@@ -22,7 +22,7 @@ struct Size {
     parameters: Parameters,
     /// Memory of the process beyond what it held at first, with all that the simulator needs.
     resident_bytes: u64,
-    /// The same per agent: once every agent holds its tables, and after the last update.
+    /// Memory per agent: once every agent holds its tables, and after the last update.
     built_bytes_per_agent: f64,
     bytes_per_agent: f64,
     /// The growth of memory per agent since the smallest system, relative to the growth of the

@@ -58,7 +58,7 @@ pub(crate) struct Storm {
     seed: u64,
 }
 
-/// Runs the experiment.
+/// Runs `lab storm`.
 ///
 /// # Errors
 /// Standard output can't be written.

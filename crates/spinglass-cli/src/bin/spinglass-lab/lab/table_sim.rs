@@ -25,7 +25,7 @@ pub(crate) struct TableSim {
     chosen: Chosen,
 }
 
-/// The results.
+/// The results of the table simulation.
 #[derive(Debug, Serialize)]
 struct Report {
     seeds: u64,
@@ -37,7 +37,7 @@ struct Report {
     failures: Vec<TableSwarmReport>,
 }
 
-/// Runs the seeds.
+/// Runs the table simulation for each seed.
 ///
 /// # Errors
 /// There is no seed to run, or standard output can't be written.

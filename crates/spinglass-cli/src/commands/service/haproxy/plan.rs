@@ -10,7 +10,7 @@ use spinglass_agent::services::InstanceInfo;
 /// Bits of a server's administrative state that mean maintenance: forced, inherited, or for lack of
 /// an address. 0x04 only records that the configuration says `disabled`, and is never cleared.
 const MAINTENANCE: u32 = 0x23;
-/// The bits that mean that it is drained.
+/// Bits of a server's administrative state that mean that it is drained.
 const DRAINED: u32 = 0x18;
 
 /// A slot for a server in a backend.

@@ -17,7 +17,7 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, StoreRequest};
 
-/// Different calls of one template.
+/// Maximum number of distinct function calls in one template.
 const CALLS_MAX: usize = 4096;
 /// The longest wait for the store, if there is an earlier result.
 const STORE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -40,7 +40,8 @@ impl<'a> Sources<'a> {
         self.store_error.as_ref().map(|it| format!("a template uses old values of keys: {it}"))
     }
 
-    /// A template shows what it needs only while it runs, so it runs until it has had everything.
+    /// Renders a template. Its data needs show only during evaluation, so it is evaluated
+    /// repeatedly until every call has a result.
     pub(super) async fn render(&mut self, source: &str) -> Result<String> {
         self.store_error = None;
         let (_, mut missing) = evaluate(source, &self.last);

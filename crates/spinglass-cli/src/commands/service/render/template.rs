@@ -12,7 +12,7 @@ use spinglass_agent::services::InstanceInfo;
 /// Steps that a template may take: a loop over thousands of servers needs some hundred thousand.
 const STEPS_MAX: u64 = 50_000_000;
 
-/// A call of one of our functions.
+/// A call of a template function.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Call {
     Services,
@@ -22,7 +22,7 @@ pub(super) enum Call {
 }
 
 impl Call {
-    /// The result if there is nothing.
+    /// The call's result when there is no data.
     pub(super) fn empty(&self) -> Value {
         match self {
             Self::Services | Self::Service { .. } => servers(&[], false),

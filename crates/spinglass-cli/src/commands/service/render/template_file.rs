@@ -12,7 +12,7 @@ use super::template;
 
 pub(super) struct TemplateFile<'a> {
     path: &'a Path,
-    /// The text in use.
+    /// The template text currently in use.
     source: String,
     last_read: String,
 }

@@ -15,7 +15,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum length of a message from the server.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
-/// A connection.
+/// A client connection to the agent's SQL server.
 #[derive(Debug)]
 pub(super) struct Client(BufReader<TcpStream>);
 

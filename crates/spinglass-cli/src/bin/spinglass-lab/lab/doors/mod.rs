@@ -83,7 +83,7 @@ struct Late {
     probes: usize,
 }
 
-/// The results.
+/// The results of `lab doors`.
 #[derive(Debug, Serialize)]
 struct Report {
     agents: usize,
@@ -97,7 +97,7 @@ struct Report {
     seed: u64,
 }
 
-/// The speed of answers.
+/// Query latency and throughput.
 #[derive(Debug, Serialize)]
 struct Answers {
     /// Rows of the query for all hosts, and the time that it took.
@@ -135,7 +135,7 @@ struct Abused {
     after_resident_bytes: u64,
 }
 
-/// Runs the experiment.
+/// Runs `lab doors`.
 ///
 /// # Errors
 /// The agents can't be run, or do not become one system.

@@ -80,8 +80,8 @@ pub(super) fn agent(plan: &Plan, number: usize, region: String, seeds: Vec<Socke
         .seeds(seeds)
 }
 
-/// Waits until this attribute of every agent's root has this value. Returns when the last one's had
-/// it.
+/// Waits until the root attribute `name` has the given value at every agent. Returns the time at
+/// which the last agent saw it.
 async fn await_root(nodes: &[Arc<Node>], name: &str, number: f64, limit: Duration) -> Result<u64> {
     let mut waiting = JoinSet::new();
     for node in nodes {

@@ -115,7 +115,7 @@ struct Outage {
     remembered: f64,
 }
 
-/// The results.
+/// The results of `lab fleet`.
 #[derive(Debug, Serialize)]
 struct Report {
     agents: usize,
@@ -136,7 +136,7 @@ struct Report {
     seed: u64,
 }
 
-/// Runs the experiment.
+/// Runs `lab fleet`.
 ///
 /// # Errors
 /// The agents can't be run, or do not become one system.

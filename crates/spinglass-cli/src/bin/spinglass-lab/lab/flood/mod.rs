@@ -88,7 +88,7 @@ struct Growth {
     over_least: f64,
 }
 
-/// All results.
+/// The results of the flood experiment.
 #[derive(Debug, Serialize)]
 struct Found {
     members: usize,
@@ -106,7 +106,7 @@ struct Found {
 /// The target: maximum growth relative to a quarter of the largest flood.
 const GROWTH_MAX: f64 = 1.2;
 
-/// Runs the experiment.
+/// Runs the flood experiment.
 ///
 /// # Errors
 /// The processes can't be run, or standard output can't be written.

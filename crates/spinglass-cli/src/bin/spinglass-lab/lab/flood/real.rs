@@ -60,7 +60,7 @@ struct Side {
     reply_datagrams: u64,
 }
 
-/// All results.
+/// The results of the flood experiment.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,
@@ -77,7 +77,7 @@ struct Report {
     processor_seconds: f64,
 }
 
-/// Runs the experiment.
+/// Runs the flood experiment with real processes.
 ///
 /// # Errors
 /// The processes can't be run.

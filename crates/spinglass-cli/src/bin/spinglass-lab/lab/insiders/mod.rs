@@ -55,7 +55,7 @@ pub(crate) struct Insiders {
     seed: u64,
 }
 
-/// The results.
+/// The results of the experiment with hostile members.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,

@@ -56,7 +56,7 @@ struct Report {
     removed: u64,
 }
 
-/// Runs the experiment.
+/// Runs the experiment with hostile members as real processes.
 ///
 /// # Errors
 /// The processes can't be run.

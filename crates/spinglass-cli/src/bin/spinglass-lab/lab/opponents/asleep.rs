@@ -22,7 +22,7 @@ use crate::testbed::{Network, Testbed};
 
 /// The share of slots in which the sleeper is stopped.
 const ASLEEP: f64 = 0.8;
-/// The seed of its times.
+/// The random seed of the sleep schedule.
 const SEED: u64 = 1;
 /// Runs of each eager sender. The number is odd, so that the median is one of them.
 const PAIRS: usize = 5;
@@ -40,15 +40,15 @@ struct Run {
     calm_per_second: f64,
     asleep_per_second: f64,
     asleep_over_calm: f64,
-    /// The rate that is then offered.
+    /// The rate offered while some members sleep.
     offered_per_second: f64,
-    /// The lowest share of these messages at a healthy member.
+    /// The lowest share of the offered messages that a healthy member received.
     healthy_share: f64,
     /// The rate of the slowest healthy member over the offered one.
     healthy_over_offered: f64,
     /// The share that the worst sleeper lacks in the end.
     sleeper_missed_share: f64,
-    /// The number of messages of which it then knows neither that they came nor that they are lost.
+    /// Messages that the sleeper neither received nor saw reported as a gap.
     #[serde(rename = "sleeper_untold")]
     sleeper_unreported: u64,
 }
@@ -142,7 +142,7 @@ async fn one(
     })
 }
 
-/// The receivers but for the sleepers, which are the last.
+/// The tallies of all receivers except the sleepers, which come last.
 fn healthy(measured: &Measured, sleepers: usize) -> &[Tally] {
     &measured.receivers[..measured.receivers.len().saturating_sub(sleepers)]
 }

@@ -14,13 +14,13 @@ pub(super) struct Medians {
     pub(super) system: System,
     pub(super) members: usize,
     pub(super) sender: Sender,
-    /// A rate that does not count is 0. In `eager` all count.
+    /// Messages per second, or 0 if the rate was not sustained. In `eager`, every rate counts.
     pub(super) messages_per_second: f64,
-    /// The rate, whether it counts or not.
+    /// The delivered rate, whether or not it was sustained.
     pub(super) delivered_per_second: f64,
     /// The lowest rate of all runs over the median.
     least_over_median: f64,
-    /// The lowest of all runs.
+    /// The lowest share of delivered messages in any run.
     pub(super) delivered_share: f64,
     pub(super) cpu_us_per_delivery: f64,
     pub(super) p50_ms: f64,

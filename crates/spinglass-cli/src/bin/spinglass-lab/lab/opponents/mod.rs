@@ -125,7 +125,7 @@ struct Run {
     members: usize,
     sender: Sender,
     messages_per_second: f64,
-    /// Whether the rate counts.
+    /// Whether the group sustained this rate.
     sustained: bool,
     cpu_us_per_delivery: f64,
     times: Times,

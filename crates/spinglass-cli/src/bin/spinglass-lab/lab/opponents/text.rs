@@ -20,7 +20,7 @@ pub(super) fn describe(run: &Run) -> String {
     )
 }
 
-/// The whole report.
+/// Formats the full report as text.
 pub(super) fn report(report: &Report) -> String {
     let table = if report.what == What::Eager { medians(report) } else { runs(report) };
     table + &report.ours.iter().map(ratios).collect::<String>()

@@ -13,7 +13,7 @@ use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 
-/// Maximum difference between the share of messages that came and the rating.
+/// Maximum difference between the received and the requested share of messages.
 const OFF_MAX: f64 = 0.01;
 
 /// Default number of simulated members.
@@ -105,7 +105,7 @@ pub(super) async fn shares(options: &Shares, format: Format) -> Result<Verdict> 
 }
 
 impl Shares {
-    /// Whether its members are processes.
+    /// Whether the experiment runs real processes.
     pub(super) const fn is_real(&self) -> bool {
         self.real
     }

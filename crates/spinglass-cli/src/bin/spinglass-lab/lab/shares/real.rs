@@ -16,7 +16,7 @@ const PROCESSES: usize = 32;
 /// Maximum rate of messages, so that each gets a packet of its own.
 const RATE_MAX: f64 = 200.0;
 
-/// The results of the members with one rating.
+/// The results of the members that requested the same share.
 #[derive(Debug, Clone, Serialize)]
 struct OfRating {
     rating: f64,
@@ -36,7 +36,7 @@ struct Run {
     disordered: u64,
 }
 
-/// All results.
+/// The results at all loss rates.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,

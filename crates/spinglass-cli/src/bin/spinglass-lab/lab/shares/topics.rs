@@ -26,7 +26,7 @@ struct Run {
     published: u64,
     /// The number of messages that all members together got.
     delivered: u64,
-    /// The largest difference between the share of a topic's messages that came and the rating.
+    /// The largest difference between the received and the requested share of a topic's messages.
     worst_off: f64,
     gaps: u64,
     /// Packets that reached members which neither subscribe to their topic nor pass them on to any
@@ -36,7 +36,7 @@ struct Run {
     bytes_per_delivery: f64,
 }
 
-/// All results.
+/// The results at all loss rates.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,

@@ -18,7 +18,7 @@ const LINES_MAX: usize = 64;
 /// The time between probes.
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The way into the agent.
+/// The interface through which messages are written to the agent.
 #[derive(Debug)]
 pub(super) enum Sink {
     Pipe(ChildStdin),
