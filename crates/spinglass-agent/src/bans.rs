@@ -22,9 +22,9 @@ pub struct BanInfo {
     pub address: String,
     /// When the ban ends, in seconds since 1970.
     pub until: f64,
-    /// The failures that led to it.
+    /// The failures that led to the ban.
     pub failures: u32,
-    /// The machines that reported them.
+    /// The number of machines that reported the failures.
     pub machines: u32,
     /// Whether this machine's firewall has the ban. Otherwise it is only reported.
     pub enforced: bool,

@@ -22,7 +22,7 @@ pub struct Check {
     pub timeout: Option<Span>,
     /// Probes that must fail before the service counts as failing.
     pub fall: Option<u8>,
-    /// Probes that must succeed before it passes again.
+    /// Probes that must succeed before the check passes again.
     pub rise: Option<u8>,
 }
 

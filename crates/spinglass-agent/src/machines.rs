@@ -24,7 +24,7 @@ pub const NAMES_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct Machine {
     /// The machine's member id.
     pub id: String,
-    /// The address at which others reach it.
+    /// The address at which others reach the machine.
     pub address: String,
     /// The machine's region.
     pub region: String,

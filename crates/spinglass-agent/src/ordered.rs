@@ -18,7 +18,7 @@ pub enum OrderedEventInfo {
     Message {
         /// The message's position, which is the same everywhere.
         position: u64,
-        /// The agent that sent it.
+        /// The agent that sent the message.
         from: String,
         /// The message's content.
         #[serde(flatten)]

@@ -81,7 +81,7 @@ pub mod stored {
         /// The store refused the operation.
         #[error(transparent)]
         Refused(#[from] StoreError),
-        /// Too few of the agents that hold it answer.
+        /// Too few of the agents that hold the store answer.
         #[error(
             "the store does not answer: most of the agents that keep it must run, and hear each \
              other; `spinglass doctor` shows them"

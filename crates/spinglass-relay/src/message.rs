@@ -21,7 +21,7 @@ use spinglass_core::crypto::{Epoch, PublicKey, Signature};
 use spinglass_core::identity::CHAIN_BYTES_MAX;
 use spinglass_core::wire::{Malformed, Put, Reader};
 
-/// The version of these messages that this build speaks.
+/// The version of the relay protocol that this build speaks.
 pub const VERSION: u8 = 1;
 /// The most bytes of datagrams in one message: one run of segments.
 pub const RUN_BYTES_MAX: usize = 1 << 16;
@@ -52,7 +52,7 @@ pub struct Proof {
     pub port: u16,
     /// The member's public key.
     pub public_key: PublicKey,
-    /// The signature by that key.
+    /// The signature by the member's key.
     pub signature: Signature,
     /// The epoch of a relay key, and the proof that the member knows that key.
     pub mac: Option<(Epoch, Mac)>,
@@ -63,7 +63,7 @@ pub struct Proof {
 /// A relay's reason to refuse a member, as sent to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The peer speaks another version of these messages, or does not speak them at all.
+    /// The peer speaks another version of the relay protocol, or does not speak them at all.
     #[error("it does not speak this version")]
     Version,
     /// The member proved neither that it has the group's key, nor who it is.

@@ -72,7 +72,7 @@ pub(super) struct Page {
     pub(super) previous_age_ms: Option<u64>,
     /// The answering agent's positions in this stream, and in the same agent's earlier ones.
     pub(super) positions: Vec<Position>,
-    /// The first consecutive batches that it has of the range, with their ages.
+    /// The first consecutive batches that the answering agent has of the range, with their ages.
     pub(super) batches: Vec<(u64, Bytes)>,
     /// Whether the answering agent expects further messages of the stream, by multicast or by a
     /// fetch of its own.
@@ -83,7 +83,7 @@ codec!(Page { start, previous_age_ms, positions, batches, is_pending });
 /// All that one agent knows of a client's session.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct SessionCopy {
-    /// The last connection of any copy at an agent that it can reach.
+    /// The last connection of any copy at an agent that the answering agent can reach.
     pub(super) latest: Stamp,
     /// Copies whose last connection precedes this stamp have ended.
     pub(super) ended: Stamp,

@@ -33,7 +33,7 @@ pub struct Client {
 /// The unfinished work of the messages since the last commit.
 #[derive(Default)]
 struct Batch {
-    /// The outbox's position after them; 0 if they need not wait for the network.
+    /// The outbox's position after the batch's messages; 0 if they need not wait for the network.
     position: u64,
     needs_disk: bool,
     unforwarded: Vec<Outgoing>,

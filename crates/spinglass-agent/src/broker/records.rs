@@ -104,7 +104,7 @@ impl Lineage {
         }
     }
 
-    /// The creations of the sessions whose messages it has.
+    /// The creation stamps of the sessions whose messages this copy has.
     pub(super) fn parts(self) -> impl Iterator<Item = Stamp> {
         self.merged.into_iter().filter(|it| *it > 0).chain([self.created])
     }
@@ -235,7 +235,7 @@ impl Codec for Entry {
     }
 }
 
-/// The messages that the sessions before it have been offered.
+/// A record of the messages that the sessions saved before it have been offered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Commit {
     pub(super) wall_ms: u64,

@@ -16,7 +16,7 @@ pub struct Message {
     pub topic: Arc<str>,
     /// The message's payload.
     pub payload: Bytes,
-    /// The quality of service that it was published with: 0, 1 or 2.
+    /// The quality of service that the message was published with: 0, 1 or 2.
     pub qos: u8,
     /// Whether the message replaces the topic's retained message.
     pub retain: bool,
@@ -107,13 +107,13 @@ pub struct SubscribeOptions {
 pub struct Delivery {
     /// The topic, payload and properties.
     pub message: Arc<Message>,
-    /// Present if the client has to acknowledge it.
+    /// The packet id, if the client has to acknowledge the message.
     pub packet_id: Option<u16>,
     /// The quality of service of this delivery.
     pub qos: u8,
     /// Whether the client has the message already, and is only sent the release of its packet id.
     pub is_release: bool,
-    /// Whether an earlier connection may have received it.
+    /// Whether an earlier connection may have received the message.
     pub is_duplicate: bool,
     /// The retain flag.
     pub retain: bool,
@@ -136,7 +136,7 @@ pub enum Refusal {
     /// The topic filter is invalid or too long.
     #[error("a topic filter has 1 to 255 bytes; + and # are whole levels, and # is the last")]
     TopicFilter,
-    /// The user's rights or the fleet's rules deny it, or the topic is reserved.
+    /// The user's rights or the fleet's rules deny the operation, or the topic is reserved.
     #[error("the topic is reserved, or the user's rights or the fleet's rules deny it")]
     NotAuthorized,
     /// The named limit is reached.

@@ -254,7 +254,7 @@ pub(super) struct Heartbeat {
     pub(super) stamp: Stamp,
     /// The number of the sender's retained messages that have an item.
     pub(super) replicated: u64,
-    /// The oldest stamp of those for which it has yet to put one.
+    /// The oldest stamp of the sender's retained messages that have no item yet.
     pub(super) oldest_pending: Stamp,
     /// Released agents send none, and answer no calls.
     pub(super) status: Option<Status>,

@@ -55,7 +55,7 @@ pub enum EventKind {
 /// An event, as programs get it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EventInfo {
-    /// The time at which this agent noticed it, in ISO 8601.
+    /// The time at which this agent noticed the event, in ISO 8601.
     pub at: String,
     /// The kind of the event.
     pub kind: EventKind,

@@ -101,7 +101,7 @@ impl Declaration {
         service
     }
 
-    /// The check that finds out whether it works.
+    /// The service's health check; a TCP check if none is declared.
     #[must_use]
     pub fn check(&self) -> Check {
         self.check.clone().unwrap_or_else(|| Check::new(Kind::Tcp))
@@ -129,7 +129,7 @@ impl Declaration {
         })
     }
 
-    /// Whether the agent runs commands for it.
+    /// Whether the agent runs commands for the service.
     #[must_use]
     pub fn runs_commands(&self) -> bool {
         matches!(self.check().kind, Kind::Run(_))
@@ -137,7 +137,7 @@ impl Declaration {
             || self.has_hooks()
     }
 
-    /// Whether hooks must run before it is withdrawn.
+    /// Whether hooks must run before the service is withdrawn.
     pub(super) const fn has_hooks(&self) -> bool {
         self.pack.is_some() || self.moves.is_some()
     }

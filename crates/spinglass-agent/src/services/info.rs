@@ -26,7 +26,7 @@ pub struct InstanceInfo {
     pub service: String,
     /// The name of the agent on the instance's machine.
     pub agent: String,
-    /// The region of that agent.
+    /// The region of the instance's agent.
     pub zone: String,
     /// Where clients reach the instance.
     pub address: String,
@@ -55,7 +55,7 @@ pub struct LocalServiceInfo {
     pub reason: String,
     /// A description of the service's health check.
     pub check: String,
-    /// The file that declares it; none if a command did.
+    /// The file that declares the service; none if a command did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declared: Option<String>,
 }

@@ -41,7 +41,7 @@ pub enum Load {
     Cpu,
     /// An HTTP path whose body is a number, from 0 for idle to 1 for fully busy.
     Http(String),
-    /// A shell command that prints such a number.
+    /// A shell command that prints the load.
     Run(String),
 }
 

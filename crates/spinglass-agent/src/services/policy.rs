@@ -18,7 +18,7 @@ const VISIBLE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct PolicyInfo {
     /// The service's name.
     pub service: String,
-    /// The zone in which it applies; `None` for a program.
+    /// The zone in which the policy applies; `None` for a program.
     pub zone: Option<String>,
     /// The policy's SQL text; `None` for a program.
     pub sql: Option<String>,

@@ -12,7 +12,7 @@ pub struct EntryInfo {
     pub key: String,
     /// The key's revision, which rises with each change.
     pub revision: u64,
-    /// The seconds after which it expires, unless it is set again.
+    /// The seconds after which the key expires, unless it is set again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u64>,
     /// The entry's value.
@@ -35,7 +35,7 @@ pub enum ValueInfo {
 pub struct LockInfo {
     /// The lock's name.
     pub name: String,
-    /// The agent that holds it for one of its callers.
+    /// The agent that holds the lock for one of its callers.
     pub holder: String,
     /// The fencing token.
     pub fence: u64,

@@ -38,7 +38,7 @@ pub struct RowInfo {
     pub member: Option<String>,
     /// Whether the row is for the agent itself, or the child zone that contains it.
     pub own: bool,
-    /// Seconds since the last news of it.
+    /// Seconds since the last news of the row.
     pub age: f64,
     /// The row's attributes.
     pub attributes: Map<String, Json>,
@@ -163,7 +163,7 @@ pub struct HostsInfo {
 pub struct SummaryInfo {
     /// The summary function's name.
     pub name: String,
-    /// The topmost zone in which it applies; `None` if it is built in.
+    /// The topmost zone in which the function applies; `None` if it is built in.
     pub zone: Option<String>,
     /// The summary function's SQL text.
     pub sql: String,
@@ -176,7 +176,7 @@ pub struct SummaryInfo {
 /// The cost of a summary function, and its result on a zone's rows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Explained {
-    /// The zone on whose rows it was evaluated.
+    /// The zone on whose rows the function was evaluated.
     pub zone: String,
     /// The summary function's SQL text.
     pub sql: String,
@@ -207,7 +207,7 @@ pub struct Explained {
 pub struct MemberInfo {
     /// The member's id.
     pub id: String,
-    /// The address at which others reach it.
+    /// The address at which others reach the member.
     pub address: String,
     /// The member's region.
     pub region: String,
@@ -217,7 +217,7 @@ pub struct MemberInfo {
     /// Bytes received from the member.
     #[serde(default)]
     pub received_bytes: u64,
-    /// Seconds since the last packet from it; `None` if none has come directly.
+    /// Seconds since the last packet from the member; `None` if none has come directly.
     #[serde(default)]
     pub heard: Option<f64>,
 }
@@ -227,12 +227,12 @@ pub struct MemberInfo {
 pub struct TopicInfo {
     /// The topic's text, or its id if no client here has named it.
     pub topic: String,
-    /// Whether the agent has subscribers for it.
+    /// Whether the agent has subscribers for the topic.
     pub subscribed: bool,
     /// The share of the topic's messages that the agent subscribes to, from 0 (none) to 1 (all).
     #[serde(default)]
     pub rating: f64,
-    /// The number of members whose messages on it have recently come here.
+    /// The number of members whose messages on the topic have recently come here.
     pub senders: usize,
     /// Messages published here since the agent started.
     pub messages_published: u64,

@@ -17,7 +17,7 @@ use super::{Api, Problem};
 pub struct Knobs {
     /// The share of members that are stopped and continued.
     pub sleepers: f64,
-    /// The share of slots of 100 ms in which such a member is stopped.
+    /// The share of slots of 100 ms in which a sleeping member is stopped.
     pub asleep: f64,
     /// The share of packets that each member drops on arrival.
     pub loss: f64,

@@ -35,7 +35,7 @@ pub(super) async fn list(
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Options {
-    /// Wait while another caller holds it.
+    /// Wait while another caller holds the lock.
     #[serde(default)]
     wait: bool,
 }

@@ -97,7 +97,7 @@ const CODES: [(&str, &str); 68] = [
 /// A message to a client beside the answer to its statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Remark {
-    /// A warning that the result is incomplete.
+    /// A message of severity `WARNING`, for example about an incomplete result.
     Warning(String),
     /// Something that the client may not know.
     Notice(String),

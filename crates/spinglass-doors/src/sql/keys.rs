@@ -15,7 +15,7 @@ const SETTABLE: [&str; 3] = ["key", "value", "ttl"];
 #[derive(Debug, Clone)]
 pub(super) struct Keys {
     pub(super) change: KeysChange,
-    /// The query for the rows that it is about.
+    /// The query for the rows that the statement changes.
     pub(super) rows: Arc<Vec<Token>>,
 }
 

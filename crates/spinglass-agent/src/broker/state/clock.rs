@@ -36,7 +36,7 @@ impl Clock {
         self.ms.cast_signed() - age_ms.min(AGE_MAX_MS).cast_signed()
     }
 
-    /// The time since such a moment.
+    /// The milliseconds that have passed since the monotonic time `ms`.
     pub(super) fn age(&self, ms: i64) -> u64 {
         (self.ms.cast_signed() - ms).try_into().unwrap_or(0)
     }

@@ -26,12 +26,12 @@ pub(crate) struct Answer<'a> {
 }
 
 impl Session {
-    /// Positions from which on it has been offered all messages, or will be.
+    /// The positions from which the session has been, or will be, offered all messages.
     fn start_positions(&self) -> Positions {
         self.subscribed_at.as_ref().unwrap_or(&self.ahead).clone()
     }
 
-    /// Notes the first message that it is offered of a stream which was new to its agent.
+    /// Notes the first message that the session is offered of a stream which was new to its agent.
     pub(super) fn on_stream_begun(&mut self, run: RunId, first: u64) {
         if let Some(positions) = self.subscribed_at.as_mut().filter(|_| first > 0) {
             positions.entry(run).or_insert(first);

@@ -34,7 +34,7 @@ pub(super) struct Entry {
     pub(super) envelope: Envelope,
     /// The revision at which its content last changed.
     pub(super) revision: u64,
-    /// Lets the queues that replay it count it once.
+    /// Lets the queues that replay the message count its memory once.
     pub(super) held: RefCell<Weak<Held>>,
     /// The agents that have an item for this topic, and its version.
     copies: Vec<(AgentId, Version)>,

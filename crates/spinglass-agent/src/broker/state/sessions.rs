@@ -61,7 +61,7 @@ pub(super) struct Session {
     pub(super) created_ms: i64,
     pub(super) closed_ms: u64,
     timer_ms: u64,
-    /// Whether other agents need to know of it.
+    /// Whether other agents need to know of the session.
     is_announced: bool,
     /// Whether the session's last connection was made without a clean start.
     resumes: bool,
@@ -88,7 +88,7 @@ pub(super) struct Session {
     /// Whether the session has been read from a disk, and so may lack its last changes before a
     /// crash.
     pub(super) was_restored: bool,
-    /// Whether the file has it, and whether it has changed since, apart from its queue.
+    /// Whether the file has the session, and whether it has changed since, apart from its queue.
     pub(super) is_saved: bool,
     pub(super) is_changed: bool,
 }

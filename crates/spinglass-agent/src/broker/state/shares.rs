@@ -26,7 +26,7 @@ pub(super) const SPREAD_MS: i64 = 10_000;
 pub(super) struct Share {
     pub(super) filter: Arc<str>,
     pub(super) options: SubscribeOptions,
-    /// The time from which it is owed the messages that have become no job.
+    /// The time from which the subscription is owed the messages that have become no job.
     pub(super) owed_since_ms: i64,
     /// `None` after a restart or a move, until the host has started it.
     pub(super) worker: Option<Worker>,
