@@ -26,12 +26,14 @@ use crate::id::MemberId;
 use crate::table::SKEW_MAX_MS;
 use crate::time::{Instant, Now};
 
-/// The difference between clocks, in milliseconds, from which a member corrects its own. Members
-/// accept rows from up to a minute ahead, so two members that are this far off to either side still
-/// hear each other.
+/// The difference between clocks, in milliseconds, from which a member corrects its own.
+///
+/// Members accept rows from up to a minute ahead, so two members that are this far off to either
+/// side still accept each other's rows.
 const FAR_MS: u64 = 10_000;
-/// The same for a clock that is corrected already, and the smallest change of a correction. It is
-/// lower than [`FAR_MS`], so that a clock at the limit does not go back and forth.
+/// The correction threshold for a clock that is corrected already, and the smallest change of a
+/// correction. It is lower than [`FAR_MS`], so that a clock at the limit does not go back and
+/// forth.
 const NEAR_MS: u64 = 5_000;
 /// The longest time that a row takes from its issuer to a member that holds the row before it: some
 /// rounds of gossip.
@@ -40,12 +42,13 @@ const ROW_DELAY_MS: i64 = 15_000;
 const ALIKE_MS: u64 = ROW_DELAY_MS as u64 + NEAR_MS;
 /// How long the votes must support a correction.
 const SURE_AFTER: Duration = Duration::from_secs(3);
-/// The same if only half of the clocks support it, and are ahead. Those members correct their own
-/// clocks, unless their version can't.
+/// How long a correction waits if only half of the clocks support it, and are ahead. Those members
+/// correct their own clocks, unless their version can't.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How long a neighbour's time counts: some refreshes of its row.
 const COUNTS_FOR: Duration = Duration::from_secs(300);
-/// The same for a member that is not in the table: it is gone, unless its rows keep being refused.
+/// How long a member's time counts if the member is not in the table: it is gone, unless its rows
+/// keep being refused.
 const ABSENT_COUNTS_FOR: Duration = Duration::from_secs(30);
 /// Maximum number of neighbours with other times that are remembered: as many as a table has rows
 /// by default. When full, further ones do not count.
@@ -59,7 +62,7 @@ const STEP_MS: u64 = 1_000;
 /// How a neighbour's time was learned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// The neighbour reported it in answer to a probe.
+    /// The neighbour reported the time in answer to a probe.
     Reported,
     /// From the date of a row that replaced another one, and so came soon after it was issued.
     Row,

@@ -44,7 +44,7 @@ pub struct Config {
     pub discovery: DiscoveryConfig,
     /// Objects: values too large for a row.
     pub objects: ObjectsConfig,
-    /// Certified mode: only members with certificates are heard. Default: off.
+    /// Certified mode: only members with certificates are accepted. Default: off.
     pub security: Option<Box<Security>>,
     /// Whether this member publishes at `multicast.send_rate`, whatever others can take. Default:
     /// no. It finds the rate that most receivers can take, up to that one.
@@ -83,7 +83,7 @@ pub struct LinkConfig {
 /// Settings of the membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MembersConfig {
-    /// Maximum number of members' records kept, some 500 bytes each. When full, the member heard of
+    /// Maximum number of members' records kept, some 500 bytes each. When full, the member seen
     /// least recently is forgotten, and its record requested again when needed. Default: 32,768.
     pub records_max: usize,
 }
@@ -108,9 +108,11 @@ pub struct DetectorConfig {
 /// Settings of the announcements by which agents on one network find each other.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DiscoveryConfig {
-    /// Time between an agent's chances to announce itself. In a system of any size, one agent does
-    /// so about every ten turns, and all others hear it. Default: zero, no announcements; hosts
-    /// with IP multicast use 1 s, as in van Renesse et al., Middleware 1998.
+    /// Time between an agent's chances to announce itself.
+    ///
+    /// In a system of any size, one agent does so about every ten turns, and all others receive it.
+    /// Default: zero, no announcements; hosts with IP multicast use 1 s, as in van Renesse et al.,
+    /// Middleware 1998.
     pub turn: Duration,
 }
 
@@ -537,9 +539,9 @@ impl Checked {
 /// A setting out of its range. Durations are in nanoseconds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConfigError {
-    /// Its path, such as `multicast.round`.
+    /// The setting's path, such as `multicast.round`.
     pub setting: &'static str,
-    /// Its value.
+    /// The rejected value.
     pub value: u64,
     /// The lowest allowed value.
     pub low: u64,

@@ -15,30 +15,30 @@ use crate::table::ZonePath;
 pub enum NodeError {
     /// A setting is out of its range.
     Config(ConfigError),
-    /// Its own certificates are not valid.
+    /// The node's own certificates are not valid.
     Certificate(Refusal),
     /// The roots to trust are not valid.
     Roots(Refusal),
-    /// Its certificates are too large to send to others.
+    /// The node's certificates are too large to send to others.
     ChainTooLarge {
         /// Bytes that a chain may take.
         limit: usize,
-        /// Bytes that it takes.
+        /// Bytes that the chain takes.
         got: usize,
     },
-    /// Its certificate is for another key.
+    /// The node's certificate is for another key.
     OtherKey,
-    /// Its certificate is for another region.
+    /// The node's certificate is for another region.
     OtherRegion {
         /// The region in the certificate.
         certified: ZonePath,
     },
-    /// Its certificate gives it another name.
+    /// The node's certificate gives it another name.
     OtherName {
         /// The name in the certificate.
         certified: String,
     },
-    /// It is not in certified mode.
+    /// The node is not in certified mode.
     NotCertified,
     /// The rules do not let it join its region.
     Denied(Denied),

@@ -36,7 +36,7 @@ pub enum Event {
         id: MemberId,
         /// The incarnation that ended.
         incarnation: Incarnation,
-        /// Why.
+        /// Why the member is gone.
         reason: DownReason,
     },
     /// A member was proven to lie: its earlier messages are dropped, and new ones refused. If it is
@@ -70,16 +70,16 @@ pub enum Offence {
 /// A delivered message.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Message {
-    /// The stream it came by.
+    /// The stream the message came by.
     pub stream: StreamId,
-    /// The packet in which it starts.
+    /// The packet in which the message starts.
     pub first: Sequence,
-    /// The packet in which it ends.
+    /// The packet in which the message ends.
     pub last: Sequence,
     /// Named values, if its sender gave it any.
     pub headers: Row,
-    /// Its bytes, 0 to 16 MiB. They may share their memory with messages that arrived at the same
-    /// time: copy a payload that you keep for long.
+    /// The message's bytes, 0 to 16 MiB. They may share their memory with messages that arrived at
+    /// the same time: copy a payload that you keep for long.
     pub payload: Bytes,
 }
 
@@ -97,24 +97,24 @@ pub struct Gap {
 /// A member, as its signed record describes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Its name.
+    /// The member's ID.
     pub id: MemberId,
-    /// Its incarnation.
+    /// The member's incarnation.
     pub incarnation: Incarnation,
-    /// The address at which it receives.
+    /// The address at which the member receives.
     pub address: SocketAddr,
-    /// Its region, such as `/usa/ithaca`.
+    /// The member's region, such as `/usa/ithaca`.
     pub region: String,
 }
 
 /// Why a member is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DownReason {
-    /// It left the group.
+    /// The member left the group.
     Left,
-    /// Nothing was heard of it for the configured time.
+    /// Nothing was received from the member for the configured time.
     Silent,
-    /// A newer incarnation of it appeared.
+    /// A newer incarnation of the member appeared.
     Restarted,
 }
 
@@ -139,7 +139,7 @@ pub const DESTINATIONS_MAX: usize = 64;
 /// A run of sealed datagrams of equal size for the same destinations, made for one offloaded send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transmit {
-    /// Their destinations.
+    /// The destinations of the datagrams.
     pub to: Destinations,
     /// Bytes of each datagram; the last one may be shorter.
     pub segment_bytes: usize,
@@ -148,9 +148,9 @@ pub struct Transmit {
 /// A datagram that arrived. It is opened in place.
 #[derive(Debug)]
 pub struct Datagram<'a> {
-    /// The address it came from.
+    /// The address the datagram came from.
     pub from: SocketAddr,
-    /// Its bytes.
+    /// The datagram's bytes.
     pub bytes: &'a mut [u8],
 }
 

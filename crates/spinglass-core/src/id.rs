@@ -95,14 +95,14 @@ impl TopicId {
         Self::from_hash(crypto.hash(Domain::Topic, text.as_bytes()))
     }
 
-    /// The name of messages for all subscribers of this topic, whatever their rating.
+    /// The name of messages for all subscribers of this topic, whatever their share.
     #[must_use]
     pub const fn for_all(self) -> Self {
         let [a, b, c, d, e, f, g, h] = self.0;
         Self([a, b, c, d, e, f, g, h | FOR_ALL])
     }
 
-    /// Whether it names messages for all subscribers.
+    /// Whether this ID names messages for all subscribers.
     #[must_use]
     pub const fn is_for_all(self) -> bool {
         let [.., last] = self.0;

@@ -29,7 +29,7 @@ pub struct Stats {
     pub tails_sent: u64,
     /// Solicitation frames sent.
     pub solicits_sent: u64,
-    /// Packets requested in them.
+    /// Packets requested in solicitation frames.
     pub packets_solicited: u64,
     /// Solicitation frames received.
     pub solicits_received: u64,
@@ -201,7 +201,7 @@ pub struct Stats {
 pub struct LimitStats {
     /// Streams that are tracked in full.
     pub streams: u64,
-    /// Those of them that each round visits.
+    /// Tracked streams that each round visits.
     pub active_streams: u64,
     /// Idle streams of which only the position is remembered.
     pub positions: u64,

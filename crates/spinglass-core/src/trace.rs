@@ -37,16 +37,16 @@ pub struct Sighting {
 /// The kinds of events of a packet at this member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
-    /// This member made it.
+    /// This member made the packet.
     Made {
         /// How long the first message that starts in it has waited to be sent.
         waited: Duration,
     },
-    /// It came, and was new.
+    /// The packet arrived for the first time.
     Received {
         /// The member that sent it here: its sender, or one that forwarded or repaired it.
         from: MemberId,
-        /// Whether it came as a repair, not by dissemination.
+        /// Whether the packet came as a repair, not by dissemination.
         repaired: bool,
     },
     /// A message that starts in it was handed to the application.
@@ -56,7 +56,7 @@ pub enum Seen {
         /// Bytes of the message.
         bytes: usize,
     },
-    /// It was given up, and reported as a gap.
+    /// The packet was given up, and reported as a gap.
     Lost,
 }
 

@@ -121,7 +121,7 @@ struct Group {
     mtu: Vec<usize>,
     /// Bytes that node 0 can still send; the rest is lost.
     uplink: usize,
-    /// The same for what each node can still receive.
+    /// Bytes that each node can still receive; the rest is lost.
     downlinks: Vec<usize>,
     /// The queues in front of nodes that have a slow link.
     queues: BTreeMap<usize, queues::Queue>,

@@ -10,9 +10,9 @@ use crate::crypto::Epoch;
 /// How a new packet reaches other nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Spread {
-    /// Every node repeats it.
+    /// Every node repeats the packet.
     Flood,
-    /// A node repeats it unless its neighbours have heard it from others.
+    /// A node repeats a packet unless its neighbours have received it from others.
     #[default]
     Relays,
     /// The nodes on one tree between all members repeat it: MAODV.

@@ -55,9 +55,9 @@ pub(super) const LAST: u8 = 2;
 pub struct Walk {
     pub(super) id: u32,
     pub(super) to: Tag,
-    /// Steps that it may take beyond that neighbour.
+    /// Steps that the walk may take beyond that neighbour.
     pub(super) steps: u8,
-    /// Whether it follows the way of the last answer, as far as that holds.
+    /// Whether the walk follows the route of the last answer, as far as that is still valid.
     pub(super) is_cached: bool,
     pub(super) needs_record: bool,
     pub(super) stream: StreamTag,
@@ -87,9 +87,9 @@ pub struct Control {
 pub enum Frame<'a> {
     /// A new packet, with the hops that it may still take.
     Data(u8, Packet<'a>),
-    /// The sender's hops to a node that keeps packets, and the neighbours that it hears.
+    /// The sender's hops to a node that keeps packets, and the neighbours that it receives from.
     Hello(u8, Vec<Tag>),
-    /// A question.
+    /// A request for missing packets, on a random walk.
     Walk(Walk),
     /// A packet for the question with this id, on its way back by this neighbour.
     Answer(u32, Tag, Packet<'a>),
@@ -238,7 +238,7 @@ impl<'a> Frame<'a> {
         if body.is_empty() { Ok(frame) } else { Err(Malformed) }
     }
 
-    /// Its bytes.
+    /// Encodes the frame.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut body = Vec::new();

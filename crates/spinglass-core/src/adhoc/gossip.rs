@@ -2,7 +2,7 @@
 //!
 //! Hellos list what each node keeps, so a node asks a neighbour that has what it lacks. If none
 //! has, its question takes a random walk. The first node that has some of it answers, along the
-//! steps that the walk took; every node that hears an answer takes what it lacks.
+//! steps that the walk took; every node that receives an answer takes what it lacks.
 //!
 //! Invariants: a node begins one random walk a beat at most; it asks again at once only after an
 //! answer that helped; an answer is bounded.
@@ -46,7 +46,7 @@ struct Want {
     to: Tag,
     /// The first packet of interest.
     from: u32,
-    /// Whether it follows up on an answer.
+    /// Whether the request follows up on an answer.
     is_cached: bool,
 }
 

@@ -28,7 +28,7 @@ const LINGER_BEATS: u32 = 3;
 #[derive(Debug)]
 pub(super) struct Held {
     pub(super) came: Instant,
-    /// Its age at that time.
+    /// The packet's age on arrival.
     age: u32,
     pub(super) pause: u32,
     pub(super) flags: u8,
@@ -52,10 +52,10 @@ pub(super) struct Stream {
     /// Packets before this one are gone for good.
     pub(super) floor: u32,
     pub(super) packets: BTreeMap<u32, Box<Held>>,
-    /// The ranges of these, as start and end.
+    /// The ranges of the held packets, as start and end.
     runs: BTreeMap<u32, u32>,
     bytes: usize,
-    /// When its last packet came.
+    /// When the stream's last packet came.
     pub(super) active: Instant,
     /// The neighbour by which the last answer came.
     pub(super) answered_by: Option<Tag>,
@@ -71,7 +71,7 @@ impl Stream {
         self.runs.iter().map(|(start, end)| *start..*end)
     }
 
-    /// The ranges that it lacks. The last one has no end.
+    /// The ranges that the stream lacks. The last one has no end.
     pub(super) fn missing(&self) -> impl Iterator<Item = Range<u32>> {
         let starts = core::iter::once(self.floor).chain(self.runs.values().copied());
         let ends = self.runs.keys().copied().chain([u32::MAX]);

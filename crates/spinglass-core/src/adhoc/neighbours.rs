@@ -1,4 +1,4 @@
-//! The nodes that this one hears, and whom they hear. Nothing else is known about other nodes.
+//! This node's neighbours, and their neighbours. Nothing else is known about other nodes.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -13,18 +13,18 @@ const FAR: u8 = 15;
 #[derive(Debug)]
 pub(super) struct Neighbour {
     pub(super) last_seen: Instant,
-    /// Its own neighbours, sorted.
+    /// The nodes that this neighbour receives from, sorted.
     pub(super) hears: Vec<Tag>,
-    /// Whether it hears this node, or has no room to say so.
+    /// Whether the neighbour receives from this node, or its hello is too full to say so.
     is_mutual: bool,
-    /// Its hops to a node that keeps packets.
+    /// The neighbour's hops to a node that keeps packets.
     distance: u8,
 }
 
 #[derive(Debug)]
 pub(super) struct Neighbours {
     own: Tag,
-    /// As many as a hello can name.
+    /// The maximum number of neighbours: as many as a hello can list.
     most: usize,
     pub(super) all: BTreeMap<Tag, Neighbour>,
 }

@@ -85,13 +85,13 @@ pub struct Node {
     pub(super) tree: Tree,
     pub(super) gossip: Gossip,
     pub(super) outbox: Outbox,
-    /// The patterns of its readers.
+    /// The patterns of the node's readers.
     pub(super) patterns: Vec<Pattern>,
     pub(super) stats: Stats,
     hello: Hello,
     check_due: Instant,
     checks: u32,
-    /// Bytes heard in this beat.
+    /// Bytes received in this beat.
     received_bytes: usize,
 }
 
@@ -143,24 +143,24 @@ impl Node {
         })
     }
 
-    /// Its settings.
+    /// The node's settings.
     #[must_use]
     pub const fn config(&self) -> &Config {
         &self.config
     }
 
-    /// Its counters.
+    /// The node's counters.
     #[must_use]
     pub const fn stats(&self) -> &Stats {
         &self.stats
     }
 
-    /// The nodes that it hears, and whether each hears it, too.
+    /// The nodes that this node receives from, and whether each link works in both directions.
     pub fn neighbours(&self) -> impl Iterator<Item = (Tag, bool)> {
         self.neighbours.all.keys().map(|tag| (*tag, self.neighbours.is_mutual(*tag)))
     }
 
-    /// The packets that it keeps, and their memory in bytes.
+    /// The packets that the node keeps, and their memory in bytes.
     #[must_use]
     pub fn kept(&self) -> (usize, usize) {
         (self.history.streams.values().map(|it| it.packets.len()).sum(), self.history.bytes)

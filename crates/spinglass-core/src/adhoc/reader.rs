@@ -21,7 +21,7 @@ use crate::{Instant, MemberId, Pattern};
 pub struct Source {
     /// The node that signed the messages.
     pub origin: MemberId,
-    /// Their topic.
+    /// The topic of the messages.
     pub topic: String,
     /// The stream's name. It changes when the origin restarts.
     pub stream: u64,
@@ -32,22 +32,22 @@ pub struct Source {
 /// A message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
-    /// Its stream.
+    /// The message's stream.
     pub source: Arc<Source>,
-    /// The number of its first packet.
+    /// The number of the message's first packet.
     pub sequence: u32,
     /// The time since its publication, as reported by the nodes that carried it.
     pub age: Duration,
-    /// Its content.
+    /// The message's content.
     pub payload: Bytes,
 }
 
 /// Packets that a reader will never get.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Gap {
-    /// Their stream.
+    /// The stream of the lost packets.
     pub source: Arc<Source>,
-    /// Their numbers.
+    /// The sequence numbers of the lost packets.
     pub packets: Range<u32>,
 }
 
@@ -56,7 +56,7 @@ pub struct Gap {
 pub enum Event {
     /// A message.
     Message(Message),
-    /// A loss, in its place.
+    /// Lost packets, reported at their position in the stream.
     Gap(Gap),
 }
 
@@ -72,7 +72,7 @@ pub struct Reader {
 #[derive(Debug, Default)]
 struct Cursor {
     next: u32,
-    /// When it last got a message.
+    /// When the reader last got a message.
     moved: Instant,
 }
 

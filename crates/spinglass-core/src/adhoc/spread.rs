@@ -1,8 +1,8 @@
 //! Decides whether and when a node repeats a new packet.
 //!
-//! As a relay, it counts for each neighbour how many of the senders so far that one hears. The more
-//! neighbours need the packet, the sooner it repeats it; so the best relays speak first, and the
-//! others find nothing left to do.
+//! A relay counts for each neighbour how many of the senders so far are in that neighbour's range.
+//! The more neighbours need the packet, the sooner it repeats it; so the best relays send first,
+//! and the others find nothing left to do.
 
 use alloc::vec::Vec;
 
@@ -17,8 +17,8 @@ pub(super) const HOPS_MAX: u8 = 32;
 /// Packets that wait to be repeated, and those of one origin among them.
 const WAITING_MAX: usize = 256;
 const OF_ORIGIN_MAX: usize = 64;
-/// The need of a neighbour that hears none of the senders. One that hears a single sender has a
-/// need of 1, since that frame may have been lost. A relay speaks if all needs add up to this.
+/// The need of a neighbour in range of none of the senders. One in range of a single sender has a
+/// need of 1, since that frame may have been lost. A relay sends if all needs add up to this.
 const UNHEARD: u32 = 5;
 
 /// A packet that waits to be repeated.

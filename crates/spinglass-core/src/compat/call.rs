@@ -40,7 +40,7 @@ const FAST_REJOIN_ON: usize = 0xca11_0001;
 const SKIP_STALE: usize = 0xca11_0002;
 const REPLAY: usize = 0xca11_0003;
 const ALLOW_JUMBO: usize = 0xca11_0004;
-/// It recorded two more as [`Call::Roots`], with these first items.
+/// Release be049dba recorded two more calls as [`Call::Roots`], with these first items.
 const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
 const SEND_DIRECT: &[u8] = b"send direct";
 
@@ -281,7 +281,7 @@ steps! {
         Sealed {
             /// The frames' hash.
             frames: Hash,
-            /// Their length.
+            /// The length of the frames.
             bytes: usize,
         },
         /// `Crypto::open` answered: the opened frames, or `None` if it failed.

@@ -60,7 +60,7 @@ frames! {
     Repair(PacketRef<'a>),
     /// The packets that the sender of the datagram holds.
     Digest(Digest),
-    /// The same for streams that went quiet.
+    /// A digest of streams that went quiet.
     Tail(Digest),
     /// A request for packets.
     Solicit(Solicit),
@@ -114,7 +114,7 @@ frames! {
     Time(TimeReport),
     /// Asks a receiver of the sender's packets whether it keeps up.
     PaceAsk(PaceAsk),
-    /// The answer.
+    /// The answer to a request for pace feedback.
     PaceTell(PaceReport),
     /// A message about a query.
     Query(Message),

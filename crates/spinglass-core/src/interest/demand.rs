@@ -27,7 +27,7 @@ pub enum DemandKind {
     Possible,
     /// By a pattern.
     Pattern,
-    /// By its name.
+    /// A subscription by the topic's name.
     Name,
 }
 

@@ -46,7 +46,7 @@ impl Load {
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }
 
-    /// The binary logarithm of its rate, rounded down.
+    /// The binary logarithm of the load's rate, rounded down.
     pub(crate) fn octave(self) -> u32 {
         (self.0 / STEPS).into()
     }

@@ -1,5 +1,5 @@
 //! Interest: which topics an agent or a zone's agents subscribe to, and how much of each, as rows
-//! of the table state it (section 6 of the paper: ratings decide which member forwards what to
+//! of the table state it (section 6 of the paper: shares decide which member forwards what to
 //! whom).
 //!
 //! ```text
@@ -36,9 +36,9 @@ use crate::interest::rating::{Rating, Share};
 use crate::rng::mix;
 use crate::wire::{Put, Reader};
 
-/// The attribute that holds it.
+/// The row attribute that holds the subscriptions.
 pub(crate) const TOPICS: &str = "&topics";
-/// Bytes of the longest value: 90 topics taken in full, or 64 with odd ratings.
+/// Bytes of the longest value: 90 topics taken in full, or 64 with partial shares.
 const BYTES_MAX: usize = 453;
 const LIST: u8 = b'L';
 /// Position of the number of patterns in a value.
@@ -73,11 +73,11 @@ pub(crate) struct Interest {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Topics {
-    /// These topics, each with its share.
+    /// The listed topics, each with its share.
     Some(BTreeMap<Tag, Rating>),
     /// Topics in the filter, at most this share of each.
     Many(Box<Filter>, Rating),
-    /// Anything.
+    /// All topics.
     All,
 }
 
@@ -330,8 +330,8 @@ fn set(filter: &mut Filter, byte: usize, bit: u8) {
     filter.iter_mut().skip(byte).take(1).for_each(|byte| *byte |= bit);
 }
 
-/// Encodes a rating as the share that is passed over, in millionths, so that a full rating takes
-/// one byte.
+/// Encodes a share as the fraction that is skipped, in millionths, so that a full share takes one
+/// byte.
 fn put_rating(rating: Rating, buffer: &mut Vec<u8>) {
     buffer.put_varint((Rating::ALL.millionths() - rating.millionths()).into());
 }
@@ -374,7 +374,7 @@ mod tests {
         Rating::new(share).unwrap()
     }
 
-    /// The row of an agent that takes all of these.
+    /// The row of an agent that subscribes to the given topics in full.
     fn subscriber(topics: core::ops::Range<u32>) -> Row {
         row(of_topics(topics.map(|number| (topic(number), Rating::ALL))))
     }

@@ -41,9 +41,9 @@ pub struct Pattern(Arc<str>);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PatternError {
-    /// It is empty, or longer than 255 bytes.
+    /// The pattern is empty, or longer than 255 bytes.
     Length,
-    /// It has more than eight levels.
+    /// The pattern has more than eight levels.
     TooManyLevels,
     /// A `+` or `#` is part of a level; each stands for a whole one.
     PartOfLevel,
@@ -96,13 +96,13 @@ impl Pattern {
         text.split(SEPARATOR).any(|level| level == ANY || level == REST)
     }
 
-    /// Its text.
+    /// The pattern's text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether it matches the topic of this text.
+    /// Whether the pattern matches the topic of this text.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {
         let is_inner = topic.starts_with(INNER) && self.0.starts_with([ANY, REST].map(first));
@@ -137,7 +137,7 @@ fn first(text: &str) -> char {
 pub(crate) enum Matching {
     /// Any pattern, since the topic's text is not known.
     Any,
-    /// Those with these tags, sorted.
+    /// The patterns with these tags, sorted.
     Tags(Vec<Tag>),
 }
 

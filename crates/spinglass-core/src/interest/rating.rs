@@ -1,14 +1,14 @@
-//! Ratings: which share of a topic's messages a subscriber takes (Gravitational Gossip: Jenkins,
-//! Hopkinson, Birman, 2001; section 6 of the paper).
+//! Shares (`Rating`): which fraction of a topic's messages a subscriber takes (Gravitational
+//! Gossip: Jenkins, Hopkinson, Birman, 2001; section 6 of the paper).
 //!
-//! The paper's mechanism gossips to a member as often as its rating says, so chance decides what it
+//! The paper's mechanism gossips to a member as often as its share says, so chance decides what it
 //! gets. Here a packet's number decides: each has a *rank* below one, and a member takes it if its
-//! rating is larger. So a sample is
+//! share is larger. So a sample is
 //! - *nested*: the packets of a member that takes a fifth are among those of one that takes half,
 //!   so it can request them there;
 //! - *even in time*: ranks are a radical inverse (van der Corput, 1935) in the bases 5, 2, 5, 2, …,
 //!   so a fifth is every fifth packet, a tenth every tenth, a hundredth every hundredth;
-//! - *the same for all* members with the same rating, without any messages about it.
+//! - *the same for all* members with the same share, without any messages about it.
 
 use core::fmt;
 use core::str::FromStr;
@@ -17,7 +17,7 @@ use crate::id::{StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::rng::mix;
 
-/// The unit of ranks and ratings: six digits in base 5, and six in base 2.
+/// The unit of ranks and shares: six digits in base 5, and six in base 2.
 const ONE: u32 = 1_000_000;
 const PAIRS: u32 = 6;
 
@@ -25,7 +25,7 @@ const PAIRS: u32 = 6;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rating(u32);
 
-/// A rating that is not a share from 0 to 1.
+/// The error for a share that is not a number from 0 to 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NoShare;
 
@@ -40,13 +40,13 @@ impl core::error::Error for NoShare {}
 impl Rating {
     /// Everything, with every guarantee.
     pub const ALL: Self = Self(ONE);
-    /// Nothing.
+    /// The share that selects no messages.
     pub const NONE: Self = Self(0);
     /// Everything, without adding to the [`Demand`](crate::Demand). Released members take it for
     /// all but one packet in a million, which is then repaired.
     pub const PASSIVE: Self = Self(ONE - 1);
 
-    /// The rating that serves two subscribers. It is passive only if neither is active.
+    /// The share that serves two subscribers. It is passive only if neither is active.
     #[must_use]
     pub fn union(self, other: Self) -> Self {
         match (self.min(other), self.max(other)) {
@@ -75,7 +75,7 @@ impl Rating {
         if millionths > ONE { Err(NoShare) } else { Ok(Self(millionths)) }
     }
 
-    /// This rating as it applies to one name of a topic: a subscriber takes all messages that are
+    /// This share as it applies to one name of a topic: a subscriber takes all messages that are
     /// [for all](TopicId::for_all).
     #[must_use]
     pub fn of_topic(self, topic: TopicId) -> Self {
@@ -89,7 +89,7 @@ impl Rating {
         self.0
     }
 
-    /// As a share, 0 to 1.
+    /// The share as a fraction from 0 to 1.
     #[must_use]
     pub fn share(self) -> f64 {
         f64::from(self.0) / f64::from(ONE)
@@ -116,7 +116,7 @@ impl FromStr for Rating {
     }
 }
 
-/// A member's share of a topic: a rating, and the highest load ([`Load`]) of a stream to which it
+/// A member's share of a topic: a fraction, and the highest load ([`Load`]) of a stream to which it
 /// applies in full. Of busier streams the member takes less.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
@@ -129,7 +129,7 @@ pub struct Share {
 impl Share {
     /// Everything, at any load.
     pub const ALL: Self = Self { rating: Rating::ALL, ceiling: Load::ANY };
-    /// Nothing.
+    /// The share that selects no messages.
     pub const NONE: Self = Self { rating: Rating::NONE, ceiling: Load::NONE };
 
     /// The share of a stream with this load. A share above zero never drops to zero.
@@ -169,13 +169,13 @@ impl Sieve {
         Self { share, offset: offset_of(stream) }
     }
 
-    /// The share that it selects.
+    /// The share that the sieve selects.
     #[must_use]
     pub const fn share(&self) -> Share {
         self.share
     }
 
-    /// The rating, which applies to streams up to the ceiling.
+    /// The share, which applies to streams up to the ceiling.
     #[must_use]
     pub const fn rating(&self) -> Rating {
         self.share.rating
@@ -207,7 +207,7 @@ pub(crate) struct PacketKey {
     pub(crate) load: Load,
 }
 
-/// The largest rating that does not take a packet.
+/// The largest share that does not take a packet.
 pub(crate) fn too_small(packet: &PacketKey) -> Rating {
     Rating(rank(offset_of(&packet.stream).wrapping_add(packet.sequence)))
 }

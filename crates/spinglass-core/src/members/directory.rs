@@ -30,12 +30,12 @@ pub(crate) enum Learned {
 /// The records, with indexes by name, boot and address.
 #[derive(Debug)]
 pub(super) struct Directory {
-    /// In no order.
+    /// The known members, in no order.
     met: Pieces<Met>,
     positions: Positions,
     /// Members that restarted recently: the round, and the latest incarnation known before.
     restarted: BTreeMap<MemberId, (u32, Incarnation)>,
-    /// Maximum number of records. When full, the member heard of least recently is forgotten.
+    /// Maximum number of records. When full, the member seen least recently is forgotten.
     records_max: usize,
     pub(super) evicted: u64,
 }
@@ -174,7 +174,7 @@ impl Directory {
         self.met.get(self.first_at(address)?).map(|met| &met.backoff)
     }
 
-    /// The same, to note another record.
+    /// The mutable backoff state for sending this member's record to an address.
     pub(super) fn backoff_mut(&mut self, address: SocketAddr) -> Option<&mut Backoff> {
         let position = self.first_at(address)?;
         self.met.get_mut(position).map(|met| &mut met.backoff)

@@ -11,7 +11,7 @@ const SENDS_BEFORE_BACKOFF: u8 = 5;
 const RESEND_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum number of doublings of that wait, in case the destination has forgotten: 12.8 s.
 pub(super) const BACKOFF_DOUBLINGS: u8 = 7;
-/// The same for the IP multicast group, where newcomers listen: 800 ms.
+/// Maximum number of backoff doublings for the IP multicast group, where newcomers listen: 800 ms.
 pub(super) const BACKOFF_GROUP_DOUBLINGS: u8 = 3;
 
 /// Bits for the number of records sent. The other bits hold the time of the last one, and last for

@@ -25,8 +25,8 @@ use crate::wire::{Malformed, Put, Reader};
 
 /// Bytes of a question's body, zeros at its end included.
 pub const QUESTION_BYTES: usize = 320;
-/// The same for a *pass*: fewer, so that it is smaller than the question that it comes from,
-/// whichever member passes it on.
+/// Bytes of the body of a *pass*. It is smaller than the question that it comes from, whichever
+/// member passes it on.
 const PASS_BYTES: usize = 200;
 /// Bytes of the shortest record: an address of IPv4, the region `/`, no certificate.
 const RECORD_BYTES_MIN: usize = 133;
@@ -54,18 +54,18 @@ pub enum Task {
 /// A question.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PathQuestion {
-    /// The asker's number for it.
+    /// The asker's number for the question.
     pub number: u64,
     /// The task.
     pub task: Task,
 }
 
-/// An answer.
+/// The answer to a `PathQuestion`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PathAnswer {
     /// The question's number.
     pub number: u64,
-    /// Whether it comes from a new port, so that its arrival is the proof.
+    /// Whether the answer comes from a new port, so that its arrival is the proof.
     pub is_try: bool,
     /// The address that the question came from, as the member that was asked saw it.
     pub address: SocketAddr,
@@ -153,7 +153,7 @@ pub(crate) enum Intent {
 pub(crate) struct Paths {
     /// The last question, and the address that it went to.
     asked: Option<Box<(PathQuestion, SocketAddr)>>,
-    /// Its answer.
+    /// The answer to the last question.
     received: Option<PathAnswer>,
     /// The source of the last question that this member has answered. Few members are ever asked.
     pub(crate) asker: Option<Box<SocketAddr>>,
@@ -188,7 +188,7 @@ impl Paths {
         take_one(&mut self.left)
     }
 
-    /// A random one of these, if there is any.
+    /// Picks one of `others` at random, if there is any.
     pub(crate) fn choose(&mut self, others: &[SocketAddr]) -> Option<SocketAddr> {
         others.get(self.rng.index(others.len())).copied()
     }

@@ -20,19 +20,19 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass member v1";
 /// A member's signed record of one of its incarnations. Immutable; shared, not copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberRecord {
-    /// Its key, whose hash is its name.
+    /// The member's public key, whose hash is its ID.
     pub public_key: PublicKey,
-    /// Its incarnation.
+    /// The member's incarnation.
     pub incarnation: Incarnation,
     /// The salt of this incarnation's sealing keys.
     pub salt: Salt,
     /// The generation of the sealing key in use.
     pub generation: u32,
-    /// The address at which it receives.
+    /// The address at which the member receives.
     pub address: SocketAddr,
-    /// Its region.
+    /// The member's region.
     pub region: ZonePath,
-    /// Its certificate's hash, if it has one.
+    /// The hash of the member's certificate, if it has one.
     pub certificate: Option<Hash>,
     id: MemberId,
     signature: Signature,
@@ -72,12 +72,12 @@ impl MemberRecord {
         self.id
     }
 
-    /// The key of its line in its region's table.
+    /// The key of the member's line in its region's table.
     pub(crate) fn key(&self) -> RowKey {
         RowKey::of_hash(Hash(self.id.0))
     }
 
-    /// The values from which its sealing key is derived.
+    /// The values from which the member's sealing key is derived.
     #[must_use]
     pub const fn boot(&self) -> Boot {
         Boot { sender: self.id, salt: self.salt, generation: self.generation }
@@ -161,7 +161,7 @@ impl UnverifiedRecord {
         (self.0.incarnation, self.0.salt)
     }
 
-    /// Whether it equals a record that was verified before, signature included.
+    /// Whether this record equals a record that was verified before, signature included.
     #[must_use]
     pub fn equals(&self, known: &MemberRecord) -> bool {
         self.0 == *known

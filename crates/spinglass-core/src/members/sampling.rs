@@ -27,7 +27,7 @@ pub(crate) struct Feeder {
 }
 
 impl Members {
-    /// The members that hand on a packet of this one. Empty if subscribers take turns at that: then
+    /// The members that forward a packet of this one. Empty if subscribers take turns at that: then
     /// each of them stands for all. With `zones_only`, IP multicast serves this region.
     pub(crate) fn feeders(
         &mut self,

@@ -1,8 +1,8 @@
-//! The subscribers of a topic and their ratings, by the rows on this agent's path. Representatives
+//! The subscribers of a topic and their shares, by the rows on this agent's path. Representatives
 //! also carry what any member of their zone takes.
 //!
-//! A packet's number gives its rank, and members with a higher rating take it. Packets whose ranks
-//! lie between the same two existing ratings go to the same members: they are of one *class*.
+//! A packet's number gives its rank, and members with a higher share take it. Packets whose ranks
+//! lie between the same two existing shares go to the same members: they are of one *class*.
 
 use alloc::vec::Vec;
 
@@ -33,17 +33,17 @@ pub(super) struct Subscribers {
     /// The region's agents that subscribe to something, by rising position. `None`: all subscribe
     /// to everything.
     near: Option<Vec<(u32, Rating)>>,
-    /// The ratings of child zones, by the table above the region and their position in it. `None`:
+    /// The shares of child zones, by the table above the region and their position in it. `None`:
     /// all subscribe to everything.
     far: Option<Vec<Vec<Rating>>>,
-    /// The existing ratings, rising, with the number of the region's agents that take as much or
+    /// The existing shares, rising, with the number of the region's agents that take as much or
     /// more.
     ratings: Vec<(Rating, usize)>,
     /// The share that this agent carries for zones that it represents.
     carried: Share,
     /// The load of the streams.
     load: Load,
-    /// The highest load that all subscribers bear in full.
+    /// The highest load at which all subscribers still take their full share.
     borne: Load,
     has_long_turns: bool,
 }
@@ -53,7 +53,7 @@ pub(super) struct Subscribers {
 pub(crate) struct Cut {
     topic: TopicId,
     load: Load,
-    /// The position, among the existing ratings, of the smallest that takes the packet.
+    /// The position, among the existing shares, of the smallest that takes the packet.
     class: usize,
     /// The turn of forwarding in the region: the part of its subscribers that is skipped.
     turn: u64,
@@ -115,7 +115,7 @@ impl Subscribers {
         Self { near: Some(near), far: None, ratings, carried, load, borne, has_long_turns: false }
     }
 
-    /// Whether everybody subscribes to everything.
+    /// Whether every member subscribes to everything.
     pub(super) const fn are_all(&self) -> bool {
         self.near.is_none() && self.far.is_none()
     }
@@ -125,7 +125,7 @@ impl Subscribers {
         self.least() == Some(Rating::ALL)
     }
 
-    /// The smallest rating above zero; `None`: no member subscribes to anything.
+    /// The smallest share above zero; `None`: no member subscribes to anything.
     pub(super) fn least(&self) -> Option<Rating> {
         self.ratings.first().map(|(rating, _)| *rating)
     }
@@ -145,7 +145,7 @@ impl Subscribers {
         TURN_PACKETS << octave.saturating_sub(TURN_OCTAVE).min(TURN_DOUBLINGS_MAX)
     }
 
-    /// The cut of a packet; `None`: everybody subscribes to everything.
+    /// The cut of a packet; `None`: every member subscribes to everything.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
         if self.are_all() {
             return None;
@@ -165,24 +165,24 @@ impl Subscribers {
         })
     }
 
-    /// The position of the smallest rating above `rank`, and how many agents of the region take at
+    /// The position of the smallest share above `rank`, and how many agents of the region take at
     /// least that.
     fn class(&self, rank: Rating) -> (usize, usize) {
         let class = self.ratings.partition_point(|(rating, _)| *rating <= rank);
         (class, self.ratings.get(class).map_or(0, |(_, count)| *count))
     }
 
-    /// Number of the region's agents with a rating above `rank`.
+    /// Number of the region's agents with a share above `rank`.
     pub(super) fn count_above(&self, rank: Rating) -> usize {
         self.class(rank).1
     }
 
-    /// The smallest rating that takes a cut's packets; `None`: no subscriber's does.
+    /// The smallest share that takes a cut's packets; `None`: no subscriber's does.
     pub(super) fn floor(&self, cut: &Cut) -> Option<Rating> {
         self.ratings.get(cut.class).map(|(rating, _)| *rating)
     }
 
-    /// Positions of the region's agents with a rating of at least `floor`, rising; `count` is that
+    /// Positions of the region's agents with a share of at least `floor`, rising; `count` is that
     /// of all.
     pub(super) fn near(
         &self,
@@ -196,7 +196,7 @@ impl Subscribers {
         all.chain(taking.map(|(position, _)| *position as usize))
     }
 
-    /// The rating of the agent at a position of the region.
+    /// The share of the agent at a position of the region.
     pub(super) fn at(&self, position: usize) -> Rating {
         let Some(near) = &self.near else { return Rating::ALL };
         let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
@@ -204,7 +204,7 @@ impl Subscribers {
         subscriber.map_or(Rating::NONE, |(_, rating)| *rating)
     }
 
-    /// The rating of a child zone in the table at `depth`.
+    /// The share of a child zone in the table at `depth`.
     pub(super) fn of_zone(&self, depth: usize, child: usize) -> Rating {
         let Some(far) = &self.far else { return Rating::ALL };
         let rating = far.get(depth).and_then(|table| table.get(child));
@@ -239,7 +239,7 @@ fn turns(members: usize, arity: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// Above the load that all subscribers bear, another load has other subscribers.
+    /// Above the lowest load ceiling, the set of subscribers depends on the load.
     #[test]
     fn a_subscriber_set_is_valid_up_to_the_lowest_load_ceiling() {
         let at = |load| Subscribers {

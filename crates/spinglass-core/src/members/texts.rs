@@ -29,7 +29,7 @@ struct Known {
     text: Arc<str>,
     /// Whether the application has named it, and not released it.
     is_own: bool,
-    /// Its entries in the cache's queue. Only the last one evicts it.
+    /// The text's entries in the cache's queue. Only the last one evicts it.
     entries: usize,
 }
 

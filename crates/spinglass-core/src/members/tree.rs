@@ -58,7 +58,8 @@ impl Tree {
         self.heads.iter().chain(agents).chain(spares).take(DESTINATIONS_MAX).copied().collect()
     }
 
-    /// The same without spares, each with the most members that get packets through it.
+    /// This member's children without spares, each with the most members that get packets through
+    /// it.
     pub(crate) fn subtrees(&self) -> impl Iterator<Item = (SocketAddr, u32)> + '_ {
         self.heads.iter().chain(&self.agents).copied().zip(self.sizes.iter().copied())
     }
@@ -218,7 +219,7 @@ impl Members {
         self.view.others_below(&heap, heap.above(self.view.own()))
     }
 
-    /// Those of them that follow this agent.
+    /// The siblings in the tree that follow this agent.
     pub(crate) fn later_siblings(
         &mut self,
         packet: &PacketKey,

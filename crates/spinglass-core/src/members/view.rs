@@ -32,7 +32,8 @@ const FAR_ONE_IN: usize = 4;
 const FAR_PER_ROUND: usize = 3;
 /// Trees remembered, one per sender and cut. When full, one is forgotten for each new one.
 const TREES_MAX: usize = 16_384;
-/// The same for topics. Each may list all agents of the region, which bounds them further.
+/// Maximum number of topics whose subscribers are cached. Each may list all agents of the region,
+/// which bounds them further.
 const TOPICS_MAX: usize = 16_384;
 const LISTED_AGENTS_MAX: usize = 1 << 20;
 /// The distances at which a member announces packets in one turn. They are few, so that
@@ -48,7 +49,7 @@ pub(super) struct View {
     address: Option<SocketAddr>,
     /// The region's agents, this one included, by key.
     pub(super) agents: Vec<Agent>,
-    /// This agent's position among them.
+    /// This agent's position among the region's agents.
     own: usize,
     /// The tables above the region, root first.
     zones: Vec<ZoneTable>,
@@ -376,10 +377,10 @@ impl Members {
         view.at(*others.get((after + distance) % others.len())?)
     }
 
-    /// The same among zones: the members to which a zone's head announces a packet, one in another
-    /// zone for each table in which it is its zone's head. At turn 0 that is the other zone's head:
-    /// if it has missed the packet, so have all behind it. Later it is each other representative,
-    /// since a head may have gone, or be hostile.
+    /// The members to which a zone's head announces a packet: one in another zone for each table in
+    /// which it is its zone's head. At turn 0 that is the other zone's head: if it has missed the
+    /// packet, so have all behind it. Later it is each other representative, since a head may have
+    /// gone, or be hostile.
     pub(crate) fn far_rotation(
         &mut self,
         packet: &PacketKey,
@@ -446,7 +447,7 @@ impl Members {
         self.find(id).is_some_and(|record| record.region == self.view.region)
     }
 
-    /// The same for the partner at an address.
+    /// Whether the partner at an address is in this member's region.
     pub(crate) fn is_near_at(&self, address: SocketAddr) -> bool {
         !self.has_other_regions() || self.view.position_at(address).is_some()
     }
@@ -516,7 +517,7 @@ impl Members {
         arity: usize,
     ) -> Option<u64> {
         let subscribers = self.subscribers_of(first);
-        // If everybody takes everything, there is only one way.
+        // If every member subscribes to everything, there is only one way.
         let cut = Some(subscribers.cut(first, arity)?);
         let turn = subscribers.turn_packets(first.load);
         let is_same_turn = |packet: &PacketKey| !packet.sequence.is_multiple_of(turn);
@@ -545,7 +546,7 @@ impl Members {
             || subscribers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
     }
 
-    /// A fingerprint of a topic's subscribers and their ratings, which changes with them.
+    /// A fingerprint of a topic's subscribers and their shares, which changes with them.
     pub(crate) fn subscribers_hash(&mut self, topic: TopicId) -> u64 {
         let subscribers = &*self.subscribers(topic, Load::NONE);
         let near =
@@ -593,7 +594,7 @@ impl Members {
         self.rating_at(address, &subscribers) > Rating::NONE
     }
 
-    /// Whether it takes a packet, according to the rows.
+    /// Whether the member at this address subscribes to a packet, according to the rows.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
         let subscribers = self.subscribers_of(packet);
         self.rating_at(address, &subscribers) > too_small(packet)

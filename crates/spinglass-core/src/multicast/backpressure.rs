@@ -41,7 +41,7 @@ const LAG_ATTEMPTS: u32 = 4;
 pub(super) struct Upstream {
     delayed_until: u32,
     dropping_until: u32,
-    /// The same for a long wait, and for a parent that resends lost packets.
+    /// The rounds until which reports of a long wait, and of a parent that resends, are valid.
     long_until: u32,
     resending_until: u32,
     /// The last two members that have forwarded new packets. No other one is believed.

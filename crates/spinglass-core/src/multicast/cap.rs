@@ -2,9 +2,9 @@
 //! full, so that all streams and all other datagrams together stay below the cap.
 //!
 //! Each stream may have its fair part of the cap, whatever it uses now: even if all of them grew
-//! together, they would stay below. So a storm needs no message from anybody ([`Load`]). While some
-//! are thinned and others leave room, the ceiling rises step by step ("adaptive", as Hopkinson et
-//! al. have it, TPDS 2009, for Gravitational Gossip).
+//! together, they would stay below. So a storm needs no message from any member ([`Load`]). While
+//! some are thinned and others leave room, the ceiling rises step by step ("adaptive", as Hopkinson
+//! et al. have it, TPDS 2009, for Gravitational Gossip).
 
 use alloc::vec::Vec;
 
@@ -16,9 +16,10 @@ pub(super) type Brought = (u32, Load);
 
 /// Rounds between two checks.
 const CHECK_ROUNDS: u32 = 10;
-/// Rounds between two changes of the ceiling at least. A rise waits for up to one more for each
-/// agent of the region, a fall for up to one for every four: each change is sent to everybody, and
-/// all agents may be thinned at once.
+/// Rounds between two changes of the ceiling at least.
+///
+/// A rise waits for up to one more for each agent of the region, a fall for up to one for every
+/// four: each change is sent to all members, and all agents may be thinned at once.
 const RISE_ROUNDS: u32 = 100;
 const FALL_ROUNDS: u32 = 20;
 /// Steps that a ceiling rises by at least, for the same reason.
@@ -34,7 +35,7 @@ const TOO_MUCH: u64 = 95;
 /// Per cent by which `trim` falls in that case.
 const STEP: u64 = 10;
 /// Checks at the start of a storm that are inconclusive: streams are busier than their packets say,
-/// and every member hears of all others' new ceilings.
+/// and every member learns of all others' new ceilings.
 const ONSET_CHECKS: u32 = 4;
 /// Busy streams are counted in this many parts each. The count fades within about so many checks.
 const BUSY_PARTS: u64 = 64;

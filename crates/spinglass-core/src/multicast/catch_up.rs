@@ -171,7 +171,7 @@ pub(super) struct CatchUp {
     came: u32,
     /// Until this round, another member catches up from this one.
     served_until: u32,
-    /// Rounds for which that has been so.
+    /// Rounds for which another member has been catching up from this one.
     served_rounds: u16,
     /// Until this round, others still hold all that this member has slept through.
     in_order_until: u32,

@@ -64,9 +64,9 @@ pub(super) struct Waits {
 struct Claim {
     /// When to ask next.
     due: Instant,
-    /// When it was last made.
+    /// When the claim was last made.
     last_seen: Instant,
-    /// The member that made it first.
+    /// The member that made the claim first.
     opener: Option<SocketAddr>,
     /// The lowest claimed age of the newest packet, in rounds.
     quiet: u8,
@@ -90,7 +90,7 @@ pub(super) enum Source {
         address: SocketAddr,
         /// The port at which it wants requests, if it has named one.
         port: Option<ReplyPort>,
-        /// Its round when it was heard.
+        /// The member's round when it was last seen.
         round: u32,
         last_seen: Instant,
     },

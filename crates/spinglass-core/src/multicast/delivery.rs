@@ -40,7 +40,7 @@ pub(crate) enum Consumer {
 #[derive(Debug)]
 enum Delivery {
     One(Event),
-    /// It is not empty.
+    /// A non-empty batch of messages.
     Batch(MessageBatch),
 }
 

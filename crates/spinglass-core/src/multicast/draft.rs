@@ -60,7 +60,7 @@ impl Draft {
         over.map_or(Ok(()), Err)
     }
 
-    /// Bytes of its encoded headers.
+    /// Bytes of the message's encoded headers.
     pub(crate) fn headers_bytes(&self) -> usize {
         if self.headers.is_empty() { 0 } else { self.headers.encoded_bytes() }
     }

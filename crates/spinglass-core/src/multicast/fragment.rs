@@ -99,7 +99,7 @@ impl<'a> Fragment<'a> {
         buffer.put(self.bytes);
     }
 
-    /// The size of its frame's body.
+    /// The size of the fragment's frame's body.
     pub(crate) const fn len(&self) -> usize {
         HEADER_BYTES + self.bytes.len()
     }

@@ -43,7 +43,7 @@ struct Piece {
     /// Bytes of its length and headers, which are at the front of [`Framer::heads`].
     head_bytes: usize,
     payload: Bytes,
-    /// If no byte of it has left: when it was published.
+    /// If no byte of the message has left: when it was published.
     starts: Option<Instant>,
 }
 
@@ -141,11 +141,11 @@ struct Head {
 /// A message that came whole.
 #[derive(Debug)]
 pub struct Whole {
-    /// The packet in which it starts.
+    /// The packet in which the message starts.
     pub first: Sequence,
-    /// The packet in which it ends.
+    /// The packet in which the message ends.
     pub last: Sequence,
-    /// Its headers and payload.
+    /// The message's headers and payload.
     pub draft: Draft,
 }
 
@@ -213,7 +213,7 @@ impl MessageBatch {
         })
     }
 
-    /// The stream of its messages.
+    /// The stream of the batch's messages.
     #[must_use]
     pub const fn stream(&self) -> &StreamId {
         &self.stream
@@ -308,7 +308,8 @@ impl Assembler {
         self.push_run(StreamId::default(), run, first, emit).map(drop).map_err(|_| Misframed)
     }
 
-    /// Whether it knows where messages start. Only then does it take several packets at once.
+    /// Whether the assembler knows where messages start. Only then does it take several packets at
+    /// once.
     pub(super) const fn is_synchronized(&self) -> bool {
         !matches!(self.state, State::Lost)
     }

@@ -31,13 +31,13 @@ pub(crate) struct Held<Buffer = Bytes> {
     buffer: Buffer,
     shape: Shape,
     layout: Layout,
-    /// Its position among the buffer's packets.
+    /// The packet's position among the buffer's packets.
     position: u8,
-    /// The round in which it arrived.
+    /// The round in which the packet arrived.
     pub(super) round: u32,
 }
 
-/// The same without a reference count.
+/// A borrowed held packet, which needs no reference count.
 pub(crate) type HeldRef<'a> = Held<&'a Bytes>;
 
 impl Held {
@@ -63,13 +63,13 @@ impl<'a> HeldRef<'a> {
         Held { buffer: buffer.clone(), shape, layout, position, round }
     }
 
-    /// Its run and its position there, if that is stored in the compact form.
+    /// The packet's run and its position there, if that is stored in the compact form.
     pub(super) fn compact_run(self) -> Option<(RunRef<'a>, usize)> {
         let run = RunRef { shape: self.shape, bytes: self.buffer };
         (self.layout == Layout::Compact).then_some((run, self.position.into()))
     }
 
-    /// Whether it comes so many packets after `other` in one buffer.
+    /// Whether this packet comes `packets` positions after `other` in the same buffer.
     pub(super) fn follows(self, other: Self, packets: usize) -> bool {
         self.buffer.as_ptr() == other.buffer.as_ptr()
             && usize::from(self.position) == usize::from(other.position) + packets
@@ -77,7 +77,7 @@ impl<'a> HeldRef<'a> {
 }
 
 impl<Buffer: Borrow<Bytes>> Held<Buffer> {
-    /// Its size on the wire, with its own proof.
+    /// The packet's size on the wire, with its own proof.
     pub(crate) fn len(&self) -> usize {
         self.shape.packet_bytes(self.position.into())
     }
@@ -90,7 +90,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         RunRef { shape: self.shape, bytes: self.buffer.borrow() }
     }
 
-    /// Its bytes in [`Layout::Whole`].
+    /// The packet's bytes in [`Layout::Whole`].
     fn whole(&self) -> &[u8] {
         let at = usize::from(self.position) * self.shape.packet_bytes(0);
         slice(self.buffer.borrow(), at..at + self.len())
@@ -138,7 +138,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         [&self.encoded_header(), self.content_slice()].concat()
     }
 
-    /// Whether this is the part that its sender signed.
+    /// Whether `leaf` is the part of the packet that its sender signed.
     pub(super) fn has_leaf(&self, leaf: &[u8]) -> bool {
         leaf.strip_prefix(&self.encoded_header()) == Some(self.content_slice())
     }
@@ -176,7 +176,7 @@ pub(crate) struct HeldRun {
     first: u64,
     /// The held packets. The lowest bit is the first one's, and is set.
     held: u64,
-    /// The same for those that were requested, and the round of the last request.
+    /// The bit mask of the requested packets, and the round of the last request.
     requested: u64,
     requested_round: u32,
 }
@@ -247,7 +247,7 @@ impl HeldRun {
         self.bytes_below(u64::MAX)
     }
 
-    /// The same for those below a number.
+    /// The wire size of the run's packets below a sequence number.
     pub(super) fn bytes_below(&self, sequence: u64) -> usize {
         let packets = (self.held & low_bits(sequence.saturating_sub(self.first))).count_ones();
         let bytes = packets as usize * self.head.len();
@@ -271,7 +271,7 @@ impl HeldRun {
         (self.held >> offset & 1 == 1).then(|| self.at(offset))
     }
 
-    /// Its packets with their numbers.
+    /// The run's packets with their numbers.
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, HeldRef<'_>)> {
         self.range().filter_map(|sequence| Some((sequence, self.get(sequence)?)))
     }
@@ -292,7 +292,7 @@ impl HeldRun {
         self.requested_round = round;
     }
 
-    /// Those of its packets whose bits are set. In [`Layout::Whole`], none may be left out between
+    /// The run's packets whose bits are set. In [`Layout::Whole`], none may be left out between
     /// them.
     fn select(&self, mask: u64) -> Option<Self> {
         let held = Some(self.held & mask).filter(|held| *held != 0)?;

@@ -43,11 +43,11 @@ const QUIET_ONE_IN: usize = 2;
 /// Which packets of a stream are kept, as its newest one says.
 #[derive(Debug)]
 pub(super) struct Newest {
-    /// The number after its own.
+    /// The sequence number after the newest packet's.
     pub(super) end: u64,
-    /// The round in which it came.
+    /// The round in which the packet came.
     round: u32,
-    /// Its age at that time, in rounds.
+    /// The packet's age on arrival, in rounds.
     age: u32,
     /// How many of the last packets are kept for later subscribers.
     kept: u64,
@@ -66,12 +66,13 @@ impl Newest {
         Self { end, round, age: UNKNOWN_ROUNDS, kept: retained.into(), tail: 0 }
     }
 
-    /// The round in which it came.
+    /// The round in which the packet came.
     pub(super) const fn round(&self) -> u32 {
         self.round
     }
 
-    /// Whether it came so recently that members hold it while they wait for its topic's text.
+    /// Whether the newest packet came so recently that members hold it while they wait for its
+    /// topic's text.
     pub(super) const fn is_young(&self, round: u32) -> bool {
         round.saturating_sub(self.round) <= TAIL_ROUNDS
     }
@@ -86,7 +87,7 @@ impl Newest {
         Self { end, round, age, kept: header.kept.into(), tail: u64::from(header.recent) + 1 }
     }
 
-    /// How many rounds ago it was new.
+    /// How many rounds ago the packet was new.
     pub(super) const fn quiet_rounds(&self, round: u32) -> u32 {
         round.saturating_sub(self.round).saturating_add(self.age)
     }

@@ -6,9 +6,11 @@ use core::net::SocketAddr;
 
 use crate::id::StreamId;
 
-/// Fewest requests for a packet in one round from which it is multicast to the region. Members
-/// choose at random whom to ask, so two may coincide if a few in thousands lack the packet, and a
-/// multicast would cost everybody. The larger the group and the loss, the more may coincide.
+/// Fewest requests for a packet in one round from which it is multicast to the region.
+///
+/// Members choose at random whom to ask, so two may coincide if a few in thousands lack the packet,
+/// and a multicast would cost every member. The larger the group and the loss, the more may
+/// coincide.
 pub(super) const MULTICAST_REQUESTS_MIN: u32 = 3;
 
 /// The bytes that repair may still cost in this round, and the packets served.

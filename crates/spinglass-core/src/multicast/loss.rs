@@ -16,7 +16,7 @@ pub(super) struct LossMeter {
     expected: u64,
     missed: u64,
     pub(super) ppm: u32,
-    /// Whether it has been measured at all.
+    /// Whether the loss has been measured at all.
     is_known: bool,
 }
 

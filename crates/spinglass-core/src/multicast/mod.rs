@@ -10,8 +10,8 @@
 //! ```
 //!
 //! Departures from the paper, each with its reason:
-//! - A gap is solicited as soon as it is seen, from a recently heard partner, whose current round
-//!   is computed from when it was heard; the digest is the safety net. Rounds are 100 ms: waiting
+//! - A gap is solicited as soon as it is seen, from a recently seen partner, whose current round
+//!   is computed from when it was seen; the digest is the safety net. Rounds are 100 ms: waiting
 //!   for one would cost more than all else.
 //! - A solicitation is served in the current or the previous round, since a round trip may straddle
 //!   two; later ones are refused, which keeps a slow member from costing others anything.
@@ -19,10 +19,10 @@
 //!   that a lost last packet need not wait for a round; and a packet that came by repair is
 //!   announced to this member's children in its tree.
 //!
-//! Invariants: delivery is in order per stream, and each packet that the rating selects is
-//! delivered or lies in exactly one gap; per round a member sends at most `digest_fanout` digests,
-//! a few tails for each stream that has gone quiet, its budget of repairs, and each packet to each
-//! member once; nothing is relayed, held or delivered before its sender's signature was verified.
+//! Invariants: delivery is in order per stream, and each packet that the share selects is delivered
+//! or lies in exactly one gap; per round a member sends at most `digest_fanout` digests, a few
+//! tails for each stream that has gone quiet, its budget of repairs, and each packet to each member
+//! once; nothing is relayed, held or delivered before its sender's signature was verified.
 
 mod backpressure;
 mod cap;
@@ -177,7 +177,7 @@ impl Cx<'_> {
 pub(crate) struct PacketCapacity {
     /// Bytes of the largest packet, proof included.
     pub(crate) packet_bytes: usize,
-    /// Bytes that an introduction may take of them.
+    /// Bytes of a packet's capacity that an introduction may take.
     pub(crate) introduction_bytes: usize,
 }
 
@@ -217,7 +217,7 @@ pub(crate) struct Multicast {
     /// Topics whose events go to a layer of the node, not to the application.
     layers: BTreeMap<TopicId, Layer>,
     cap: Cap,
-    /// Ratings of topics that are not taken in full.
+    /// Shares of topics that are not taken in full.
     ratings: BTreeMap<TopicId, Rating>,
     /// Boxed, since few members use patterns.
     patterns: Option<Box<Patterns>>,
@@ -254,7 +254,7 @@ pub(crate) struct Multicast {
     buffered: Released,
     /// The last round in which quiet streams had no more packets to release.
     exhausted_round: u32,
-    /// The same for the largest stream.
+    /// The last round in which the largest stream had no more packets to release.
     balanced_round: u32,
     /// Counters of ended streams.
     past: Past,

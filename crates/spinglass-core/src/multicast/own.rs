@@ -65,7 +65,7 @@ impl Multicast {
         self.sent_topics().chain(idle)
     }
 
-    /// Those of them under which it still holds packets, or has messages waiting.
+    /// The published topics for which this member still holds packets, or has messages waiting.
     pub(crate) fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         self.senders.keys().copied()
     }

@@ -41,9 +41,9 @@ pub(super) const fn depth(count: usize) -> usize {
 /// The part of a packet before its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PacketHeader {
-    /// The stream it belongs to.
+    /// The stream the packet belongs to.
     pub stream: StreamId,
-    /// Its number.
+    /// The packet's sequence number.
     pub sequence: Sequence,
     /// How many packets before it were first sent within the last few rounds. A member that was up
     /// all along, yet missed them all, begins there.
@@ -157,7 +157,8 @@ impl<'a> PacketRef<'a> {
         self.leaf.len()
     }
 
-    /// Whether it claims to be the packet after `previous`, in their stream and in their burst.
+    /// Whether this packet claims to be the one after `previous`, in their stream and in their
+    /// burst.
     pub(super) fn follows(&self, previous: &Self) -> bool {
         self.header.sequence.0 == previous.header.sequence.0 + 1
             && (self.index, self.count) == (previous.index + 1, previous.count)

@@ -14,7 +14,7 @@ use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 use crate::interest::rating::Rating;
 use crate::members::Members;
 
-/// The start and rating of a subscription by pattern.
+/// The start and share of a subscription by pattern.
 pub(super) type Taken = (Start, Rating);
 
 /// The patterns that this member subscribes to.
@@ -93,7 +93,7 @@ impl Multicast {
         Ok(())
     }
 
-    /// The patterns, each with its rating.
+    /// The patterns, each with its share.
     pub(super) fn patterns(&self) -> impl Iterator<Item = (&Pattern, Rating)> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.taken);
         all.map(|(pattern, (_, rating))| (pattern, *rating))

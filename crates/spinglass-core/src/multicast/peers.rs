@@ -9,9 +9,9 @@ use crate::id::MemberId;
 use crate::rng::Prng;
 use crate::time::Instant;
 
-/// Partners remembered: those heard last. Enough to choose among, and the same in every group.
+/// Partners remembered: those seen last. Enough to choose among, and the same in every group.
 const PEERS_MAX: usize = 64;
-/// Rounds for which a partner's present round is estimated from the last one heard: clocks that
+/// Rounds for which a partner's present round is estimated from the last one received: clocks that
 /// drift by 1 % are then less than half a round apart.
 const CLOCK_TTL_ROUNDS: u32 = 50;
 
@@ -25,7 +25,7 @@ const OWING_MAX: usize = 256;
 /// Attempts to draw a partner that answers.
 const DRAWS: usize = 4;
 
-/// Partners that were heard recently.
+/// Partners that were seen recently.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     recent: VecDeque<Peer>,
@@ -37,7 +37,7 @@ pub(super) struct Peers {
 pub(super) struct Peer {
     pub(super) id: MemberId,
     pub(super) address: SocketAddr,
-    /// Its round when it was heard: each member numbers its own.
+    /// The partner's round when it was last seen: each member numbers its own.
     pub(super) round: u32,
     pub(super) heard: Instant,
 }

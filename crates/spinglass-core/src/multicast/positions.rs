@@ -97,7 +97,7 @@ impl Positions {
         self.retained.iter().map(|(id, packets)| (*id, *packets))
     }
 
-    /// Those of one topic.
+    /// The streams of one topic that have retained packets.
     pub(super) fn retained_of(&self, topic: TopicId) -> Vec<StreamId> {
         let of_name = |topic| {
             let ids = self.retained.range(StreamId { topic, ..StreamId::default() }..);

@@ -210,7 +210,8 @@ impl VerifiedBursts {
         true
     }
 
-    /// The same for a run of a stream. `false`: at least one of its packets is invalid.
+    /// Verifies that a run of packets is its sender's. `false`: at least one of its packets is
+    /// invalid.
     pub(super) fn verify_run(
         &mut self,
         (stream, proof): (StreamId, &RunProof),

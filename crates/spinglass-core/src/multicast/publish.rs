@@ -27,7 +27,7 @@ const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
 /// their turns.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
-/// The same if messages wait on more topics than this.
+/// Small messages overtake no backlog if messages wait on more topics than this.
 const OVERTAKEN_TOPICS_MAX: usize = 256;
 /// Topics that are examined at once for one that is not blocked.
 const TURNS_TRIED: usize = 16;
@@ -124,9 +124,11 @@ impl Multicast {
         self.senders.get(&topic).is_some_and(|sender| sender.waiting() > 0)
     }
 
-    /// Changes to another incarnation of this member. Streams are named by it, so they begin anew,
-    /// and waiting messages go out in the new ones. Messages that were sent are published again
-    /// only if nobody has heard this member so far, so that nobody gets a message twice.
+    /// Changes to another incarnation of this member.
+    ///
+    /// Streams are named by it, so they begin anew, and waiting messages go out in the new ones.
+    /// Messages that were sent are published again only if no other member has received from this
+    /// one so far, so that none gets a message twice.
     pub(crate) fn begin_incarnation(
         &mut self,
         incarnation: Incarnation,
@@ -177,7 +179,7 @@ impl Multicast {
         self.queue.bytes()
     }
 
-    /// The same without those of stalled topics.
+    /// Bytes of messages waiting to be sent, except on stalled topics.
     pub(crate) fn shared_waiting(&self) -> usize {
         self.queue.shared_bytes(true) + self.queue.shared_bytes(false)
     }

@@ -1,11 +1,11 @@
-//! A stream's rating was raised: of earlier packets, only those in the old rating can be missing.
+//! A stream's share was raised: of earlier packets, only those in the old share can be missing.
 
 use crate::interest::rating::{Rating, Sieve};
 
-/// Rounds after which others know a member's new rating.
+/// Rounds after which others know a member's new share.
 const PROPAGATION_ROUNDS: u32 = 20;
 
-/// The rating before the raise, which applies to the packets sent until then.
+/// The share before the raise, which applies to the packets sent until then.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RatingChange {
     sieve: Sieve,
@@ -25,7 +25,7 @@ impl RatingChange {
         self.sieve.rating()
     }
 
-    /// Applies the new rating from this packet on, whenever it was sent.
+    /// Applies the new share from this packet on, whenever it was sent.
     pub(super) const fn end_at(&mut self, first: u64) {
         (self.until, self.known_round) = (first, 0);
     }
@@ -35,13 +35,13 @@ impl RatingChange {
         self.until < u64::MAX
     }
 
-    /// Whether a packet was sent after the raise, or the old rating selects it, too.
+    /// Whether a packet was sent after the raise, or the old share selects it, too.
     pub(super) fn takes(&self, sequence: u64) -> bool {
         sequence >= self.until || self.sieve.takes(sequence)
     }
 
     /// Notes a packet that is newer than all before; some rounds ago `recent` was the next one.
-    /// Until others know of the raise, they send packets by the old rating.
+    /// Until others know of the raise, they send packets by the old share.
     pub(super) fn advance(&mut self, sequence: u64, recent: u64, round: u32) {
         let is_early = round < self.known_round;
         self.until = match (is_early, self.until) {

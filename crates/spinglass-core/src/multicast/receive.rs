@@ -41,7 +41,7 @@ pub(crate) enum Via {
 pub(crate) struct Hop {
     pub(crate) via: Via,
     pub(crate) role: Role,
-    /// The member that sealed its datagram.
+    /// The member that sealed the packet's datagram.
     pub(crate) from: MemberId,
     /// The address that the datagram came from.
     pub(crate) source: SocketAddr,
@@ -67,7 +67,7 @@ pub(crate) struct Candidate<'a> {
 }
 
 impl Candidate<'_> {
-    /// Whether it forms a run with the packet that arrived after it.
+    /// Whether this packet forms a run with the one that arrived after it.
     pub(crate) fn precedes(&self, next: &Self) -> bool {
         let (bytes, next_bytes) = (self.packet.bytes.len(), next.packet.bytes.len());
         let ends_burst = next.packet.index + 1 == next.packet.count;
@@ -114,7 +114,8 @@ impl Multicast {
         is_valid
     }
 
-    /// The same for packets of which each [precedes](Candidate::precedes) the next.
+    /// Like `on_reassembled`, but handles separate packets of which each
+    /// [precedes](Candidate::precedes) the next.
     pub(crate) fn on_run(&mut self, run: &[Candidate<'_>], cx: &mut Cx<'_>) -> bool {
         let Some(Candidate { packet, hop }) = run.first() else { return false };
         let (id, first) = (packet.header.stream, packet.header.sequence.0);

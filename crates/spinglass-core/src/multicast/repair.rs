@@ -42,9 +42,9 @@ const HINT_ROUNDS: u32 = 2;
 /// Why a digest's sender may lack more than others do.
 #[derive(Debug, Clone, Copy, Default)]
 struct Lacking {
-    /// Its region counts it as dead, and nobody sends it anything unasked.
+    /// The sender's region counts it as dead, and no member sends it anything unasked.
     is_cut_off: bool,
-    /// It may be flooded at its address, and waits for answers at another port.
+    /// The sender may be flooded at its address, and waits for answers at another port.
     waits: bool,
 }
 
@@ -146,8 +146,9 @@ impl Multicast {
     }
 
     /// Announces packets that the digest's sender should have by now: the members that were to pass
-    /// them on may be hostile, and so may the next partners that it hears from. Old packets are
-    /// pushed instead.
+    /// them on may be hostile, and so may the next partners that it receives from.
+    ///
+    /// Old packets are pushed instead.
     fn hint(&mut self, to: SocketAddr, digest: &Digest, lacking: Lacking, cx: &mut Cx<'_>) {
         let Lacking { is_cut_off, waits } = lacking;
         // Without tails, no member is sent anything that it did not ask for.
@@ -280,7 +281,7 @@ impl Multicast {
         for Ask { stream, high, source } in asks {
             let (known, load) = self.reach_of(&stream);
             let sieve = self.sieve(&stream, cx);
-            // A member with a low rating looks farther back to find as many.
+            // A member with a low share looks farther back to find as many.
             let newest = (known..high).rev().take(CLAIMED_MAX);
             let newest = newest.filter(|number| sieve.bears(*number, load));
             // Only the newest packet says where an unknown stream begins for this member: how many

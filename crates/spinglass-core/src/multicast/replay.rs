@@ -24,9 +24,9 @@ const REFRESH_ROUNDS: u32 = 5;
 /// Live delivery, while a replay is under way.
 #[derive(Debug)]
 pub(super) struct Suspended {
-    /// The packet with which it continues.
+    /// The packet with which the stream continues.
     pub(super) next: u64,
-    /// It may hold the first part of a message.
+    /// The stream's assembler, which may hold the first part of a message.
     pub(super) assembler: Assembler,
 }
 

@@ -115,7 +115,8 @@ impl Multicast {
         !self.is_link_full && !self.peers.active_since(since).any(|it| cx.members.is_near(it))
     }
 
-    /// Those of the packets that a member may be asked for now. Both lists have the newest first.
+    /// Selects the missing packets that a member may be asked for now. Both lists have the newest
+    /// first.
     pub(super) fn admit_requests(
         &mut self,
         to: SocketAddr,

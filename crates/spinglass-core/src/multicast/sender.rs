@@ -33,11 +33,14 @@ const LARGE_BYTES: usize = 32 << 10;
 /// Rounds that a packet's `recent` looks back: a member that was up for longer begins the stream no
 /// later than there.
 pub(super) const RECENT_ROUNDS: u32 = 5;
-/// The same for the first packets of a stream that starts while its receivers are congested.
+/// Replaces `RECENT_ROUNDS` for the first packets of a stream that starts while its receivers are
+/// congested.
 const CONGESTED_START_ROUNDS: u32 = 50;
-/// So many last packets of a slow stream are recent, too, if they are young enough to be kept as
-/// its tail. With one packet a second, a member that misses the first would else take the second
-/// for the stream's beginning.
+/// This many last packets of a slow stream are recent, too, if they are young enough to be kept as
+/// its tail.
+///
+/// With one packet a second, a member that misses the first would otherwise take the second for the
+/// stream's beginning.
 const FEW_PACKETS: usize = 4;
 /// The size of the pieces in which waiting messages are taken out when the stream ends early.
 const PIECE_BYTES: usize = 32 << 10;
@@ -105,7 +108,7 @@ impl Sender {
         self.stretch = stretch;
     }
 
-    /// The stream it sends.
+    /// The stream the sender sends.
     pub(super) const fn stream(&self) -> &StreamId {
         &self.stream
     }
@@ -196,8 +199,8 @@ impl Sender {
         first.map_or(self.next, |(_, start)| *start)..self.next
     }
 
-    /// Keeps a new stream's first packets recent for longer: a congested member may hear nothing of
-    /// it for many rounds, and would then begin in the middle.
+    /// Keeps a new stream's first packets recent for longer: a congested member may receive nothing
+    /// of it for many rounds, and would then begin in the middle.
     pub(super) fn prolong_start(&mut self, round: u32) {
         if self.lately(round).start == 0 {
             self.start_until = round.saturating_add(CONGESTED_START_ROUNDS);
@@ -489,7 +492,7 @@ mod tests {
         assert!((125..200).contains(&signed(125)), "at higher rates there are fewer");
     }
 
-    /// Its publisher sends each message only after an answer to the one before.
+    /// The publisher sends each message only after an answer to the one before.
     #[test]
     fn the_pacer_rarely_delays_messages_when_batching_gains_nothing() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
@@ -507,7 +510,7 @@ mod tests {
         assert!((1..30).contains(&waits), "{waits}");
     }
 
-    /// Its bursts are full, so they do not wait for each other.
+    /// A backlog's bursts are full, so they do not wait for each other.
     #[test]
     fn the_last_message_of_a_backlog_waits_for_one_signature_at_most() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);

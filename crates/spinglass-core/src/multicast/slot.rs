@@ -19,7 +19,7 @@ pub(super) enum Slot {
     Released,
     /// Given up.
     Lost,
-    /// Not asked for: the rating does not select it.
+    /// Not asked for: the share does not select it.
     PassedOver,
     /// Not asked for: the stream's load was above this member's ceiling.
     Thinned,
@@ -28,11 +28,11 @@ pub(super) enum Slot {
 /// A packet that is missing.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Hole {
-    /// When it was noticed.
+    /// When the loss was noticed.
     pub(super) since: Instant,
-    /// The round in which it was noticed.
+    /// The round in which the loss was noticed.
     pub(super) since_round: u32,
-    /// When it was last asked for.
+    /// When the packet was last requested.
     pub(super) asked: Option<Instant>,
     /// The member asked first, and when; no time if it was asked again, since an answer may then be
     /// to either request.
@@ -40,13 +40,14 @@ pub(super) struct Hole {
     /// How long the answer to the last request may take.
     pub(super) answer_within: Duration,
     pub(super) backoff: Backoff,
-    /// How often it was asked for.
+    /// How often the packet was asked for.
     pub(super) tries: u16,
     /// Rounds that this member has slept through since it was noticed.
     pub(super) slept: u16,
     /// The stream's load at that time, as an estimate.
     pub(super) load: Load,
-    /// Whether it was sent long before it was noticed: then only long-term bufferers have it.
+    /// Whether the packet was sent long before its loss was noticed: then only long-term bufferers
+    /// have it.
     pub(super) is_kept: bool,
 }
 
@@ -86,10 +87,10 @@ pub(super) enum Next {
     Lost {
         from: u64,
         packets: u64,
-        /// Those of them that were not asked for, since the stream was too busy.
+        /// The lost packets that were not requested, since the stream was too busy.
         thinned: u64,
     },
-    /// Packets that the rating does not select.
+    /// Packets that the share does not select.
     PassedOver,
 }
 
@@ -102,16 +103,16 @@ pub(super) struct Holding {
     pub(super) long: u32,
     /// By those while a member catches up.
     pub(super) longest: u32,
-    /// Bytes that must go for the buffers to have room for that.
+    /// Bytes that must be released so that the buffers can hold packets for that long.
     pub(super) excess_bytes: usize,
 }
 
 /// Packets released from the buffers.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Released {
-    /// Packets.
+    /// The number of released packets.
     pub(super) packets: usize,
-    /// Their bytes.
+    /// Bytes of the released packets.
     pub(super) bytes: usize,
 }
 

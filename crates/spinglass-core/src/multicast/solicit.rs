@@ -308,7 +308,7 @@ impl Multicast {
     }
 
     /// Asks a random partner for young packets, which almost all members have; or the sender, if no
-    /// partner was heard yet.
+    /// partner is known yet.
     fn solicit_anybody(
         &mut self,
         id: StreamId,
@@ -394,9 +394,11 @@ impl Multicast {
         keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))
     }
 
-    /// The round in which a request reaches a member whose digest of `round` was `heard`: that took
-    /// one way, and the request takes the other. Zero if the path's delay varies too much to tell,
-    /// since a request for a wrong round is refused.
+    /// The round in which a request reaches a member whose digest of `round` arrived at `heard`:
+    /// that took one way, and the request takes the other.
+    ///
+    /// Zero if the path's delay varies too much to predict, since a request for a wrong round is
+    /// refused.
     pub(super) fn round_there(
         &self,
         to: SocketAddr,
@@ -410,7 +412,7 @@ impl Multicast {
         rounds_later(round, cx.now.since(heard) + cx.paths.expected(to), self.config.round)
     }
 
-    /// The same for the partner at an address; 0 if it is not known.
+    /// The round in which a request reaches the partner at an address; 0 if it is not known.
     fn round_at(&self, address: SocketAddr, cx: &Cx<'_>) -> u32 {
         let peer = self.peers.find(address);
         peer.map_or(0, |peer| self.round_there(address, peer.round, peer.heard, cx))

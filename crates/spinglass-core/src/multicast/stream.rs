@@ -6,8 +6,8 @@
 //! ```
 //!
 //! Invariants: `base <= idle <= next <= high`; every number in `base..high` has one slot; a number
-//! has a hole exactly if its slot is `Missing`; a packet outside the rating is held if it comes,
-//! and no hole if it does not; but for `discover` and `rewind`, `next` and `base` only grow, and a
+//! has a hole exactly if its slot is `Missing`; a packet outside the share is held if it comes, and
+//! no hole if it does not; but for `discover` and `rewind`, `next` and `base` only grow, and a
 //! packet that was given up or delivered stays so.
 
 use alloc::boxed::Box;
@@ -55,7 +55,7 @@ const PAUSE_MAX: Duration = Duration::from_millis(200);
 /// One member's state of a stream.
 #[derive(Debug)]
 pub(super) struct Stream {
-    /// Its name.
+    /// The stream's ID.
     pub(super) id: StreamId,
     base: u64,
     slots: VecDeque<Slot>,
@@ -86,7 +86,7 @@ pub(super) struct Stream {
     pub(super) request_credit: RequestCredit,
     pub(super) class: Class,
     packet_bytes: usize,
-    /// Its load, as its newest packet says.
+    /// The stream's load, as its newest packet says.
     load: Load,
     /// Which packets are kept, as its newest one says.
     pub(super) newest: Newest,
@@ -102,20 +102,20 @@ pub(super) struct Stream {
     /// all packets that came are old.
     pub(super) delivered: Sieve,
     pub(super) deliver_from: u64,
-    /// The round in which it was created or revived.
+    /// The round in which the stream was created or revived.
     pub(super) first_round: u32,
     /// Packets below this one were dealt with before the stream shrank to a position.
     pub(super) floor: u64,
     /// The position from which delivery continues, once the topic has been matched.
     pub(super) resumes: Option<Position>,
-    /// Whether it begins with kept packets, and none has been delivered yet.
+    /// Whether the stream begins with kept packets, and none has been delivered yet.
     pub(super) begins: bool,
     /// A lost packet from this one on is a gap, even if it is no longer retained.
     pub(super) owed_from: u64,
     /// Whether the application has asked for its retained messages.
     pub(super) is_replayed: bool,
     pub(super) suspended: Option<Box<Suspended>>,
-    /// Its counters.
+    /// The stream's counters.
     pub(super) tally: TopicTally,
     /// A gap before `next` that has not been reported yet: its first packet, and how many.
     skipped: Option<(u64, u64)>,
@@ -180,7 +180,7 @@ impl Stream {
         if is_own { kept } else { self.idle }
     }
 
-    /// Whether none of its packets is held or missing.
+    /// Whether none of the stream's packets is held or missing.
     pub(super) fn is_empty(&self) -> bool {
         self.slots.is_empty() && self.dropped.packets == 0
     }
@@ -209,7 +209,7 @@ impl Stream {
         !self.holes.is_empty()
     }
 
-    /// Whether the requests for its oldest missing packet back off.
+    /// Whether the requests for the stream's oldest missing packet back off.
     pub(super) fn backs_off(&self) -> bool {
         self.holes.values().next().is_some_and(|hole| hole.backoff.is_active())
     }
@@ -228,13 +228,13 @@ impl Stream {
             && self.skipped.is_none()
     }
 
-    /// Frees the memory that its present packets do not need.
+    /// Frees the memory that the stream's present packets do not need.
     pub(super) fn compact(&mut self) {
         self.slots.shrink_to_fit();
         self.runs.shrink_to_fit();
     }
 
-    /// Its load, as its newest packet says.
+    /// The stream's load, as its newest packet says.
     pub(super) const fn load(&self) -> Load {
         self.load
     }
@@ -272,7 +272,7 @@ impl Stream {
         self.runs.find(sequence)
     }
 
-    /// The size of its held packets.
+    /// The size of the stream's held packets.
     pub(super) const fn held_bytes(&self) -> usize {
         self.runs.bytes()
     }
@@ -532,7 +532,7 @@ impl Stream {
         self.runs.bytes_in(popped)
     }
 
-    /// Selects the packets that it takes.
+    /// Selects the packets that the stream takes.
     pub(super) const fn sieve(&self) -> &Sieve {
         &self.sieve
     }

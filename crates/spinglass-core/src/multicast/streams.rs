@@ -14,9 +14,9 @@ use crate::id::{Incarnation, StreamId, TopicId};
 /// Streams of each class have a limit of their own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Class {
-    /// This member sends it.
+    /// This member sends the stream.
     Own,
-    /// Its topic begins with `&`, like those of the store.
+    /// The stream's topic begins with `&`, like those of the store.
     Internal,
     Application,
 }

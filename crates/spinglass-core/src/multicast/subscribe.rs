@@ -42,7 +42,7 @@ impl Multicast {
         self.begin_topic(topic, start, cx);
     }
 
-    /// Ends the subscription to a topic by its name, and forgets its rating.
+    /// Ends the subscription to a topic by its name, and forgets its share.
     pub(crate) fn unsubscribe(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let topic = topic.plain();
         self.subscriptions.remove(&topic);
@@ -127,7 +127,7 @@ impl Multicast {
         }
     }
 
-    /// The rating at which this member subscribes to a topic for itself.
+    /// The share at which this member subscribes to a topic for itself.
     pub(super) fn rating(&self, topic: TopicId) -> Rating {
         let plain = topic.plain();
         let named = match self.subscriptions.contains_key(&plain) {
@@ -138,7 +138,7 @@ impl Multicast {
         matched.map_or(named, |rating| named.max(rating)).of_topic(topic)
     }
 
-    /// The same, with the load up to which it takes a stream in full.
+    /// This member's share of a topic, with the load up to which it takes a stream in full.
     fn share(&self, topic: TopicId) -> Share {
         Share { rating: self.rating(topic), ceiling: self.cap.ceiling() }
     }
@@ -176,7 +176,8 @@ impl Multicast {
         self.streams_of_others(only).into_iter().for_each(|id| self.rate_stream(id, cx));
     }
 
-    /// The same for the active streams. Dormant ones follow when their next packet comes.
+    /// Updates the share that is taken of the active streams. Dormant ones follow when their next
+    /// packet comes.
     pub(super) fn rate_active_streams(&mut self, cx: &mut Cx<'_>) {
         let active: Vec<StreamId> = self.streams.active().map(|stream| stream.id).collect();
         active.into_iter().for_each(|id| self.rate_stream(id, cx));
@@ -214,7 +215,7 @@ impl Multicast {
         is_nothing
     }
 
-    /// Draws an active topic that this member takes part in, for a digest, and the rating that the
+    /// Draws an active topic that this member takes part in, for a digest, and the share that the
     /// partner should have. Every other time this is a topic with missing packets, and a partner
     /// that takes as much, and so may have them.
     pub(super) fn choose_topic(&mut self, cx: &mut Cx<'_>) -> Option<(TopicId, Rating)> {

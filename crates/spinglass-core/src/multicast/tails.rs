@@ -1,7 +1,7 @@
 //! Announces the newest packet of a stream that has gone quiet, its *tail*.
 //!
 //! A busy stream shows a loss by its next packet. A quiet one is announced in turns, each time to
-//! the subscriber that a rotation names, so that every subscriber is told once in each turn.
+//! the subscriber that a rotation names, so that every subscriber is notified once in each turn.
 //!
 //! - *Quick* turns follow the last packet within milliseconds, as far as a round's budget allows.
 //! - *Late* turns follow with exponential backoff, if digests may not make up for lost ones: they
@@ -35,7 +35,7 @@ const SINGLES_PER_ROUND: u32 = 16;
 const BATCHED_PER_ROUND: usize = 8192;
 /// Quick turns if the loss is high or not known.
 const QUICK_TURNS: u8 = 4;
-/// The same if the loss is low: one member alone that loses a fifth still hears of 99 in 100
+/// Quick turns if the loss is low: one member alone that loses a fifth still learns of 99 in 100
 /// packets by then, since it must miss the packet and both announcements.
 const QUICK_TURNS_MIN: u8 = 2;
 /// Rounds after the last packet at which the late turns are due. Bufferers still hold it then.
@@ -55,7 +55,7 @@ const EXAMINED_MAX: usize = 256;
 pub(super) struct Tail {
     /// The time from which the turns count.
     since: Instant,
-    /// When its entry in a queue is due. Other entries are outdated.
+    /// When the stream's entry in a queue is due. Other entries are outdated.
     due: Option<Instant>,
     /// The next turn. Late ones count from [`QUICK_TURNS`].
     turn: u8,
@@ -68,7 +68,7 @@ impl Tail {
         self.due.is_none()
     }
 
-    /// Whether it was announced since the last new packet.
+    /// Whether the stream was announced since the last new packet.
     pub(super) const fn was_announced(&self) -> bool {
         self.turn > 0
     }
@@ -77,9 +77,9 @@ impl Tail {
 /// The streams that wait for their turns, by deadline.
 #[derive(Debug, Default)]
 pub(super) struct Tails {
-    /// A timer serves these.
+    /// Streams whose next announcement is sent by a timer.
     quick: BTreeSet<(Instant, StreamId)>,
-    /// The next round serves these.
+    /// Streams whose next announcement is sent with the next round.
     batched: BTreeSet<(Instant, StreamId)>,
     singles_left: u32,
     /// The last round in which digests could not be relied on to list each recent stream.
@@ -241,7 +241,7 @@ impl Multicast {
         }
     }
 
-    /// The members to tell in a stream's next turn, given a queue's entry. `None` if the entry is
+    /// The members to notify in a stream's next turn, given a queue's entry. `None` if the entry is
     /// outdated, or too early.
     fn recipients(
         &mut self,

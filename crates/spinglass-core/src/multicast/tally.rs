@@ -25,15 +25,15 @@ pub struct TopicTally {
     pub streams: usize,
     /// Messages published here.
     pub messages_published: u64,
-    /// Bytes of those.
+    /// Bytes of the messages published here.
     pub bytes_published: u64,
     /// Packets of others that were accepted, to deliver or to pass on.
     pub packets_received: u64,
-    /// Bytes of those.
+    /// Bytes of the packets accepted from other members.
     pub bytes_received: u64,
     /// Messages delivered here.
     pub messages_delivered: u64,
-    /// Bytes of those.
+    /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,
     /// Packets given up.
     pub packets_lost: u64,

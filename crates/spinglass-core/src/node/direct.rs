@@ -33,7 +33,7 @@ pub struct Direct {
     pub sender: MemberId,
     /// The address that this member advertises.
     pub address: SocketAddr,
-    /// Its content.
+    /// The datagram's content.
     pub payload: Vec<u8>,
 }
 
@@ -52,7 +52,7 @@ impl Node {
         self.introduced_bytes_max() - FRAME_HEADER_BYTES - size_of::<(MemberId, Signature)>()
     }
 
-    /// The same for an [unsigned](Self::send_unsigned) one.
+    /// The payload size limit of an [unsigned](Self::send_unsigned) direct datagram.
     #[must_use]
     pub fn unsigned_bytes_max(&self) -> usize {
         self.config.get().link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES
@@ -81,7 +81,7 @@ impl Node {
         self.room((address, Traffic::Signed), in_flight, now.monotonic)
     }
 
-    /// The same for [unsigned](Self::send_unsigned) datagrams.
+    /// Bytes of [unsigned](Self::send_unsigned) datagrams that the path to an address accepts now.
     #[must_use]
     pub fn unsigned_room(
         &self,

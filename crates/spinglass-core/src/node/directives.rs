@@ -375,7 +375,7 @@ impl Node {
     }
 
     /// Answers a request for an epoch's key: with the key, if the request is genuine and this
-    /// member has the key; with the directive, if the asker has not heard of it. The answer is
+    /// member has the key; with the directive, if the asker has not received it. The answer is
     /// sealed like the request, since the asker may lack newer keys.
     pub(super) fn on_key_ask(
         &mut self,

@@ -43,9 +43,10 @@ impl Node {
         self.table.seeds()
     }
 
-    /// Addresses by which this node could rejoin the group after losing everybody: agents of its
-    /// region, and representatives of the sibling zones along its path. Sorted, and at most
-    /// [`ACQUAINTANCES_MAX`](crate::table::ACQUAINTANCES_MAX).
+    /// Addresses by which this node could rejoin the group after losing all contacts: agents of its
+    /// region, and representatives of the sibling zones along its path.
+    ///
+    /// Sorted, and at most [`ACQUAINTANCES_MAX`](crate::table::ACQUAINTANCES_MAX).
     #[must_use]
     pub fn acquaintances(&self) -> Vec<SocketAddr> {
         let mut known = self.table.acquaintances();

@@ -144,7 +144,7 @@ impl Driver {
         call.make(&mut self.node, now);
     }
 
-    /// The same for the complete type.
+    /// Records and makes a call, including those that `compat::Call` cannot express.
     fn make(&mut self, now: Now, call: Call<'_>) {
         let now = self.note(now, || call.clone());
         call.make(&mut self.node, now);

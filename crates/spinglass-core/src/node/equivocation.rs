@@ -27,7 +27,8 @@ impl Node {
         if self.equivocators.holds(member) { Err(Reject::Quarantined) } else { Ok(()) }
     }
 
-    /// The same for the member with this key. Costs nothing while no member was proven.
+    /// Refuses the member with this key if it was proven to equivocate. Costs nothing while no
+    /// member was proven.
     pub(super) fn check_equivocator_of(&mut self, key: &PublicKey) -> Result<(), Reject> {
         if self.equivocators.is_empty() {
             return Ok(());

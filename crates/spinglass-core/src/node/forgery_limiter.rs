@@ -1,6 +1,8 @@
-//! Limits failed signature checks per source address. A datagram may be sealed correctly, and still
-//! contain a signature that does not verify. A signature check costs as much as refusing a hundred
-//! datagrams by their tags, and anybody with the link key can cause one.
+//! Limits failed signature checks per source address.
+//!
+//! A datagram may be sealed correctly, and still contain a signature that does not verify. A
+//! signature check costs as much as refusing a hundred datagrams by their tags, and any holder of
+//! the link key can cause one.
 //!
 //! A source is an address, not a member: a holder of the link key can seal in any member's name.
 //! Each source may fail some checks per round; beyond that nearly all its datagrams are refused

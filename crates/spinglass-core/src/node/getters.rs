@@ -116,7 +116,7 @@ impl Node {
     }
 
     /// The region of a known member that lies within this member's region, or around it. Neither
-    /// member's row fits the other's tables, so the two never hear each other.
+    /// member's row fits the other's tables, so the two never see each other.
     #[must_use]
     pub fn region_in_the_way(&self) -> Option<&ZonePath> {
         let own = self.table.region();
@@ -140,8 +140,8 @@ impl Node {
         self.detector.probes_time_out() || self.multicast.is_link_full
     }
 
-    /// Whether this member knows of others, but has heard none of them for about eight seconds: it
-    /// is cut off, or all of them left without a leave message.
+    /// Whether this member knows of others, but has received nothing from them for about eight
+    /// seconds: it is cut off, or all of them left without a leave message.
     #[must_use]
     pub const fn hears_nobody(&self) -> bool {
         self.detector.is_cut_off()
@@ -154,7 +154,7 @@ impl Node {
         self.detector.doubted().collect()
     }
 
-    /// Those of the [doubted](Self::doubted) agents whose silence no packet loss explains.
+    /// The [doubted](Self::doubted) agents whose silence no packet loss explains.
     #[must_use]
     pub fn silent(&self) -> BTreeSet<RowKey> {
         self.detector.silent().collect()
@@ -172,7 +172,7 @@ impl Node {
         self.multicast.waiting()
     }
 
-    /// Those of these bytes that count against the limit of a topic that is not
+    /// The unsent bytes that count against the limit of a topic that is not
     /// [stalled](Self::is_stalled).
     #[must_use]
     pub fn shared_queue_bytes(&self) -> usize {

@@ -58,7 +58,7 @@ impl Node {
             return;
         }
         let to = match behind {
-            // A member that hears others accepts a key only from members that may rotate it.
+            // A member in contact with others accepts a key only from members that may rotate it.
             Some(behind) => self.choose_rotator().or(Some(behind)),
             None => self.choose_acquaintance(),
         };
@@ -138,8 +138,8 @@ impl Node {
             return Ok(());
         }
         let holder = trust.admit(welcome.chain.clone(), now.wall_s(), &mut *self.crypto)?;
-        // If this member has heard nobody, or is young, any member's key will do. Otherwise the
-        // giver needs the right to rotate, since no directive confirms the key.
+        // If this member has seen no other member, or is young, any member's key will do. Otherwise
+        // the giver needs the right to rotate, since no directive confirms the key.
         let is_first = [own.epoch, welcome.rank.epoch] == [0; 2] && directives.handshake.is_young();
         let needs_right = own.is_shared && !is_first;
         if needs_right && !trust.may_rotate(&holder) {

@@ -10,7 +10,7 @@
 //!  a, incarnation 43 ── record ─────────────────────────▶ b
 //! ```
 //!
-//! If two hosts have one key, the one that others no longer hear sends the other one its address,
+//! If two hosts have one key, the one that others no longer accept sends the other one its address,
 //! so that both can report it ([`Node::twin`]).
 //!
 //! Invariants: a member moves to a later incarnation only once after a start, so that two hosts
@@ -69,7 +69,7 @@ impl Node {
         }
     }
 
-    /// The address of another host that uses this member's key, if it was heard of in the last two
+    /// The address of another host that uses this member's key, if it was detected in the last two
     /// minutes.
     #[must_use]
     pub fn twin(&self) -> Option<SocketAddr> {

@@ -142,7 +142,7 @@ impl Node {
         self.sign_record(self.own.certificate);
     }
 
-    /// The same, with this certificate.
+    /// Signs this member's record anew, with the given certificate hash.
     pub(super) fn sign_record(&mut self, certificate: Option<Hash>) {
         let Identity { incarnation, address, region, .. } = &self.identity;
         let (boot, said) = (self.link.boot(), (region.clone(), certificate));

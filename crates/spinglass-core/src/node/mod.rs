@@ -147,10 +147,10 @@ pub struct Identity {
     pub salt: Salt,
     /// The address at which other members reach this one.
     pub address: SocketAddr,
-    /// Its region, such as `/usa/ithaca`: the zone whose table contains its row.
+    /// The member's region, such as `/usa/ithaca`: the zone whose table contains its row.
     pub region: ZonePath,
-    /// Its human-readable name and its row's `id`, at most [`NAME_BYTES_MAX`] bytes. If empty, the
-    /// name in its certificate, or else the start of its member id.
+    /// The member's human-readable name and its row's `id`, at most [`NAME_BYTES_MAX`] bytes. If
+    /// empty, the name in its certificate, or else the start of its member id.
     pub name: String,
 }
 
@@ -205,7 +205,7 @@ pub struct Node {
     clock: Clock,
     /// A later incarnation of this member, as learned from others.
     later: incarnations::Later,
-    /// Another host with this member's key, if one was heard of.
+    /// Another host with this member's key, if one was detected.
     twin: Option<incarnations::Twin>,
     /// The ceiling in this member's row; `None` if its subscriptions have changed since.
     published_ceiling: Option<Load>,

@@ -34,7 +34,7 @@ impl Origin {
 pub(crate) struct Peer {
     /// The member.
     pub(crate) id: MemberId,
-    /// The address that it signed.
+    /// The address that the member signed.
     pub(crate) address: SocketAddr,
     /// The port for answers, if not that of the address.
     pub(crate) port: Option<ReplyPort>,

@@ -16,8 +16,8 @@ impl Node {
     /// Changes the address at which other members reach this one.
     ///
     /// The member moves to a new sealing key, so that its record is newer than the previous one,
-    /// introduces itself to everybody again, and issues its row. Others send to the previous
-    /// address until they hear of the new one.
+    /// introduces itself to all members again, and issues its row. Others send to the previous
+    /// address until they learn of the new one.
     pub fn set_address(&mut self, now: Now, address: SocketAddr) {
         self.input(now, |node| {
             if !node.has_left && node.identity.address != address {

@@ -47,13 +47,13 @@ pub struct Beginnings {
     pub config: crate::Config,
     /// The member's identity, as the host gave it.
     pub identity: crate::Identity,
-    /// Its public key.
+    /// The member's public key.
     pub public_key: PublicKey,
-    /// The seed of all its random choices.
+    /// The seed of all the node's random choices.
     pub seed: u64,
-    /// The addresses it first joins by.
+    /// The addresses the node first joins by.
     pub seeds: Vec<SocketAddr>,
-    /// When it was made.
+    /// When the node was created.
     pub now: Now,
 }
 

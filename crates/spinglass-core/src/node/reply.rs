@@ -40,7 +40,7 @@ pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
 /// Members whose ports are remembered: more than send each other packets and probes. When full, the
 /// port announced longest ago is forgotten.
 const PORTS_MAX: usize = 256;
-/// Senders in whose trees this member's parents are sent a new port: the ones heard last.
+/// Senders in whose trees this member's parents are sent a new port: the ones seen last.
 const SENDERS_MAX: usize = 16;
 
 /// Reply ports of other members, by the address that they signed.

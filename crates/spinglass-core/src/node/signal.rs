@@ -29,9 +29,9 @@ const RECEIVED_MAX: usize = 256;
 pub struct Signal {
     /// The record of the member that has signed it.
     pub sender: Arc<MemberRecord>,
-    /// The address that it came from, which is not signed.
+    /// The address that the signal came from, which is not signed.
     pub source: SocketAddr,
-    /// Its content, followed by the padding.
+    /// The signal's content, followed by the padding.
     pub payload: Vec<u8>,
 }
 

@@ -48,7 +48,7 @@ impl Node {
         })
     }
 
-    /// Ends the subscription to a topic by its name, and forgets its [rating](Self::rate).
+    /// Ends the subscription to a topic by its name, and forgets its [share](Self::rate).
     pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| {
             node.multicast.unsubscribe(topic, &mut cx!(node, now.monotonic));
@@ -62,7 +62,7 @@ impl Node {
     }
 
     /// Subscribes to a share of a topic's messages from now on; the default is all. The messages
-    /// are spread evenly over time, and the same at all members with the same rating.
+    /// are spread evenly over time, and the same at all members with the same share.
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.input(now, |node| {
             node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
@@ -171,7 +171,7 @@ impl Node {
         self.multicast.own_topics()
     }
 
-    /// Those of them under which it still holds packets, or has messages waiting.
+    /// The published topics for which this node still holds packets, or has messages waiting.
     pub fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         self.multicast.sent_topics()
     }

@@ -27,7 +27,7 @@ use crate::wire::outbox::{Content, Route, Run, Way};
 
 /// Packets from which a run may fill a queue.
 const BURST_PACKETS: u64 = 4;
-/// So many separate repairs for one member show that it is catching up.
+/// This many separate repairs for one member show that it is catching up.
 const SCATTERED_RUNS: usize = 12;
 
 /// Packets that are about to be sent.
@@ -36,7 +36,7 @@ struct Batch {
     flow: FlowId,
     /// The port at which their one destination wants them, if not the usual one.
     port: Option<ReplyPort>,
-    /// Whether they go down a tree.
+    /// Whether the packets go down a tree.
     is_forwarded: bool,
     role: Role,
     source: Source,
@@ -51,7 +51,7 @@ impl Batch {
 
 #[derive(Debug, Clone, Copy)]
 enum Source {
-    /// These numbers of the stream, as far as they are held.
+    /// A range of packets of the stream, as far as they are held.
     Stream(u64, u64),
     /// The queue of a path, up to the packet that exceeds these bytes.
     Queue(SocketAddr, u64),
@@ -475,7 +475,7 @@ impl Node {
     }
 }
 
-/// Those of some packets that are held, for a path to keep.
+/// Selects the packets that are still held, for a path to keep.
 fn queued(
     multicast: &Multicast,
     stream: StreamId,

@@ -86,7 +86,7 @@ pub enum Directive {
 pub enum Body {
     /// In the directive itself.
     Here(Bytes),
-    /// As an object, since it does not fit the directive.
+    /// The body is stored as an object, since it does not fit the directive.
     Object(ObjectName),
 }
 
@@ -134,7 +134,7 @@ pub enum DirectiveError {
     NoSuchOrder,
     /// This member's cryptography draws no keys.
     NoKey,
-    /// The table refused it.
+    /// The table refused the directive.
     Table(SetError),
 }
 

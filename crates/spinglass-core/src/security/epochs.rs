@@ -55,12 +55,12 @@ pub struct KeyAsk {
     pub signature: Signature,
 }
 
-/// The answer.
+/// The answer to a request for an epoch's key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyGive {
     /// The epoch's number.
     pub epoch: u32,
-    /// The key.
+    /// The epoch's key, encrypted.
     pub sealed: SealedKey,
 }
 
@@ -99,7 +99,7 @@ impl KeyAsk {
         buffer.put(&self.signature.0);
     }
 
-    /// Whether this member made it.
+    /// Whether this member made the request.
     pub(crate) fn is_of(&self, (id, key): (MemberId, &PublicKey), crypto: &mut dyn Crypto) -> bool {
         crypto.verify(key, &context(self.epoch, &self.offer, id), &self.signature)
     }
@@ -187,7 +187,7 @@ impl Epochs {
         self.current
     }
 
-    /// The highest number that it knows of.
+    /// The highest epoch number that this member knows of.
     pub(crate) fn newest(&self) -> u32 {
         self.next.map_or(self.current, |(number, _)| number)
     }

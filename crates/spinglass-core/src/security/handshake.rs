@@ -13,16 +13,16 @@
 //!      │◄─────────────────────────────────────────────┤
 //! ```
 //!
-//! Only these four datagrams are not sealed. A knock from a false address causes at most a cookie,
-//! which is shorter than the knock. A welcome is never longer than its petition, which is padded
-//! with zeros for that. The member gives no key before it has checked the cookie, the certificates
-//! and the signature, in that order, within a budget per round. RFC 9000, section 8, validates
-//! addresses in the same way.
+//! Only these four datagrams are not sealed. An opening request (`Knock`) from a false address
+//! causes at most a cookie, which is shorter than the request. A welcome is never longer than its
+//! petition, which is padded with zeros for that. The member gives no key before it has checked the
+//! cookie, the certificates and the signature, in that order, within a budget per round. RFC 9000,
+//! section 8, validates addresses in the same way.
 //!
 //! If both parts of a partitioned group changed their keys, or two members each started a group,
-//! the key of the higher [`Rank`] wins: one under which other members are heard, then the one of
-//! the higher epoch, then of the higher hash. A member that gets a petition from a stranger whose
-//! key ranks higher starts a handshake with it in turn.
+//! the key of the higher [`Rank`] wins: one under which other members are seen, then the one of the
+//! higher epoch, then of the higher hash. A member that gets a petition from a stranger whose key
+//! ranks higher starts a handshake with it in turn.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -36,7 +36,7 @@ use crate::wire::{Malformed, Put, Reader};
 
 /// Marks, in the version byte, a datagram that is not sealed.
 const STRANGER: u8 = 0x40;
-/// Bytes of a knock: more than its answer has.
+/// Bytes of an opening request: more than its answer has.
 const OPENING_BYTES: usize = 64;
 /// Maximum bytes of these datagrams, which every path carries; a petition always has this many.
 pub const STRANGER_BYTES_MAX: usize = 1200;
@@ -50,11 +50,11 @@ const LOCKED_ROUNDS: u32 = 20;
 /// keys at random, and no directive confirms either. A minute; later, only a member with the right
 /// to rotate may move the group to its key.
 const YOUNG_ROUNDS: u32 = 600;
-/// Minimum number of rounds between two knocks.
+/// Minimum number of rounds between two opening requests.
 const RETRY_ROUNDS: u32 = 5;
 /// Rounds after which a member's cookies change; it accepts the previous ones for as long again.
 const COOKIE_ROUNDS: u32 = 100;
-/// Maximum number of knocks answered per round: 64 datagrams of 34 bytes.
+/// Maximum number of opening requests answered per round: 64 datagrams of 34 bytes.
 const COOKIES_PER_ROUND: u32 = 64;
 /// Maximum number of petitions per round whose chain and signature are checked: some 5 ms.
 const PETITIONS_PER_ROUND: u32 = 16;
@@ -62,14 +62,14 @@ const PETITIONS_PER_ROUND: u32 = 16;
 const PETITION_DOMAIN: &[u8] = b"spinglass petition v1";
 const WELCOME_DOMAIN: &[u8] = b"spinglass welcome v1";
 
-/// A random number in a knock, by which the stranger recognizes the answer.
+/// A random number in a handshake's opening request, by which the stranger recognizes the answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Nonce(pub [u8; 16]);
 
 /// The rank of a key: the higher one wins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
-    /// Whether the member that holds it hears others under it.
+    /// Whether the key's holder receives datagrams from other members under it.
     pub is_shared: bool,
     /// The epoch's number.
     pub epoch: u32,
@@ -93,9 +93,9 @@ pub enum Strange {
 /// A request for the group's key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Petition {
-    /// The same as in the knock.
+    /// The nonce of the opening request.
     pub nonce: Nonce,
-    /// The cookie that answered the knock.
+    /// The cookie that answered the opening request.
     pub cookie: Hash,
     /// The key that the stranger has.
     pub rank: Rank,
@@ -103,26 +103,26 @@ pub struct Petition {
     pub offer: Offer,
     /// The stranger's certificates.
     pub chain: Chain,
-    /// Its signature.
+    /// The stranger's signature.
     pub signature: Signature,
 }
 
 /// The group's key, in answer to a petition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Welcome {
-    /// The same as in the petition.
+    /// The nonce of the petition.
     pub nonce: Nonce,
     /// The key's rank.
     pub rank: Rank,
-    /// The key.
+    /// The group's key, encrypted.
     pub sealed: SealedKey,
     /// The certificates of the member that gives it.
     pub chain: Chain,
-    /// That member's signature.
+    /// The signature of the member that gives the key.
     pub signature: Signature,
 }
 
-/// Whether a datagram with this first byte is one of these.
+/// Whether a datagram with this first byte belongs to the join handshake.
 pub(crate) const fn is_strange(first: u8) -> bool {
     first == VERSION | STRANGER
 }
@@ -261,7 +261,7 @@ impl Strange {
     }
 }
 
-/// A knock that no welcome has answered yet.
+/// An opening request that no welcome has answered yet.
 #[derive(Debug, Clone)]
 pub(crate) struct Asked {
     pub(crate) to: SocketAddr,
@@ -284,9 +284,9 @@ pub(crate) struct Handshake {
     last_seen: Option<u32>,
     /// Rounds after that one in which this member does not start a handshake yet.
     patience: u32,
-    /// The round of the last knock.
+    /// The round of the last opening request.
     started: u32,
-    /// The round of the last knock at a stranger that had petitioned.
+    /// The round of the last opening request to a stranger that had petitioned.
     turned: u32,
     asked: Option<Asked>,
     cookies_left: u32,
@@ -326,14 +326,14 @@ impl Handshake {
     }
 
     /// Notes that the current key was given to a stranger: others share it now, even if none was
-    /// heard yet.
+    /// seen yet.
     pub(crate) const fn on_given(&mut self) {
         if self.last_seen.is_none() {
             self.on_heard();
         }
     }
 
-    /// Whether others share the current key: they were heard, got it or gave it not long ago.
+    /// Whether others share the current key: they were seen, got it or gave it not long ago.
     pub(crate) const fn is_shared(&self) -> bool {
         self.last_seen.is_some() && !self.is_locked_out()
     }
@@ -343,7 +343,7 @@ impl Handshake {
         self.keyless && self.round < YOUNG_ROUNDS
     }
 
-    /// Notes that a key was taken over, and gives its other holders time to be heard.
+    /// Notes that a key was taken over, and gives its other holders time to make contact.
     pub(crate) fn on_new_key(&mut self) {
         self.on_heard();
         (self.started, self.asked) = (self.round, None);
@@ -358,8 +358,8 @@ impl Handshake {
         self.round.saturating_sub(since) >= self.patience
     }
 
-    /// Starts a handshake with an address, unless the last knock was too recent. `in_turn`: at a
-    /// stranger that has just petitioned, at most once per round.
+    /// Starts a handshake with an address, unless the last opening request was too recent.
+    /// `in_turn`: with a stranger that has just petitioned, at most once per round.
     pub(crate) fn start(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
         let (last, wait) =
             if in_turn { (&mut self.turned, 1) } else { (&mut self.started, RETRY_ROUNDS) };
@@ -389,7 +389,7 @@ impl Handshake {
         crypto.hash(Domain::Cookie, &input)
     }
 
-    /// Answers a knock with a cookie, within the round's budget.
+    /// Answers an opening request with a cookie, within the round's budget.
     pub(crate) fn on_opening(
         &mut self,
         from: SocketAddr,

@@ -56,10 +56,10 @@ pub(super) struct Audit {
     /// Number of arrivals, departures and restarts, and the round in which the last one was seen.
     moves: u32,
     moved: u32,
-    /// Agents whose table was the same when they were last heard, since the last change. Stored as
+    /// Agents whose table was the same when they were last seen, since the last change. Stored as
     /// hashes of their addresses to save memory.
     agreed: Vec<u32>,
-    /// Whether an agent with another table was heard in this round.
+    /// Whether an agent with another table was seen in this round.
     is_contradicted: bool,
     /// Boxed, since most agents never have any.
     disputes: Option<Box<Disputes>>,
@@ -69,7 +69,7 @@ pub(super) struct Audit {
 #[derive(Debug, Default)]
 struct Disputes {
     /// Issuers of rows that differed since the last change, with the number of those rounds: all,
-    /// and those since another table was last heard.
+    /// and those since another table was last seen.
     differed: Vec<(MemberId, u32, u32)>,
     /// Issuers that were reported, and the round of the report.
     reported: Vec<(MemberId, u32)>,

@@ -13,8 +13,9 @@ const ONE_PPM: u64 = 1_000_000;
 /// Maximum effort, in millionths of the effort that is enough without loss.
 const EFFORT_MAX_PPM: u64 = 3 * ONE_PPM;
 /// Probes, of two datagrams each, that must all be answered for an action to count as successful.
+///
 /// Two stand for a comparison, and one more for passing on what it found. With two, the last of
-/// 15,625 agents heard an update after 1.7 times the clean rounds at a loss of 15 %; with three,
+/// 15,625 agents received an update after 1.7 times the clean rounds at a loss of 15 %; with three,
 /// after 1.1 times (`lab rounds`).
 const PROBES: u32 = 3;
 /// Half rounds over which the detector's loss is smoothed: it covers only 8 probes, so it jumps.

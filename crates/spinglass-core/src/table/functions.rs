@@ -45,7 +45,7 @@ const PROVED_MAX: usize = 32;
 /// A function in force in a zone.
 #[derive(Debug, Clone)]
 pub struct InForce {
-    /// Its name.
+    /// The function's name.
     pub name: String,
     /// The zone in which it is installed; `None` for the built-in one.
     pub since: Option<ZonePath>,
@@ -70,7 +70,7 @@ pub struct Summary {
 /// Why an attribute is missing from a summary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SummaryError {
-    /// The evaluation of its function failed.
+    /// The evaluation of the summary's function failed.
     Evaluation(EvalError),
     /// The zone's row is full.
     RowFull {

@@ -41,12 +41,13 @@ pub(super) struct Join {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Stage {
-    /// It has no complete listing.
+    /// The agent has no complete listing.
     #[default]
     Unlisted,
-    /// It has one from a member that may not know all others, or from none of its region.
+    /// The agent has a listing from a member that may not know all others, or from none of its
+    /// region.
     Compared,
-    /// It has the live rows of a synchronized member.
+    /// The agent has the live rows of a synchronized member.
     Listed,
     /// Members that can list their tables have not done so in time.
     Failed,
@@ -72,7 +73,8 @@ impl Table {
             || self.join.syncs_left == 0 && !self.is_searching() && !self.awaits_listing()
     }
 
-    /// Whether it is synchronized, has not given up, and its region has room for all members.
+    /// Whether the agent is synchronized, has not given up, and its region has room for all
+    /// members.
     #[must_use]
     pub fn knows_members(&self) -> bool {
         self.is_synchronized() && self.join.stage != Stage::Failed && !self.has_refused()

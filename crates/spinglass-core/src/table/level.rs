@@ -52,7 +52,7 @@ impl Line {
 pub(crate) enum Merged {
     /// The first row of its line.
     Added,
-    /// It replaced an older one.
+    /// The row replaced an older one.
     Replaced,
     /// The same row or a newer one is known.
     Old,

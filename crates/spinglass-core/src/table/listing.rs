@@ -6,8 +6,8 @@
 //!           ── list from (1, 7f3a) ─────────────────▶ member     once it holds all those rows
 //! ```
 //!
-//! Unlike a comparison, this tells the newcomer when it has all rows, spends nothing on members
-//! that have left, and has a budget of its own. Released members skip both frames.
+//! Unlike a comparison, a listing shows the newcomer when it has all rows, spends nothing on
+//! members that have left, and has a budget of its own. Released members skip both frames.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -45,7 +45,7 @@ pub(crate) struct Cursor {
 /// The keys of all live rows from one place up to another.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Page {
-    /// Whether its sender knows its region.
+    /// Whether the page's sender knows its region.
     is_synchronized: bool,
     /// Whether its sender has no room for the row of the member that asked.
     is_full: bool,

@@ -142,7 +142,7 @@ pub enum SetError {
     NoTime,
     /// The function's text, or the attribute's object, can't be stored.
     Object(ObjectError),
-    /// The rules deny it to this member.
+    /// The rules deny the action to this member.
     Denied(Denied),
     /// The table is full, or the member has left.
     Closed,

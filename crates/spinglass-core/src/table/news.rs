@@ -1,9 +1,9 @@
 //! News: a row with new content is passed on at once to a few agents; rounds bring it to the rest.
 //!
-//! This is rumour mongering (Demers et al., PODC 1987, section 1.4): an agent that hears such a row
-//! passes it on once, to three random agents per level that it gossips at. That reaches 94 in 100
-//! within a fraction of a round, at three times a row's bytes per agent. Comparing tables brings
-//! the row to the rest, so loss costs rounds only at the agents that it affects.
+//! This is rumour mongering (Demers et al., PODC 1987, section 1.4): an agent that receives such a
+//! row passes it on once, to three random agents per level that it gossips at. That reaches 94 in
+//! 100 within a fraction of a round, at three times a row's bytes per agent. Comparing tables
+//! brings the row to the rest, so loss costs rounds only at the agents that it affects.
 //!
 //! Invariants: each agent passes each row on once; at most [`NEWS_PER_ROUND`] times per round, at
 //! most [`NEWS_BYTES_MAX`] bytes at once, all within the round's budget of bytes. A row refreshed

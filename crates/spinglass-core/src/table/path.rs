@@ -98,7 +98,7 @@ impl ZonePath {
         &self.0
     }
 
-    /// The names in it, from the root's child down.
+    /// The names in the path, from the root's child down.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.split('/').filter(|name| !name.is_empty())
     }

@@ -2,11 +2,11 @@
 //!
 //! A zone's row has several issuers, its representatives, so its version is a Lamport counter: the
 //! highest that the issuer has seen plus one. They evaluate the same functions over tables that
-//! gossip makes equal. If the row has been quiet, the first in rank issues it as soon as it hears
-//! news, and any other in its next round. While it changes, the first in rank does, and the others
-//! only if that one does not. So representatives whose tables differ for some rounds don't undo
-//! each other's rows, and a dead or slow one costs only a few rounds. If none refreshes the row,
-//! every agent in the zone evaluates the functions, and those elected step in.
+//! gossip makes equal. If the row has been quiet, the first in rank issues it as soon as it learns
+//! of a change, and any other in its next round. While it changes, the first in rank does, and the
+//! others only if that one does not. So representatives whose tables differ for some rounds don't
+//! undo each other's rows, and a dead or slow one costs only a few rounds. If none refreshes the
+//! row, every agent in the zone evaluates the functions, and those elected step in.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -113,8 +113,9 @@ impl Table {
         }
     }
 
-    /// The same between two rounds, for zones whose row was quiet and whose first representative is
-    /// this agent. So news climbs a level at once, and only one representative issues it.
+    /// Issues zone rows between two rounds, for zones whose row was quiet and whose first
+    /// representative is this agent. So news climbs a level at once, and only one representative
+    /// issues it.
     pub(super) fn issue_zones_at_once(&mut self, cx: &mut TableCx<'_>) {
         for depth in (1..self.levels.len()).rev() {
             self.issue_zone(depth, Due::News, cx);
@@ -130,8 +131,9 @@ impl Table {
         let is_deserted = held.as_ref().is_some_and(|line| self.has_lost(line.row.contacts()));
         let is_orphan = age >= stale || is_deserted;
         let held_rank = held.as_ref().and_then(|line| self.rank(line.row.contacts()));
-        // After some quiet, each representative issues the row in the next round after it hears
-        // news: waiting until the first in rank hears it too would cost rounds at every level.
+        // After some quiet, each representative issues the row in the next round after it learns of
+        // a change: waiting until the first in rank learns of it too would cost rounds at every
+        // level.
         let is_quiet = age >= STAGGER_ROUNDS;
         if due == Due::News && (is_orphan || held_rank != Some(0) || !is_quiet) {
             return;

@@ -29,7 +29,7 @@ pub struct AgedRow {
 /// The table of any zone: its rows, the functions in force there, and the resulting summary.
 #[derive(Debug, Clone, Default)]
 pub struct Excerpt {
-    /// Its agents, or its child zones, by name.
+    /// The zone's agents, or its child zones, by name.
     pub rows: Vec<AgedRow>,
     /// The functions in force in it, by name.
     pub functions: Vec<InForce>,
@@ -176,8 +176,7 @@ impl Table {
     }
 }
 
-/// Those of a zone's functions that computed its child zone's row, so that their outputs are
-/// proofs.
+/// The functions of a zone that computed its child zone's row, so that their outputs are proofs.
 pub(crate) fn proving<'a>(functions: &'a [InForce], zone_row: &Row) -> Vec<&'a Function> {
     let made = functions.iter().filter(|function| function.made(zone_row));
     made.map(|function| &function.function).collect()

@@ -186,13 +186,13 @@ impl TableRow {
         &self.draft.zone
     }
 
-    /// The key of its line.
+    /// The key of the row's line.
     #[must_use]
     pub const fn key(&self) -> RowKey {
         self.key
     }
 
-    /// Its version.
+    /// The row's version.
     #[must_use]
     pub const fn version(&self) -> Version {
         self.draft.version
@@ -217,13 +217,13 @@ impl TableRow {
         self.draft.issued_ms
     }
 
-    /// Whether it is the last row of its line.
+    /// Whether this row is a tombstone: the last row of its line.
     #[must_use]
     pub const fn is_removed(&self) -> bool {
         self.draft.is_removed
     }
 
-    /// Its attributes.
+    /// The row's attributes.
     #[must_use]
     pub const fn attributes(&self) -> &Row {
         &self.draft.attributes
@@ -272,7 +272,7 @@ impl TableRow {
         self.lapses_ms().is_some_and(|lapses| lapses <= wall_ms)
     }
 
-    /// The hash of its bytes.
+    /// The hash of the row's bytes.
     #[must_use]
     pub const fn hash(&self) -> Hash {
         self.hash
@@ -286,7 +286,7 @@ impl TableRow {
         u16::from_be_bytes([first, second])
     }
 
-    /// Its bytes.
+    /// The row's encoded bytes.
     #[must_use]
     pub fn encoded(&self) -> &[u8] {
         &self.encoded
@@ -366,7 +366,7 @@ impl<'a> UnverifiedRow<'a> {
         self.draft.key(&self.issuer, crypto)
     }
 
-    /// The public key that it claims to be signed by.
+    /// The public key that the row claims to be signed by.
     pub(crate) const fn issuer(&self) -> &PublicKey {
         &self.issuer
     }

@@ -25,7 +25,7 @@ const TTL_MS: &str = "lasts_ms";
 /// A function to install.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NewFunction<'a> {
-    /// Its text, at most [`Function::SQL_BYTES_MAX`] bytes.
+    /// The function's SQL text, at most [`Function::SQL_BYTES_MAX`] bytes.
     pub sql: &'a str,
     /// Lifetime, in whole milliseconds; `None`: until the function is removed or replaced.
     pub lasts: Option<Duration>,

@@ -25,7 +25,8 @@ const WINDOW_MIN: u64 = 2;
 /// The window up to which a path grows before it has been the limit. A light stream then needs few
 /// acknowledgments, and does not wait for a queue of other traffic.
 const WINDOW_LIGHT: u64 = 48;
-/// The same while the window is the limit and answers are prompt: two full bursts.
+/// The startup's window, in datagrams, while the window is the limit and answers are prompt: two
+/// full bursts.
 const WINDOW_PROMPT: u64 = 256;
 /// Pacing gains, in per cent.
 const STARTUP_GAIN: u64 = 277;
@@ -40,7 +41,7 @@ const DOWN_ROUNDS_MAX: u8 = 6;
 const ROUND_MIN: Duration = Duration::from_millis(10);
 /// The window also covers this time, for which a busy receiver may not run.
 pub(super) const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
-/// The most bytes that it adds: half of what a socket holds.
+/// The most bytes that the allowance adds: half of what a socket holds.
 const ALLOWANCE_BYTES_MAX: u64 = 2 << 20;
 /// The time after which the shortest round trip is measured again, and for how long.
 const MIN_RTT_TTL: Duration = Duration::from_secs(10);
@@ -80,9 +81,10 @@ struct Round {
     is_path_limited: bool,
     is_window_full: bool,
     has_loss: bool,
-    /// Whether it began when the receiver answered after a stall.
+    /// Whether the round began when the receiver answered after a stall.
     follows_stall: bool,
-    /// Whether it did, or a host was busy. Delay and loss may then be those of a socket.
+    /// Whether the round follows a stall, or a host was busy. Delay and loss may then be those of a
+    /// socket.
     is_void: bool,
 }
 

@@ -69,7 +69,7 @@ pub(super) struct Credit {
     /// In bytes. A debt is at most one datagram, so that a path soon recovers.
     essential: i64,
     redundant: i64,
-    /// Its share of the time in debt, since it last sent despite that.
+    /// The path's share of the time in debt, since it last sent despite that.
     persisted: Duration,
     /// Bytes of introductions: before the next datagram, and since the last acknowledgment.
     introduced: (u64, u64),
@@ -79,7 +79,7 @@ pub(super) struct Credit {
     last_loss: (u64, u64),
     /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
     pub(super) is_local: bool,
-    /// Whether it has got the credit for a first window of data.
+    /// Whether the path has received the credit for a first window of data.
     is_granted: bool,
     /// Whether the next debt is forgiven: it has had ample credit since the last one.
     is_forgiven: bool,
@@ -261,7 +261,7 @@ pub(super) struct CommonLoss {
     overdue: u64,
     /// The number of those paths, as of the last round, and of all that were added since.
     paths: u64,
-    /// Those whose data waits for credit.
+    /// The number of paths whose data waits for credit.
     starved: u64,
 }
 
@@ -303,13 +303,13 @@ impl CommonLoss {
         lost * 100 / (self.acknowledged + self.overdue + PRIOR_BYTES)
     }
 
-    /// Whether it is more than data tolerates.
+    /// Whether the common loss is more than data tolerates.
     pub(super) fn is_high(&self) -> bool {
         self.percent() > Class::Essential.tolerated_loss()
     }
 
-    /// Whether it is half of what redundant gossip tolerates. One full path among several may then
-    /// carry none.
+    /// Whether the common loss exceeds half of what redundant gossip tolerates. One full path among
+    /// several may then carry none.
     pub(super) fn is_notable(&self) -> bool {
         self.percent() > Class::Redundant.tolerated_loss() / 2
     }

@@ -16,12 +16,14 @@ use crate::time::Instant;
 
 /// Maximum number of unanswered requests. When full, the second oldest is forgotten.
 const REQUESTS_MAX: usize = LISTS_MAX + 64;
-/// The same for those whose late answers still count. When full, the oldest is forgotten.
+/// Maximum number of overtaken requests whose late answers still count. When full, the oldest is
+/// forgotten.
 const OVERTAKEN_MAX: usize = 32;
 
 /// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
 const SAMPLE_TIME: Duration = Duration::from_millis(10);
-/// The same for the first bytes after a pause, which show only that the path may be fast.
+/// The shortest sampling time for the first bytes after a pause, which show only that the path may
+/// be fast.
 const BURST_SAMPLE_TIME: Duration = Duration::from_millis(1);
 
 /// The result of one acknowledgment.
@@ -35,7 +37,7 @@ pub(super) struct Sample {
     pub(super) rate: u64,
     /// Bytes that are no longer in flight, lost or not.
     pub(super) acknowledged: u64,
-    /// Those of them that are of [`Class::Redundant`].
+    /// The acknowledged bytes that are of [`Class::Redundant`].
     pub(super) redundant: u64,
     /// Bytes that have arrived since the last sample. Reordering can make them more than those.
     pub(super) delivered: u64,
@@ -77,7 +79,7 @@ struct Request {
     number: u64,
     stream: Option<StreamId>,
     at: Instant,
-    /// All bytes sent before it, and the redundant ones.
+    /// All bytes sent before the request, and the redundant ones.
     sent: u64,
     redundant: u64,
     base: Base,
@@ -162,7 +164,7 @@ impl Flight {
         self.sent - self.acknowledged
     }
 
-    /// Those of them that are not of [`Class::Redundant`].
+    /// The bytes in flight that are not of [`Class::Redundant`].
     pub(super) const fn essential_bytes(&self) -> u64 {
         self.bytes() - (self.redundant.0 - self.redundant.1)
     }
@@ -172,7 +174,8 @@ impl Flight {
         self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
     }
 
-    /// The same apart from bytes of [`Class::Redundant`], whose acknowledgment helps no data.
+    /// Whether nothing is in flight apart from bytes of [`Class::Redundant`], whose acknowledgment
+    /// helps no data.
     pub(super) const fn is_only_redundant(&self) -> bool {
         self.essential_bytes() == 0 && self.acknowledged <= self.delivered + self.lost
     }

@@ -60,9 +60,9 @@ pub(crate) struct Delay {
     pub(crate) rounds: u8,
     /// Whether packets are dropped there.
     pub(crate) drops: bool,
-    /// Whether some wait for so long that repairs overtake them.
+    /// Whether some packets wait for so long that repairs overtake them.
     pub(crate) is_long: bool,
-    /// Whether they wait for the receiver itself, which should delegate some of its forwarding.
+    /// Whether packets wait for the receiver itself, which should delegate some of its forwarding.
     pub(crate) is_behind: bool,
 }
 
@@ -98,7 +98,7 @@ pub(crate) struct Answer {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Subtree {
     pub(crate) subscribers: u32,
-    /// Those that lie behind a full path.
+    /// The subscribers that lie behind a full path.
     pub(crate) blocked: u32,
 }
 

@@ -91,13 +91,13 @@ impl Loss {
 /// The kinds of traffic. Each has a rate of its own, so that none starves another.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Kind {
-    /// Also requests for an acknowledgment.
+    /// Data, and requests for an acknowledgment.
     Data,
     Gossip(Class),
 }
 
 impl Kind {
-    /// Its index, and the number by which the rate is divided for it.
+    /// The kind's index, and the number by which the rate is divided for it.
     const fn part(self) -> (usize, u64) {
         match self {
             Self::Data => (0, 1),

@@ -26,7 +26,7 @@ const PATH_THRESHOLD: i64 = 1_200;
 const INITIAL_EVIDENCE: i64 = 700;
 /// The bound in either direction. It lets a test follow a change within some dozen datagrams.
 const EVIDENCE_MAX: i64 = 1_400;
-/// So many recently delivered bytes let the sum fall by one more below zero. Otherwise the false
+/// This many recently delivered bytes let the sum fall by one more below zero. Otherwise the false
 /// alarms per second would grow with the rate.
 const BYTES_PER_RESERVE: u64 = 100;
 /// With this reserve, a path is healthy whatever the others lose.
@@ -72,8 +72,8 @@ pub(super) struct LinkOverload {
     test: Cusum<LINK_THRESHOLD>,
     /// Until when a loss behind a queue counts.
     queue_until: Instant,
-    /// The same for one that has shown an overload. Sending less ends the loss, but leaves the link
-    /// as narrow as it was.
+    /// Until when a confirmed overload counts. Sending less ends the loss, but leaves the link as
+    /// narrow as it was.
     confirmed_until: Instant,
 }
 

@@ -78,7 +78,7 @@ struct Record {
     unconfirmed_since: Option<Instant>,
     /// A sample beyond the timeout, and when it was taken.
     outlier: Option<(Duration, Instant)>,
-    /// When it last got a sample, or a requested probe was sent.
+    /// When the path last got a sample, or a requested probe was sent.
     used: Option<Instant>,
     /// When the probe or request was sent that gave the last sample.
     answered: Instant,
@@ -143,8 +143,9 @@ impl PathTable {
         self.rtt(to).map_or_else(|| self.usual(), |rtt| rtt.expected())
     }
 
-    /// The same for a request that other members nearby can answer too: at most twice the median,
-    /// so that a slow member delays nobody. An overloaded member or link takes no further request.
+    /// The time to wait for a request that other members nearby can answer too: at most twice the
+    /// median, so that a slow member delays nobody. An overloaded member or link takes no further
+    /// request.
     pub(crate) fn hedged(&self, to: SocketAddr, now: Instant) -> Duration {
         let paths =
             self.0.as_ref().filter(|it| !it.is_overloaded && !self.has_overloaded_link(now));
@@ -199,7 +200,7 @@ impl PathTable {
         self.0.as_mut()?.windows.as_deref_mut()
     }
 
-    /// The same, created if necessary.
+    /// The congestion windows, created if necessary.
     pub(crate) fn open_windows(&mut self, datagram_bytes: usize) -> &mut Windows {
         let windows = &mut self.0.get_or_insert_default().windows;
         windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
@@ -229,7 +230,7 @@ impl PathTable {
         self.rtt(to).is_some_and(|rtt| rtt.is_local())
     }
 
-    /// The same. If it is, its window learns that too.
+    /// Whether a path is known to be local. If it is, its window learns that too.
     pub(crate) fn find_local(&mut self, to: SocketAddr) -> bool {
         let is_local = self.is_local(to);
         self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
@@ -312,8 +313,8 @@ impl PathTable {
         }
     }
 
-    /// The same for a caller that needs the path's timeout: it also gets the further probes that
-    /// settle a new estimate, or confirm a longer round trip.
+    /// Probes a path for a caller that needs the path's timeout: it also gets the further probes
+    /// that settle a new estimate, or confirm a longer round trip.
     pub(crate) fn measure(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
         self.refresh(to, now, outbox);
         if let Some(record) = self.0.as_mut().and_then(|paths| paths.records.get_mut(&to)) {

@@ -59,7 +59,7 @@ pub(crate) struct Queued {
     pub(crate) sequence: u64,
     pub(crate) packet: Held,
     pub(crate) role: Role,
-    /// When it began to wait: for the path, or for an acknowledgment.
+    /// When the packet began to wait: for the path, or for an acknowledgment.
     pub(super) since: Instant,
     resends: u8,
 }
@@ -86,9 +86,9 @@ pub(crate) struct Flow {
     /// The port at which the destination wants them, if not the usual one.
     pub(crate) port: Option<ReplyPort>,
     bytes: u64,
-    /// Since when it has been too long.
+    /// Since when the flow has been too long.
     long_since: Option<Instant>,
-    /// The most bytes that it has had.
+    /// The most bytes that the flow has had.
     peak: u64,
     is_dropping: bool,
     has_dropped: bool,
@@ -127,7 +127,7 @@ impl Flow {
 pub(super) struct Limit {
     /// A flow is too long if it has more than its share of these bytes.
     pub(super) bytes: u64,
-    /// For how long it may be.
+    /// For how long a flow may exceed the limit.
     pub(super) grace: Duration,
     /// For how much longer it may grow, unless it has lost packets before.
     pub(super) burst_time: Duration,

@@ -75,7 +75,7 @@ pub(crate) enum Due {
 }
 
 impl Due {
-    /// Whether it forwards packets, or sends a request that must not overtake those.
+    /// Whether this step forwards packets, or sends a request that must not overtake those.
     pub(crate) fn is_forwarding(self) -> bool {
         match self {
             Self::Send(_, flow, _) => flow.kind() == PacketKind::Spread,

@@ -54,9 +54,9 @@ const LONG: u8 = 0x80;
 const SMALL_DATAGRAMS_MAX: u64 = 1 << 28;
 const LARGE_DATAGRAMS_MAX: u64 = 1 << 23;
 const SMALL_BYTES_MAX: usize = 1 << 11;
-/// Resolution of the time at which a boot was last heard, in datagrams sent.
+/// Resolution of the time at which a boot was last seen, in datagrams sent.
 const HEARD_DATAGRAMS: u64 = 1 << 8;
-/// Maximum number of boots remembered. When full, the one heard least recently is forgotten.
+/// Maximum number of boots remembered. When full, the one seen least recently is forgotten.
 const BOOTS_MAX: usize = 65_536;
 
 /// The count at which a key is renewed: half of its limit, since it is checked only once a round.
@@ -74,14 +74,14 @@ pub struct BootName(pub [u8; 8]);
 pub struct Boot {
     /// The member.
     pub sender: MemberId,
-    /// Its salt.
+    /// The boot's salt.
     pub salt: Salt,
-    /// How often it has moved to a new key.
+    /// How often the member has moved to a new key.
     pub generation: u32,
 }
 
 impl Boot {
-    /// Its short name.
+    /// The boot's short name.
     pub fn name(&self, crypto: &mut dyn Crypto) -> BootName {
         // On the stack, since a flooded member does this for each datagram.
         let (mut input, generation) = ([0; 36], self.generation.to_le_bytes());
@@ -95,20 +95,20 @@ impl Boot {
 /// A datagram's clear header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
-    /// The epoch it is sealed under.
+    /// The epoch the datagram is sealed under.
     pub epoch: Epoch,
-    /// The boot that sealed it.
+    /// The boot that sealed the datagram.
     pub boot: HeaderBoot,
-    /// Its number among that boot's datagrams; 48 bits.
+    /// The datagram's number within its boot; 48 bits.
     pub counter: u64,
 }
 
 /// How a header names the boot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HeaderBoot {
-    /// By its name.
+    /// The boot's short name.
     Short(BootName),
-    /// In full.
+    /// The full description of the boot.
     Long(Boot),
 }
 
@@ -172,11 +172,12 @@ pub enum Sealer {
 /// An opened datagram: its sealer, and the position of its frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opened {
-    /// The boot that sealed it.
+    /// The boot that sealed the datagram.
     pub sealer: Sealer,
     /// The position of the frames in the datagram.
     pub frames: core::ops::Range<usize>,
-    /// Its epoch, boot and counter, for [`Link::admit`] once a claimed boot's record is verified.
+    /// The datagram's epoch, boot and counter, for [`Link::admit`] once a claimed boot's record is
+    /// verified.
     pub(crate) mark: (Epoch, BootName, u64),
 }
 
@@ -188,7 +189,7 @@ pub struct Link {
     name: BootName,
     key: LinkKey,
     counter: u64,
-    /// Unsorted.
+    /// The known boots, unsorted.
     met: Pieces<Met>,
     /// The boots' positions in that list, by the front of their names.
     positions: Index,
@@ -207,7 +208,7 @@ struct Met {
     key: LinkKey,
     /// The key's epoch: that of the last datagram received.
     epoch: Epoch,
-    /// This member's own counter when the boot was last heard, in units of [`HEARD_DATAGRAMS`],
+    /// This member's own counter when the boot was last seen, in units of [`HEARD_DATAGRAMS`],
     /// big-endian.
     heard: [u8; 3],
     window: Window,
@@ -250,7 +251,7 @@ impl Link {
         self.is_spent_at(usize::MAX)
     }
 
-    /// The same, for datagrams of at most this size.
+    /// Whether the key must be renewed, for datagrams of at most this size.
     pub(crate) const fn is_spent_at(&self, datagram_bytes: usize) -> bool {
         self.counter >= renewal_threshold(datagram_bytes)
     }
@@ -506,7 +507,7 @@ impl Link {
     }
 
     /// Adds a boot. If there are already [`BOOTS_MAX`], far more than any group has, it replaces
-    /// the one heard least recently, of which only the replay window is lost.
+    /// the one seen least recently, of which only the replay window is lost.
     fn add(&mut self, boot: Met) -> usize {
         let heard = |(_, met): &(usize, &Met)| (met.heard, met.name);
         let oldest = if self.met.len() >= BOOTS_MAX {

@@ -99,7 +99,7 @@ pub(crate) enum Content {
     Rows(Vec<Arc<TableRow>>),
     /// The question whether the destination is alive. It is timed.
     Probe(u64),
-    /// The answer to it, with the time.
+    /// The answer to a probe, with the time.
     Answer(u64),
     /// The question how much data has arrived. It is timed, too.
     AckRequest,
@@ -143,7 +143,7 @@ impl Content {
         }
     }
 
-    /// Whether it is a forwarded packet, or a request that must not overtake those.
+    /// Whether the content is a forwarded packet, or a request that must not overtake those.
     pub(crate) fn is_forwarding(&self) -> bool {
         match self {
             Self::Frames { bytes, .. } => bytes.first() == Some(&SPREAD),
@@ -151,8 +151,8 @@ impl Content {
         }
     }
 
-    /// Whether it may be answered, so that the port for answers is worth sending with it. Messages
-    /// that fill their datagrams have no room for that.
+    /// Whether the content may be answered, so that the port for answers is worth sending with it.
+    /// Messages that fill their datagrams have no room for that.
     pub(crate) const fn asks(&self) -> bool {
         match self {
             Self::Frames { asks, .. } => *asks,
@@ -175,9 +175,9 @@ pub(crate) enum Way {
     Multicast,
     /// Down the sender's tree. `zones_only`: IP multicast serves the regions.
     Tree { zones_only: bool },
-    /// The same, and to this member's siblings in place of their parent.
+    /// Down the sender's tree, and to this member's siblings in place of their parent.
     Substitute,
-    /// The same, but only to the later siblings.
+    /// Down the sender's tree, and to this member's later siblings.
     Assistant,
     /// To the top of the region's tree, whose head has missed them.
     Crown,
@@ -300,7 +300,7 @@ pub(crate) struct Post<'a> {
 }
 
 impl Post<'_> {
-    /// The same, for a part of this input's work.
+    /// Reborrows the outbox for a part of this input's work.
     pub(crate) const fn reborrow(&mut self) -> Post<'_> {
         Post { outbox: self.outbox, asker: self.asker }
     }

@@ -15,7 +15,8 @@ use spinglass_core::record::Entry;
 
 /// Mutations of each file that one test run tries.
 const MUTATIONS: usize = 20_000;
-/// The same for a member's whole life, since each run takes a thousand times as long.
+/// Mutations of each input of the member target: fewer, since each run takes a thousand times as
+/// long.
 const LIVES: usize = 3000;
 
 type Body = fn(&[u8]);

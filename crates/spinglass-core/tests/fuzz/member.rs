@@ -202,7 +202,7 @@ pub fn member_messages(bytes: &[u8]) -> usize {
     run.host.messages
 }
 
-/// The same as a fuzz target: nothing panics, every invariant holds after every step.
+/// The fuzz target for a whole member: nothing panics, every invariant holds after every step.
 pub fn member(bytes: &[u8]) {
     member_messages(bytes);
 }

@@ -213,7 +213,7 @@ fn about_questions() -> Vec<(&'static str, About)> {
     ]
 }
 
-/// Such a message as a frame's type and body.
+/// Encodes an `About` message as a frame's type and body.
 fn about_bytes(message: &About) -> Vec<u8> {
     let framed = bytes(|buffer| frame::put_query(message, buffer));
     let (head, body) = framed.split_at(3);
@@ -302,7 +302,8 @@ fn all_frames() -> Vec<u8> {
     })
 }
 
-/// A life: frames that arrive, calls of the application, and time between them.
+/// An input of the member target: frames that arrive, calls of the application, and time between
+/// them.
 fn a_life() -> Vec<u8> {
     let frames = |frames: &[u8], buffer: &mut Vec<u8>| {
         buffer.put_u8(FRAMES);
@@ -445,7 +446,7 @@ fn entries() -> Vec<Entry<'static>> {
     ]
 }
 
-/// A life in which the application makes every call.
+/// An input of the member target in which the application makes every call.
 fn calls() -> Vec<u8> {
     let entries = table_entries().into_iter().chain(entries());
     bytes(|buffer| {
@@ -537,7 +538,7 @@ pub(crate) fn seeds() -> Vec<Seed> {
         ("header", "short", bytes(|to| header(HeaderBoot::Short(BootName([9; 8]))).encode(to))),
         ("header", "long", bytes(|to| header(HeaderBoot::Long(peer_boot())).encode(to))),
         ("frames", "all", all_frames()),
-        // Not in a life, since its peer must not be quarantined.
+        // Not in an input of the member target, since its peer must not be quarantined.
         ("frames", "proofs", bytes(proof_frames)),
         ("packet", "of-a-burst", packets.last().expect("a burst has a packet").clone()),
         ("packet", "alone", single.remove(0)),

@@ -97,7 +97,7 @@ fn a_slow_link_from_the_root_of_a_tree_loses_nothing() {
     slow_link(12, 20);
 }
 
-/// Its messages may be for queue groups, or for its own subscriptions.
+/// The sender's messages may be for queue groups, or for its own subscriptions.
 #[test]
 fn a_sender_without_subscribers_does_not_stay_at_the_initial_rate() {
     let mut eager = Eager::new(3, 0);

@@ -48,7 +48,7 @@ struct Case {
     mbits: usize,
     queue_ms: usize,
     message_bytes: usize,
-    /// Of all senders together.
+    /// Messages of all senders together.
     messages: usize,
 }
 

@@ -175,7 +175,7 @@ struct Probe {
     queued_ticks: u8,
     answered: bool,
     is_prompt: bool,
-    /// Whether its target was under suspicion when it was sent.
+    /// Whether the probe's target was under suspicion when it was sent.
     under_suspicion: bool,
 }
 
@@ -199,7 +199,7 @@ struct Removal {
     /// The half round of the removal.
     since: u32,
     verdict: Verdict,
-    /// Its last address.
+    /// The removed agent's last address.
     address: Option<SocketAddr>,
 }
 
@@ -408,7 +408,7 @@ impl Detector {
         self.watched.iter().filter(is_suspected).map(|(subject, _)| *subject)
     }
 
-    /// Those of them whose silence no packet loss explains.
+    /// The unresponsive agents whose silence no packet loss explains.
     pub(crate) fn silent(&self) -> impl Iterator<Item = RowKey> {
         let silent = self.watched.iter().filter(|(_, watch)| watch.silence.proves(0));
         silent.map(|(subject, _)| *subject)
@@ -419,12 +419,12 @@ impl Detector {
         self.health.on_moved();
     }
 
-    /// Notes that another member was heard.
+    /// Notes that a datagram from another member has arrived.
     pub(crate) const fn on_heard(&mut self) {
         self.outlook.on_heard();
     }
 
-    /// Whether this agent knows of others, but has not heard any of them for long.
+    /// Whether this agent knows of others, but has received nothing from them for a long time.
     pub(crate) const fn is_cut_off(&self) -> bool {
         self.outlook.is_cut_off()
     }

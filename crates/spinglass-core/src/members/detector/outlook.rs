@@ -11,12 +11,12 @@
 //!   If the zone has more agents than contacts, the others first get time to speak for it.
 //! - An agent that was dropped this way is probed now and then, and met again when it answers.
 //!
-//! An agent that hears no other one can't know whether it is cut off or all others are gone. It
-//! says so ([`Outlook::is_cut_off`]) and drops none, unless there was only one other agent.
+//! An agent that receives nothing can't know whether it is cut off or all others are gone. It says
+//! so ([`Outlook::is_cut_off`]) and drops none, unless there was only one other agent.
 //!
 //! Invariants: [`WATCHED_MAX`] and [`MISSED_MAX`] bound the memory; a lie about a zone costs each
-//! agent that hears it a few probes; a zone that others still reach returns with its next row, and
-//! this agent drops it [`DROPS_MAX`] times at most.
+//! agent that receives it a few probes; a zone that others still reach returns with its next row,
+//! and this agent drops it [`DROPS_MAX`] times at most.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -40,7 +40,7 @@ const NEIGHBOURS: usize = 2;
 const SUSPICION_SILENCES: u32 = 2;
 /// Unanswered probes after which a zone is dropped if another agent suspects it, too.
 const DROP_SILENCES: u32 = 8;
-/// The same for a zone that has more agents than contacts.
+/// Unanswered probes after which a suspected zone is dropped if it has more agents than contacts.
 const LARGER_DROP_SILENCES: u32 = 25;
 /// Rounds without a new row after which a zone is dropped even if no other agent suspects it. A
 /// zone issues a row every ten rounds, and gossip needs some more to bring it.
@@ -62,7 +62,8 @@ const LATE_TICKS: u32 = 20;
 /// The logarithm, in hundredths, of how much likelier a dead agent must be to leave a run of probes
 /// unanswered than a healthy one: exp(18) is 65 million.
 const SILENCE_SCORE: u32 = 1800;
-/// The same if another agent must have noticed it, too: exp(10) is 22,000.
+/// The lower score that suffices if another agent must have noticed the silence, too: exp(10) is
+/// 22,000.
 const RUN_SCORE: u32 = 1000;
 /// The weight of an unanswered probe if 1, 2 .. 7 of 10 probes of healthy agents are lost:
 /// 100 ln(1 / lost).
@@ -71,7 +72,7 @@ const SILENCE_WEIGHTS: [u32; 7] = [230, 161, 120, 92, 69, 51, 36];
 /// Probes in a row without an answer while others were answered.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Silence {
-    /// Their number.
+    /// The number of consecutive unanswered probes.
     pub(super) count: u32,
     /// The sum of their [`SILENCE_WEIGHTS`].
     score: u32,
@@ -86,7 +87,7 @@ impl Silence {
         self.score += SILENCE_WEIGHTS.get(row - 1).copied().unwrap_or(0);
     }
 
-    /// Whether packet loss hardly explains them.
+    /// Whether packet loss is unlikely to explain the unanswered probes.
     pub(super) const fn is_no_chance(&self) -> bool {
         self.score >= RUN_SCORE
     }
@@ -120,9 +121,9 @@ struct Probe {
 #[derive(Debug)]
 pub(super) struct Outlook {
     tick: u32,
-    /// Whether another member was heard since the last half round.
+    /// Whether another member was seen since the last half round.
     has_heard: bool,
-    /// Half rounds in a row in which no other member was heard.
+    /// Half rounds in a row in which no other member was seen.
     quiet: u32,
     is_cut_off: bool,
     probes: VecDeque<Probe>,
@@ -149,12 +150,12 @@ impl Outlook {
         }
     }
 
-    /// Notes that another member was heard.
+    /// Notes that a datagram from another member has arrived.
     pub(super) const fn on_heard(&mut self) {
         (self.has_heard, self.quiet, self.is_cut_off) = (true, 0, false);
     }
 
-    /// Whether this agent knows of others, but has not heard any of them for long.
+    /// Whether this agent knows of others, but has received nothing from them for a long time.
     pub(super) const fn is_cut_off(&self) -> bool {
         self.is_cut_off
     }

@@ -13,7 +13,7 @@ use crate::table::RowKey;
 /// region may be away without much delay of a verdict, and a fifth may lie without causing one: 1
 /// agent in 1,000 has 7 liars among its observers then.
 ///
-/// Rings count, not observers: the number of observers differs between agents that have heard of
+/// Rings count, not observers: the number of observers differs between agents that have learned of
 /// different deaths, while a live observer keeps its rings when others go.
 const QUORUM_TENTHS: usize = 7;
 

@@ -1,7 +1,7 @@
 //! Finds the dead when so many agents fail at once that their observers have no quorum.
 //!
 //! An agent whose subject stays silent without a verdict probes a sample of the region. If much of
-//! that is silent too, it probes all agents, and tells some that answer to do the same. Each drops
+//! that is silent too, it probes all agents, and asks some that answer to do the same. Each drops
 //! the silent ones by its own probes, so no agent can have another one removed this way.
 //!
 //! Silence counts only while this agent's network is seen to work, or if the silent agent is on the
@@ -35,9 +35,9 @@ const SLOW_PROBES_MAX: usize = 8;
 const FAST_TICKS: u32 = 40;
 /// Half rounds after which all agents are probed again.
 const EXTEND_TICKS: u32 = 8;
-/// Agents that are told of the survey in each round.
+/// Agents that are notified of the survey in each round.
 const NOTIFIED: usize = 3;
-/// Unanswered probes after which newcomers are not told of an agent.
+/// Unanswered probes after which an agent is no longer reported to newcomers.
 const UNRESPONSIVE_PROBES: u32 = 6;
 /// Unanswered probes after which a dropped agent is dropped again. Gossip may bring back a later
 /// row of it, which it issued just before it failed.
@@ -50,11 +50,11 @@ const REPORTERS: usize = 3;
 pub(super) struct Survey {
     /// The agents that have not answered.
     suspects: BTreeMap<RowKey, Suspect>,
-    /// Whether it probes more agents than those that others have dropped.
+    /// Whether the survey probes more agents than those that others have dropped.
     is_wide: bool,
     /// The size of the sample, until it has been judged.
     sample: Option<usize>,
-    /// Half rounds since it began, or since the network came back.
+    /// Half rounds since the survey began, or since the network came back.
     ticks: u32,
     /// Half rounds in a row without any answer.
     unanswered_ticks: u32,
@@ -72,7 +72,7 @@ struct Suspect {
     probes: u32,
     is_awaited: bool,
     silence: Silence,
-    /// Probes that it must still miss, since its row has been away.
+    /// Probes that the suspect must still miss, since its row has been away.
     grace: u32,
     /// Other agents that have dropped it, up to [`REPORTERS`].
     reporters: Vec<SocketAddr>,

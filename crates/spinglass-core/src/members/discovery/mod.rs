@@ -14,14 +14,14 @@
 //! ```
 //!
 //! The probability that an agent announces itself rises with the time `t` since the last
-//! announcement that it heard: `(t / 20)^e` in each second. `e` grows with the logarithm of the
-//! system's size, so that one agent speaks about every 10 s in a system of any size.
+//! announcement that it received: `(t / 20)^e` in each second. `e` grows with the logarithm of the
+//! system's size, so that one agent announces itself about every 10 s in a system of any size.
 //!
 //! Departure: the exponent is a whole number, from the agent's own view of the system's size, so
 //! that the decision is made in integers; the paper computes a real one from a size that is given.
 //!
 //! Invariants: announcements are not answered; each agent makes at most one a second; of the agents
-//! that hear an unknown one, about [`EAGER`] try it, each once; every list has a named bound.
+//! that discover an unknown one, about [`EAGER`] try it, each once; every list has a named bound.
 
 mod seeds;
 
@@ -34,21 +34,21 @@ pub(crate) use seeds::Seeds;
 /// Turns without an announcement after which one is certain: 20 seconds, the paper's bound.
 const TURNS_MAX: u64 = 20;
 /// Turns that an agent counts as silent before its first one, so that it announces itself within
-/// some three seconds of its start, unless it hears another by then.
+/// some three seconds of its start, unless it receives an announcement by then.
 const TURNS_AT_START: u64 = 12;
 /// The exponent in a system of one agent.
 const EXPONENT_MIN: u32 = 2;
 /// The largest exponent, that of some 16,000 agents: 20 to the power of it still fits 64 bits.
 const EXPONENT_MAX: u32 = 14;
-/// How many of the agents that hear an unknown one try it, on average. In one case in twenty none
-/// does, and the next announcement is 10 s away.
+/// How many of the agents that discover an unknown one try it, on average. In one case in twenty
+/// none does, and the next announcement is 10 s away.
 const EAGER: u64 = 3;
 
-/// Decides when this agent announces itself, and whether it tries an agent that it heard.
+/// Decides when this agent announces itself, and whether it tries an agent that it discovered.
 #[derive(Debug)]
 pub(crate) struct Discovery {
     config: DiscoveryConfig,
-    /// Turns since an announcement was last heard or made.
+    /// Turns since an announcement was last received or sent.
     silent_turns: u64,
     rng: Prng,
 }
@@ -108,7 +108,7 @@ mod tests {
         let (mut turns, mut spoken) = (0, 0);
         while spoken < 100 {
             turns += 1;
-            // Turns of different agents do not coincide: the others hear the announcement before
+            // Turns of different agents do not coincide: the others receive the announcement before
             // their own turns.
             let speaker = all.iter_mut().position(|agent| agent.on_turn(agents));
             if let Some(speaker) = speaker {

@@ -20,12 +20,12 @@ impl Seeds {
         Self { given, learned: VecDeque::new() }
     }
 
-    /// Those that the agent started with.
+    /// The seeds that the agent started with.
     pub(crate) fn given(&self) -> &[SocketAddr] {
         &self.given
     }
 
-    /// Adds one, unless it is there.
+    /// Adds a seed, unless it is known.
     pub(crate) fn add(&mut self, seed: SocketAddr) {
         if self.given.contains(&seed) || self.learned.contains(&seed) {
             return;
@@ -36,7 +36,7 @@ impl Seeds {
         self.learned.push_back(seed);
     }
 
-    /// All of them, in the order in which they came.
+    /// All seeds, in the order in which they were added.
     pub(crate) fn iter(&self) -> impl Iterator<Item = SocketAddr> + '_ {
         self.given.iter().chain(&self.learned).copied()
     }

@@ -41,9 +41,10 @@ const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
 /// The part of the rate that is left if most members do not answer.
 const RATE_PERCENT_IF_SILENT: u64 = 40;
-/// The same if those that forward packets do not: their sockets are full.
+/// The percentage of the rate that is left if the forwarders do not answer: their sockets are full.
 const RATE_PERCENT_IF_FULL: u64 = 20;
-/// The same if fewer than three quarters of the votes agree: chance may have drawn a minority.
+/// The percentage of the rate that is left if fewer than three quarters of the votes agree: chance
+/// may have drawn a minority.
 const RATE_PERCENT_AFTER_WEAK_VOTE: u64 = 95;
 /// The deepest fall at once.
 const RATE_PERCENT_MIN: u64 = 10;
@@ -68,8 +69,9 @@ const DOUBLING_BYTES_MAX: u64 = 4 << 20;
 const CREEP: u64 = 10_000;
 /// Per cent of the last known limit that the rate returns to at once when the queues are empty.
 const RECOVERY_PERCENT: u64 = 90;
-/// The same while senders compete along trees. Members that forward for several of them take less
-/// than the median, and need time to catch up.
+/// The percentage of the last known limit that the rate returns to while senders compete along
+/// trees. Members that forward for several of them take less than the median, and need time to
+/// catch up.
 const SHARED_RECOVERY_PERCENT: u64 = 75;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
@@ -93,8 +95,8 @@ pub(super) const ECHO_ROUNDS: u64 = 2;
 const BEHIND_SOON: u8 = 1;
 const SOON_ROUNDS: u32 = 20;
 const BEHIND: u8 = 10;
-/// The same for a fall by `BEHIND_FALL` per cent, at most once in `BEHIND_EVERY` rounds, so that
-/// repairs have time to work.
+/// Age of missing packets, in rounds, that makes the rate fall by `BEHIND_FALL` per cent, at most
+/// once in `BEHIND_EVERY` rounds, so that repairs have time to work.
 const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
@@ -105,7 +107,7 @@ const SETTLE_ROUNDS: u32 = 10;
 /// The most receivers that count as few.
 const FEW_RECEIVERS: usize = 8;
 
-/// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
+/// A stream above this rate fills a socket of 4 MiB before its sender learns of an overload.
 pub(super) const FAST: u64 = 20 << 20;
 /// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
 /// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
@@ -123,7 +125,7 @@ enum Phase {
     Search,
     /// The rate returns to this one, just below the known limit.
     Recover(u64),
-    /// It grows linearly, by a small part of this limit.
+    /// The rate grows linearly, by a small part of this limit.
     Probe(u64),
     /// This limit has not been met for a while, so the steps grow.
     Expand(u64),
@@ -382,8 +384,8 @@ impl Controller {
 }
 
 impl Votes {
-    /// Whether more than half of the sample does not keep up, or nearly all that were heard, or
-    /// nearly all through which others get the packets.
+    /// Whether more than half of the sample does not keep up, or nearly all that voted, or nearly
+    /// all through which others get the packets.
     pub(super) const fn are_overloaded(&self) -> bool {
         self.overloaded > self.sample_size / 2
             || self.received >= VOTES_MIN && self.agree()
@@ -413,7 +415,7 @@ impl Votes {
         received * 2 >= fed && overloaded * 2 <= received
     }
 
-    /// Whether chance can't have drawn a minority: all were heard, or nearly all agree.
+    /// Whether chance can't have drawn a minority: all have voted, or nearly all agree.
     const fn are_sure(&self) -> bool {
         self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
     }
@@ -424,7 +426,7 @@ impl Votes {
         self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0
     }
 
-    /// Whether enough members were heard, and at least half of them keep up.
+    /// Whether enough members have voted, and at least half of them keep up.
     pub(super) fn are_calm(&self) -> bool {
         self.received >= VOTES_MIN.min(self.sample_size / 2 + 1)
             && self.overloaded * 2 <= self.received

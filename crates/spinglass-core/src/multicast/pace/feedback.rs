@@ -2,9 +2,9 @@
 //! votes.
 //!
 //! The sender draws them at random among the members that take its packets. Nobody volunteers: a
-//! few hostile members could else be the majority of what it hears. Each member has one vote, by
-//! its newest answer, and one that does not answer votes as overloaded. Members that forward
-//! packets in the sender's tree are few, but do most of the work: half of the questions go to them.
+//! few hostile members could else be the majority of its answers. Each member has one vote, by its
+//! newest answer, and one that does not answer votes as overloaded. Members that forward packets in
+//! the sender's tree are few, but do most of the work: half of the questions go to them.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -69,27 +69,27 @@ struct Question {
     at: Instant,
     /// The sender's rate, in bytes per second.
     rate: u64,
-    /// Whether the probe beside it was answered.
+    /// Whether the probe beside the question was answered.
     is_alive: bool,
-    /// Whether it has waited for so long that it counts as unanswered.
+    /// Whether the question has waited for so long that it counts as unanswered.
     is_late: bool,
 }
 
 /// The last answer of a member.
 #[derive(Debug, Clone, Copy)]
 struct Vote {
-    /// When it was asked.
+    /// When the member was asked.
     at: Instant,
     mark: u64,
     /// The sender's rate at that time, in bytes per second.
     rate: u64,
     /// The rate that it could take, in bytes per second: see [`Votes::level`].
     level: u64,
-    /// If it keeps up: the mean rate of the senders that it hears, or 0.
+    /// If the member keeps up: the mean rate of the senders that it receives from, or 0.
     mean: u64,
     lost: u8,
     behind: u8,
-    /// Whether it came within [`PROMPT`].
+    /// Whether the answer came within [`PROMPT`].
     is_prompt: bool,
     /// How much longer it took than the member's fastest ones, of which a quarter may be jitter.
     queued: Duration,
@@ -129,8 +129,8 @@ pub(super) struct Votes {
     pub(super) lost: u8,
     /// The median age of the oldest missing packet, in rounds.
     pub(super) behind: u8,
-    /// The members that forward the packets: how many others they feed, by those that were heard
-    /// and by those that do not keep up. The first one is all that they feed.
+    /// The members that forward the packets: how many others they feed, by those that voted and by
+    /// those that do not keep up. The first one is all that they feed.
     pub(super) fed: (usize, usize, usize),
 }
 

@@ -24,8 +24,8 @@ const BYTES_PER_POLL: u64 = 128 << 10;
 const BEHIND_MAX: u8 = 1;
 /// An overload is mild if the answer that reports it takes no longer than this.
 const MILD_DELAY: Duration = Duration::from_millis(30);
-/// The same while windows limit several senders. Each has its own bytes in flight, so receivers'
-/// sockets never run empty, but neither do they fill up.
+/// The longest delay of a mild overload while windows limit several senders. Each has its own bytes
+/// in flight, so receivers' sockets never run empty, but neither do they fill up.
 const SHARED_MILD_DELAY: Duration = Duration::from_millis(300);
 /// Rounds after a loss at most receivers in which their sockets count as too small for that.
 const LOSSY_ROUNDS: u32 = 300;
@@ -65,7 +65,7 @@ pub(super) struct Finder {
     /// Whether there is at most one receiver, or most don't know the question: then the rate is at
     /// least the unguided one, unless that receiver says that it is too much.
     is_free: bool,
-    /// The rate before that.
+    /// The rate at the time when `is_free` was last set.
     bound: u64,
     /// Bytes published in this round, and about in the last ten.
     published: u64,
@@ -78,7 +78,7 @@ pub(super) struct Finder {
     is_held: bool,
     /// Rounds for which that still counts as recent.
     held_rounds: u32,
-    /// The same for a wait for full paths.
+    /// Rounds for which a wait for full paths still counts as recent.
     blocked_rounds: u32,
     /// Rounds for which most receivers still count as lagging.
     lag_rounds: u32,
@@ -130,7 +130,7 @@ pub(super) struct Pulse {
 /// The effect of a round.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Outcome {
-    /// The votes that it is based on.
+    /// The votes that the outcome is based on.
     pub(super) votes: Votes,
     /// Whether the rate fell.
     pub(super) fell: bool,

@@ -18,9 +18,9 @@ use crate::id::MemberId;
 const ROUNDS: usize = 2;
 /// Rounds for which a sender's question shows what it wants.
 const ASKED_ROUNDS: u32 = 50;
-/// Rounds for which it counts in the mean of all senders' rates.
+/// Rounds for which the sender counts in the mean of all senders' rates.
 const EAGER_ROUNDS: u32 = 20;
-/// Senders measured at once. When full, the one heard least lately is forgotten.
+/// Senders measured at once. When full, the one seen least recently is forgotten.
 const SENDERS_MAX: usize = 64;
 /// Packets of a sender that must have been expected lately before a loss counts.
 const EXPECTED_MIN: u32 = 16;
@@ -56,9 +56,9 @@ struct Inflow {
 pub(in crate::multicast) struct Arrival {
     /// Packets between the newest one known and this one, itself included.
     pub(in crate::multicast) expected: u64,
-    /// Those of them that did not come by dissemination so far.
+    /// The expected packets that did not come by dissemination so far.
     pub(in crate::multicast) missed: u64,
-    /// Whether it was counted as missed before, and came by dissemination after all.
+    /// Whether the packet was counted as missed before, and came by dissemination after all.
     pub(in crate::multicast) is_late: bool,
 }
 

@@ -46,7 +46,7 @@ impl NonVoters {
         self.count(false);
     }
 
-    /// Whether they are two thirds of the members that were drawn.
+    /// Whether non-voters are two thirds of the members that were drawn.
     pub(super) const fn are_most(&self) -> bool {
         self.skipped > 2 * self.answered
     }

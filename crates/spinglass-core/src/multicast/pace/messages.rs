@@ -21,11 +21,11 @@ pub struct PaceAsk {
     pub mark: u64,
     /// The rate at which the asker may publish now, in KiB/s.
     pub rate: u32,
-    /// Whether it would publish more if it might.
+    /// Whether the sender would publish more at a higher rate limit.
     pub wants_more: bool,
 }
 
-/// The answer.
+/// The answer to a request for pace feedback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PaceReport {
     /// The question's number.

@@ -82,8 +82,8 @@ const BURST_BYTES_MIN: usize = 32 << 10;
 /// A backlog gathers what the rate brings in 1/250 s for one signature, and at least this.
 const SIGNATURES_PER_SECOND: u64 = 250;
 const SIGNED_BYTES_MIN: usize = 16 << 10;
-/// It waits for up to 1/60 s to fill a burst: each costs every receiver a signature check and a
-/// wake-up.
+/// A backlog waits for up to 1/60 s to fill a burst: each costs every receiver a signature check
+/// and a wake-up.
 const FULL_BURSTS_PER_SECOND: u64 = 60;
 
 /// This member's part in finding senders' paces.
@@ -135,7 +135,7 @@ impl Pace {
         self.intake.is_some()
     }
 
-    /// Whether they have overrun it lately.
+    /// Whether senders have overrun this member lately.
     pub(crate) fn is_recovering(&self) -> bool {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
     }

@@ -34,7 +34,7 @@ pub(crate) struct Overload {
     emptied: Option<Instant>,
     /// The time since when datagrams have waited to be read.
     unread: Option<Instant>,
-    /// The same for those that wait to leave.
+    /// The time since when datagrams have waited to be sent.
     unsent: Option<Instant>,
     /// When a packet was last released before its time.
     shortened: Option<Instant>,
@@ -76,7 +76,7 @@ impl Overload {
         self.unread.is_some()
     }
 
-    /// Since when they do.
+    /// The time since when datagrams have waited to be read.
     pub(crate) const fn busy_since(&self) -> Option<Instant> {
         self.unread
     }

@@ -14,7 +14,7 @@ const EXACT_RUNS: usize = 16;
 #[derive(Debug, Clone, Copy)]
 struct Run {
     first: u64,
-    /// When its last packet was sent.
+    /// When the run's last packet was sent.
     ended: Instant,
 }
 

@@ -62,7 +62,7 @@ impl Argument<'_> for bool {
     }
 }
 
-/// As a varint.
+/// Encoded as a varint.
 impl Argument<'_> for usize {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put_varint(*self as u64);
@@ -270,7 +270,7 @@ impl Argument<'_> for Option<NonZeroU16> {
     }
 }
 
-/// To the end.
+/// The encoding extends to the end of the entry.
 impl Argument<'_> for PathQuestion {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.encode(buffer);
@@ -326,7 +326,7 @@ impl Argument<'_> for ZonePath {
     }
 }
 
-/// To the end.
+/// The encoding extends to the end of the entry.
 impl Argument<'_> for Question {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.zone.write(buffer);
@@ -343,7 +343,7 @@ impl Argument<'_> for Question {
     }
 }
 
-/// To the end.
+/// The encoding extends to the end of the entry.
 impl Argument<'_> for ObjectName {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.encode(buffer);

@@ -13,7 +13,7 @@ use crate::security::crypto::{PublicKey, Salt};
 use crate::table::ZonePath;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// To the end.
+/// The encoding extends to the end of the entry.
 impl Argument<'_> for Beginnings {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { config, identity, public_key, seed, seeds, now } = self;

@@ -91,7 +91,7 @@ impl Argument<'_> for StreamId {
     }
 }
 
-/// To the end.
+/// The encoding extends to the end of the entry.
 impl Argument<'_> for Event {
     fn write(&self, buffer: &mut Vec<u8>) {
         match self {

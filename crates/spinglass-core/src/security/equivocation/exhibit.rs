@@ -118,7 +118,7 @@ impl Exhibit {
         Self::Packet { stream, sequence, leaf: packet.content_end(), bytes }
     }
 
-    /// The member that signed it.
+    /// The member that signed the exhibit.
     pub(crate) fn member(&self) -> MemberId {
         match self {
             Self::Packet { stream, .. } => stream.sender,
@@ -151,7 +151,7 @@ impl Exhibit {
         }
     }
 
-    /// Bytes of its frame.
+    /// Bytes of the exhibit's frame.
     pub(crate) fn frame_bytes(&self) -> usize {
         FRAME_HEADER_BYTES
             + match self {
@@ -160,7 +160,7 @@ impl Exhibit {
             }
     }
 
-    /// Appends its frame.
+    /// Appends the exhibit's frame.
     pub(crate) fn put(&self, buffer: &mut Vec<u8>) {
         match self {
             Self::Packet { bytes, .. } => frame::put_exhibit(buffer, |buffer| buffer.put(bytes)),

@@ -37,9 +37,10 @@ use crate::budget::take_one;
 use crate::event::Offence;
 use crate::id::MemberId;
 
-/// Maximum number of proofs kept, each of at most two datagrams. When full, the oldest is
-/// forgotten, and its member is heard again until it is proven again: room for a third of a group
-/// of 3,000, in 2.5 MB at 1,200 bytes a datagram.
+/// Maximum number of proofs kept, each of at most two datagrams.
+///
+/// When full, the oldest is forgotten, and its member is accepted again until it is proven again:
+/// room for a third of a group of 3,000, in 2.5 MB at 1,200 bytes a datagram.
 pub const PROOFS_MAX: usize = 1024;
 /// Maximum number of halves kept until the other half comes, which is sent right after the first.
 /// When full, the oldest is forgotten.
@@ -202,13 +203,13 @@ impl Proof {
         is_proof.then_some(Self { halves: [one, other] })
     }
 
-    /// The member that it is against.
+    /// The member that the proof is against.
     pub(crate) fn member(&self) -> MemberId {
         let [half, _] = &self.halves;
         half.member()
     }
 
-    /// The offence that it proves.
+    /// The offence that the proof proves.
     pub(crate) const fn offence(&self) -> Offence {
         let [half, _] = &self.halves;
         half.offence()

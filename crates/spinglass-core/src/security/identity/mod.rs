@@ -223,7 +223,7 @@ impl Certified {
         Ok(())
     }
 
-    /// Whether it is valid at `wall_s` by a clock that may differ by [`CLOCK_SKEW_S`].
+    /// Whether the certificate is valid at `wall_s` by a clock that may differ by [`CLOCK_SKEW_S`].
     pub(crate) const fn holds(&self, wall_s: u64) -> bool {
         wall_s.saturating_add(CLOCK_SKEW_S) >= self.0.not_before
             && wall_s.saturating_sub(CLOCK_SKEW_S) <= self.0.not_after
@@ -247,7 +247,7 @@ impl Certified {
         self.0.not_before
     }
 
-    /// End of its validity, in seconds of the wall clock since 1970.
+    /// End of the certificate's validity, in seconds of the wall clock since 1970.
     #[must_use]
     pub const fn not_after(&self) -> u64 {
         self.0.not_after

@@ -21,7 +21,7 @@ const _: () = assert!(SPIFFE_BYTES_MAX <= u8::MAX as usize);
 /// Why a text is not a valid name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NameError {
-    /// It does not begin with `spiffe://`.
+    /// The name does not begin with `spiffe://`.
     Scheme,
     /// The trust domain is empty, too long, or has other characters than small letters, digits,
     /// `-`, `_` and `.`.
@@ -180,13 +180,13 @@ impl Scope {
         Ok(Self { domain: TrustDomain::parse(domain)?, zone: parse_zone(path)? })
     }
 
-    /// Whether it covers a member of this name.
+    /// Whether the scope covers a member of this name.
     #[must_use]
     pub fn covers(&self, name: &SpiffeId) -> bool {
         *name.domain() == self.domain && name.zone().is_within(&self.zone)
     }
 
-    /// Whether it covers all of another scope.
+    /// Whether the scope covers all of another scope.
     #[must_use]
     pub fn covers_scope(&self, other: &Self) -> bool {
         other.domain == self.domain && other.zone.is_within(&self.zone)

@@ -9,22 +9,22 @@ use crate::security::identity::name::NameError;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// It is not a chain of certificates, or has parts that are not supported.
+    /// The input is not a chain of certificates, or has parts that are not supported.
     Malformed,
     /// A key or a signature in it is not Ed25519.
     NotEd25519,
-    /// No trusted root issued it, or a certifier between is missing.
+    /// No trusted root issued the certificate, or a certifier between is missing.
     UnknownIssuer,
-    /// A signature in it is not its issuer's.
+    /// A signature in the chain is not its issuer's.
     BadSignature,
-    /// It is not valid yet.
+    /// The certificate is not valid yet.
     NotYet {
         /// Start of its validity, in seconds of the wall clock since 1970.
         not_before: u64,
     },
-    /// It has expired.
+    /// The certificate has expired.
     Expired {
-        /// End of its validity, in seconds of the wall clock since 1970.
+        /// End of the certificate's validity, in seconds of the wall clock since 1970.
         not_after: u64,
     },
     /// The first certificate is a certifier's, or its key must not sign.
@@ -33,13 +33,13 @@ pub enum Refusal {
     NotACertifier,
     /// The member's certificate has no URI, or more than one; or a certifier's has more than one.
     NotOneName,
-    /// A URI in it is not a valid name.
+    /// A URI in the certificate is not a valid name.
     BadName(NameError),
-    /// It is of another trust domain.
+    /// The certificate belongs to another trust domain.
     ForeignDomain,
-    /// It names something outside its certifier's zone.
+    /// The certificate names something outside its certifier's zone.
     OutsideZone,
-    /// It, or a certifier of it, was revoked.
+    /// The certificate or one of its issuers was revoked.
     Revoked,
     /// A list of revocations is malformed or not signed by its issuer, or too many lists are held.
     BadRevocations,

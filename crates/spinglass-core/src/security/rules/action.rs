@@ -27,7 +27,7 @@ use crate::table::{DEPTH_MAX, ZonePath};
 
 /// Begins the topics that stand for the right to keep a group's log.
 const KEEP: &str = "&order/&keep/";
-/// The same for the right to recover a group.
+/// Begins the topics that stand for the right to recover a group.
 const RECOVER: &str = "&order/&recover/";
 
 /// An action that a member wants to take.
@@ -52,7 +52,7 @@ pub enum Action<'a> {
     Recover(&'a str),
     /// Install, replace or remove a summary function.
     Install {
-        /// Its name.
+        /// The function's name.
         function: &'a str,
         /// The zone; the function is evaluated there and in every zone below.
         zone: ZonePath,
@@ -208,7 +208,7 @@ impl ActionPattern {
         })
     }
 
-    /// Whether it matches this action.
+    /// Whether the pattern matches this action.
     #[must_use]
     pub fn matches(&self, action: &Action<'_>) -> bool {
         match (self, action) {

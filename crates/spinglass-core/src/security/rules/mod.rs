@@ -55,7 +55,7 @@ pub enum RuleError {
     Topic,
     /// A word is missing, or has blanks or, in an action, stars in it.
     Word,
-    /// It is not `WORD in ZONE`.
+    /// The action does not have the form `WORD in ZONE`.
     In,
     /// The level is not a number from 0 to 8.
     Level,
@@ -120,7 +120,7 @@ pub enum Effect {
 /// A rule: these members may, or must not, do this.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
-    /// Whether they may or must not.
+    /// Whether the rule allows or denies the actions.
     pub effect: Effect,
     /// The members: all that match one of these; 1 to [`PATTERNS_MAX`].
     pub who: Vec<NamePattern>,

@@ -81,7 +81,7 @@ impl NamePattern {
         Ok(Self { text: text.into(), path: text.len() - path.len() })
     }
 
-    /// Whether it matches this member.
+    /// Whether the pattern matches this member.
     #[must_use]
     pub fn matches(&self, name: &SpiffeId) -> bool {
         let (front, path) = self.text.split_at(self.path);
@@ -119,7 +119,7 @@ impl ZonePattern {
         Ok(Self(text.into()))
     }
 
-    /// Whether it matches this zone.
+    /// Whether the pattern matches this zone.
     #[must_use]
     pub fn matches(&self, zone: &ZonePath) -> bool {
         matches(self.0.split('/').filter(|name| !name.is_empty()), zone.names(), 0)
@@ -149,7 +149,7 @@ impl TopicPattern {
         Ok(Self(text.into()))
     }
 
-    /// Whether it matches this topic.
+    /// Whether the pattern matches this topic.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {
         matches(self.0.split('/'), topic.split('/'), 0)
@@ -181,7 +181,7 @@ impl WordPattern {
         Ok(Self(text.into()))
     }
 
-    /// Whether it matches this word.
+    /// Whether the pattern matches this word.
     #[must_use]
     pub fn matches(&self, word: &str) -> bool {
         match self.0.strip_suffix('*') {

@@ -12,7 +12,8 @@
 //!
 //! Invariants: only verified chains are held, one per member, shared and not verified again; a
 //! refused chain is not verified again soon; the number of chains held, and of those asked for,
-//! sent and verified in a round, is bounded; a member is only heard while its certificate is valid.
+//! sent and verified in a round, is bounded; a member is only accepted while its certificate is
+//! valid.
 
 mod rights;
 mod topics;
@@ -62,7 +63,7 @@ pub(crate) struct Holder {
 #[derive(Debug)]
 struct Held {
     holder: Arc<Holder>,
-    /// The round in which it was last used.
+    /// The round in which the certificate was last used.
     used: u32,
     /// Whether a directive bans the member: then nothing that it signs or seals counts.
     is_banned: bool,
@@ -287,7 +288,7 @@ impl Trust {
         Ok(holder)
     }
 
-    /// The same, without counting as a use of the certificate.
+    /// Checks a member's certificate like `check`, without counting as a use of the certificate.
     pub(crate) fn peek(&self, id: MemberId, wall_s: u64) -> Result<&Arc<Holder>, Reject> {
         self.held.get(&id).ok_or(Reject::Uncertified)?.check(wall_s)
     }

@@ -178,8 +178,8 @@ impl Trust {
         self.check_row_of(&holder, row)
     }
 
-    /// The same for a row in an answer to a query. `reported`: the verified members whose chains
-    /// came with the answer.
+    /// Like `check_row`, but checks a row in an answer to a query. `reported`: the verified members
+    /// whose chains came with the answer.
     ///
     /// # Errors
     /// The reason for the refusal.

@@ -21,11 +21,11 @@ const DECISIONS_MAX: usize = 16_384;
 /// Whether a rule's patterns match a topic whose text is not known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum About {
-    /// They do.
+    /// The patterns match the topic.
     This,
     /// Some pattern with stars might.
     Perhaps,
-    /// They do not.
+    /// The patterns do not match the topic.
     Other,
 }
 

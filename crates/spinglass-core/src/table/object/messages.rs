@@ -25,7 +25,7 @@ pub struct PieceRef<'a> {
     pub index: u32,
     /// Hashes of the siblings on its way to the top of the tree.
     pub path: &'a [u8],
-    /// Its bytes.
+    /// The piece's bytes.
     pub content: &'a [u8],
 }
 

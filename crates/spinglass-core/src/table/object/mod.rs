@@ -124,9 +124,9 @@ pub(crate) enum Intent {
 /// State of an object at one agent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ObjectState {
-    /// It is held, whole and verified.
+    /// The object is held, whole and verified.
     Held(Bytes),
-    /// It is being fetched.
+    /// The object is being fetched.
     Fetching {
         /// Pieces that have come.
         come: u32,
@@ -135,7 +135,7 @@ pub enum ObjectState {
     },
     /// The last attempt to fetch it failed.
     Failed(Failure),
-    /// It is neither held nor being fetched.
+    /// The object is neither held nor being fetched.
     Absent,
 }
 
@@ -144,7 +144,7 @@ pub enum ObjectState {
 pub enum Failure {
     /// None of the agents asked has it.
     NotFound,
-    /// Agents said that they have it, but did not send it.
+    /// Agents said that they have the object, but did not send it.
     NoAnswer,
     /// The store has no room for it beside objects that must be kept.
     StoreFull,
@@ -166,11 +166,11 @@ impl fmt::Display for Failure {
 /// Why an object can't be put or fetched. Nothing has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ObjectError {
-    /// It is larger than the limit.
+    /// The object is larger than the limit.
     TooLarge {
         /// The limit, in bytes.
         limit: usize,
-        /// Its size.
+        /// The object's size, in bytes.
         got: usize,
     },
     /// The store has no room for it beside objects that must be kept.
@@ -526,11 +526,11 @@ impl Objects {
 /// Result of taking in a piece.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Come {
-    /// It was not expected.
+    /// The piece was not expected.
     Nothing,
-    /// It was kept.
+    /// The piece was kept.
     Piece,
-    /// It was the last one: the object is held.
+    /// The piece was the last one: the object is held.
     Whole,
 }
 

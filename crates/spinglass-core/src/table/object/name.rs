@@ -63,13 +63,13 @@ impl ObjectName {
         Value::text(&self.to_string())
     }
 
-    /// The root of its hash tree, which covers its size.
+    /// The root of the object's hash tree, which covers its size.
     #[must_use]
     pub const fn root(&self) -> Hash {
         self.root
     }
 
-    /// Its size.
+    /// The object's size, in bytes.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes as usize
@@ -82,7 +82,7 @@ impl ObjectName {
         if pieces == 0 { 1 } else { pieces }
     }
 
-    /// Levels of its tree above the pieces.
+    /// Levels of the object's tree above the pieces.
     #[must_use]
     pub const fn depth(&self) -> usize {
         self.pieces().next_power_of_two().trailing_zeros() as usize

@@ -80,7 +80,7 @@ impl Store {
         self.kept = kept;
     }
 
-    /// Adds one to them.
+    /// Adds an object to those that must not be dropped.
     pub(crate) fn keep_one(&mut self, name: ObjectName) {
         self.kept.insert(name);
     }

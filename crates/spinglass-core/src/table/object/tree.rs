@@ -56,7 +56,7 @@ impl Tree {
         }
     }
 
-    /// Bytes that its hashes take.
+    /// Bytes that the tree's hashes take.
     pub(crate) fn held_bytes(&self) -> usize {
         self.levels.iter().map(|level| level.len() * HASH_BYTES).sum()
     }

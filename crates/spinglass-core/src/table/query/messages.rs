@@ -51,9 +51,9 @@ pub enum Message {
 /// A question.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ask {
-    /// The asker's number for it.
+    /// The asker's number for the question.
     pub number: u64,
-    /// The zone that it is about.
+    /// The zone that the question is about.
     pub zone: ZonePath,
     /// Minimum number of names, 1 or more, that the path of the agent asked shares with the zone's.
     /// It rises with each hop, so that no question goes in circles.
@@ -73,7 +73,7 @@ pub struct Piece {
     pub index: u16,
     /// The number of pieces.
     pub count: u16,
-    /// Its content: 1 to [`PIECE_BYTES_MAX`] bytes.
+    /// The piece's content: 1 to [`PIECE_BYTES_MAX`] bytes.
     pub bytes: Vec<u8>,
 }
 

@@ -88,7 +88,7 @@ const FIRST_PIECES: u16 = 8;
 const BYTES_PER_SECOND: usize = 512 << 10;
 /// Maximum steps of one question over the rows held here: at most 40 ms on a slow machine.
 const STEPS_MAX: u32 = 1_000_000;
-/// The same for all questions of others per second: when spent, questions are refused.
+/// Maximum steps of all questions of others per second: when spent, questions are refused.
 const STEPS_PER_SECOND: u32 = 5_000_000;
 /// Quarters of its own time that an agent gives to those it asks. The rest is for the way back, and
 /// for reporting the results that came in time.

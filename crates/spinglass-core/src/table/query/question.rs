@@ -17,7 +17,7 @@ pub struct QuestionId(pub u64);
 /// A question about a zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Question {
-    /// The zone that it is about.
+    /// The zone that the question is about.
     pub zone: ZonePath,
     /// A query over all hosts in the zone, at any depth; `None`: the question is for the zone's own
     /// rows.
@@ -84,9 +84,9 @@ pub enum AskError {
     Sql(SqlError),
     /// The SQL does not fit a datagram.
     TooLong {
-        /// Bytes that it may have.
+        /// Bytes that the question may have.
         limit: usize,
-        /// Bytes that it has.
+        /// Bytes that the question has.
         got: usize,
     },
     /// Too many questions are under way.

@@ -31,7 +31,7 @@ pub struct Reach {
     pub age_ms: u64,
     /// Zones about which another agent was asked, at all levels.
     pub asked: u32,
-    /// Those of them that answered.
+    /// The queried zones that answered.
     pub answered: u32,
     /// Zones that were not asked, because their summaries prove that they have no results.
     pub ruled_out: u32,

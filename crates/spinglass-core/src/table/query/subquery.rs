@@ -20,7 +20,7 @@ pub(super) const SIGN_WAIT: Duration = Duration::from_millis(400);
 /// Questions without any reaction after which a zone counts as silent: at 10 % loss each way, this
 /// happens to one live zone in half a million.
 const MISSES_MAX: u32 = 8;
-/// The same for one contact that has reacted before.
+/// Unanswered questions after which a contact that has reacted before is given up.
 const CONFIRMED_MISSES_MAX: u32 = 3;
 
 /// A zone to ask about, and the contacts that may know.
@@ -30,7 +30,7 @@ pub(super) struct Target {
     pub(super) zone: ZonePath,
     /// Names of its path that every contact shares.
     pub(super) depth: u8,
-    /// Not empty.
+    /// The addresses to ask; never empty.
     pub(super) contacts: Vec<SocketAddr>,
 }
 
@@ -59,13 +59,13 @@ pub(super) struct Subquery {
 /// Result of taking in a piece.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Taken {
-    /// It was there already, or belongs to another answer.
+    /// The piece was there already, or belongs to another answer.
     Surplus,
-    /// It was kept. More pieces come without a request.
+    /// The piece was kept. More pieces come without a request.
     Kept,
-    /// It was kept. These pieces should be asked for.
+    /// The piece was kept. These pieces should be asked for.
     Wants(Vec<u16>),
-    /// It was the last one: the whole answer.
+    /// The piece was the last one: the whole answer.
     Whole(Vec<u8>),
 }
 

@@ -9,7 +9,8 @@ use crate::transport::flight::Sample;
 /// The datagrams that a path must have delivered since its last loss. A lost fragment costs up to
 /// 64 packets, so under 2 % are lost that way at any rate of random loss.
 const CLEAN_DATAGRAMS: u64 = 4096;
-/// The same for a short path that has never lost any.
+/// The datagrams that a short path must have delivered before it uses fragments, if it has never
+/// lost any.
 const FIRST_DATAGRAMS: u64 = 256;
 /// The time for which an invitation holds. A released agent may take the receiver's place.
 const INVITATION_TTL: Duration = REQUEST_INTERVAL;

@@ -16,7 +16,7 @@ use crate::wire::frame::PacketKind;
 const LAG_TIME: Duration = Duration::from_millis(10);
 /// The bytes that may be outstanding for any time, so that jitter does not slow a light stream.
 const LAG_BYTES: u64 = 256 << 10;
-/// The same for a receiver whose socket has overflowed lately.
+/// Replaces `LAG_BYTES` for a receiver whose socket has overflowed lately.
 const SMALL_SOCKET_LAG_BYTES: u64 = LAG_BYTES / 4;
 /// A request follows this many bytes at the latest.
 pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
@@ -43,7 +43,7 @@ pub(super) struct Record {
     /// The mean rate of its data, and the same when it fell behind, in bytes per second.
     rate: u64,
     unassisted_rate: u64,
-    /// When it would have processed all data at that rate.
+    /// When the receiver would have processed all data at the rate at which it fell behind.
     unassisted_until: Instant,
 }
 

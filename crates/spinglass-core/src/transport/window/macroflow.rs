@@ -15,7 +15,7 @@ impl Window {
         self.timeouts > 1
     }
 
-    /// Whether it has lost much, and still answers.
+    /// Whether the path has lost much, and still answers.
     pub(in crate::transport) fn answers_with_loss(&self, now: Instant) -> bool {
         self.loss.is_notable() && now.since(self.last_ack()) < ABSENCE
     }

@@ -40,7 +40,8 @@ const RETRY_MIN: Duration = Duration::from_millis(5);
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
 /// A path counts as congested for this time after packets have waited for it.
 pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
-/// Its packets are listed in a request within this time, or within a quarter of a round trip.
+/// A congested path's packets are listed in a request within this time, or within a quarter of a
+/// round trip.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
 /// The share of unanswered requests from which a path is lossy: 14 % are lost each way, or the way
 /// back is full. Acknowledgments must not keep it full (RFC 5690).
@@ -49,8 +50,8 @@ const LOSSY_PPM: u64 = 260_000;
 const OVERDUE_SLOWDOWN: u32 = 8;
 /// A path is silent if nothing was acknowledged for this time and four round trips.
 const SILENCE: Duration = Duration::from_secs(1);
-/// Its usual loss must also explain that with less than this chance, or so many requests have
-/// failed.
+/// A path is silent only if its usual loss explains the missing answers with less than this
+/// probability, or `RETRIES_CERTAIN` requests have failed.
 const SILENCE_CHANCE_PPM: u64 = 100;
 const RETRIES_CERTAIN: u32 = 12;
 /// After this time without an answer, a path says more about its member than about the link.
@@ -92,7 +93,7 @@ pub(crate) struct Sent {
     pub(crate) bytes: u64,
     /// The stream, if these are forwarded packets.
     pub(crate) stream: Option<StreamId>,
-    /// Whether it comes from the path's queue.
+    /// Whether the data comes from the path's queue.
     pub(crate) has_waited: bool,
 }
 
@@ -139,7 +140,7 @@ pub(super) struct Window {
     fragments: fragments::Record,
     congested_until: Instant,
     lag: lag::Record,
-    /// Whether it has carried more than gossip. Only then does BBR get samples.
+    /// Whether the path has carried more than gossip. Only then does BBR get samples.
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
     is_turn_of_gossip: bool,
@@ -251,7 +252,7 @@ impl Window {
         self.bbr.smoothed_rtt().is_none() && !self.flight.has_open_request() && self.retries == 0
     }
 
-    /// Whether it is probably within one site.
+    /// Whether the path is probably within one site.
     pub(super) fn is_short(&self) -> bool {
         self.credit.is_local || self.bbr.min_rtt() <= RTT_WITHOUT_QUEUE
     }
@@ -494,7 +495,7 @@ impl Window {
         self.latest_rtt.is_some()
     }
 
-    /// Whether its receiver has answered, and is not silent.
+    /// Whether the path's receiver has answered, and is not silent.
     pub(super) fn answers(&self, now: Instant) -> bool {
         self.has_answered() && !self.is_silent(now)
     }
@@ -620,8 +621,8 @@ impl Window {
         !self.credit.is_local && (self.is_loss_common || self.unanswered_ppm > LOSSY_PPM)
     }
 
-    /// Whether it counts among the paths that may share a link. Those to dead members must not slow
-    /// the others down.
+    /// Whether this path counts among those that may share a link. Paths to dead members must not
+    /// slow the others down.
     pub(super) fn shares_link(&self, now: Instant) -> bool {
         !self.credit.is_local
             && self.flight.waiting_since().is_none_or(|it| now.since(it) < ABSENCE)

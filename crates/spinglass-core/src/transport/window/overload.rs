@@ -59,7 +59,7 @@ impl Window {
         self.is_loss_random && self.misses_answers()
     }
 
-    /// Whether they are lost for any reason.
+    /// Whether acknowledgments are lost for any reason.
     pub(in crate::transport) const fn misses_answers(&self) -> bool {
         self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
     }

@@ -41,14 +41,15 @@ pub enum PacketKind {
 /// The members of its region to which the receiver of a new packet forwards it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// Its children in the packet's tree.
+    /// The receiver forwards to its children in the packet's tree.
     #[default]
     Forwarder = 0,
-    /// None, since it has a substitute.
+    /// The receiver forwards nothing, since it has a substitute.
     Leaf = 1,
-    /// Its children and its siblings, in place of their parent.
+    /// The receiver forwards to its children and its siblings, in place of their parent.
     Substitute = 2,
-    /// Its children and its later siblings, so that their parent has less work.
+    /// The receiver forwards to its children and its later siblings, so that their parent has less
+    /// work.
     Assistant = 3,
 }
 

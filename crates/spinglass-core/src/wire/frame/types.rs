@@ -75,7 +75,7 @@ frames! {
         REPAIR = 2: Repair(PacketRef<'a>),
         /// The packets that the sender of the datagram holds.
         DIGEST = 3: Digest(Digest),
-        /// The same for streams that went quiet.
+        /// A digest of streams that went quiet.
         TAIL = 4: Tail(Digest),
         /// A request for packets.
         SOLICIT = 5: Solicit(Solicit),
@@ -129,7 +129,7 @@ frames! {
         TIME = 42: Time(TimeReport),
         /// Asks a receiver of the sender's packets whether it keeps up.
         PACE_ASK = 43: PaceAsk(PaceAsk),
-        /// The answer.
+        /// The answer to a request for pace feedback.
         PACE_REPORT = 44: PaceTell(PaceReport),
         /// Bytes of the host for one other member, unverified.
         DIRECT = 49: Direct(SignedDirect<'a>),
@@ -139,7 +139,7 @@ frames! {
         PAGE = 51: Page(Page),
         /// Asks how much data has arrived.
         ACK_REQUEST = 52: AckRequest(AckRequest),
-        /// The answer.
+        /// The answer to a request for an acknowledgment.
         ACK = 53: Ack(Ack),
         /// Bytes of the host for one other member, which the host authenticates.
         UNSIGNED = 54: Unsigned(&'a [u8]),

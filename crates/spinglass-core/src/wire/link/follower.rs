@@ -6,7 +6,7 @@
 //!  2  every member gets the new one   others hear it seal under that, and move on to it
 //! ```
 //!
-//! A member changes to a newer key when it has heard others use it for some time. A member that has
+//! A member changes to a newer key when it has seen others use it for some time. A member that has
 //! both keys and knows no other member tries each in turn, and uses the first one that is answered.
 
 use crate::security::crypto::Epoch;
@@ -19,12 +19,12 @@ const NEWER_SILENT_MAX: u32 = 100;
 /// Rounds that a lone member waits for an answer before it tries the next of its keys: 5 s.
 const TRY_ROUNDS: u32 = 50;
 
-/// The epochs under which others are heard.
+/// Tracks the key epochs that other members use.
 #[derive(Debug, Default)]
 pub(super) struct Follower {
     /// The newest epoch of the datagrams opened since the last round.
     heard: Option<Epoch>,
-    /// An epoch newer than this member's, and the first and the last round in which it was heard.
+    /// An epoch newer than this member's, and the first and the last round in which it was seen.
     newer: Option<(Epoch, u32, u32)>,
     /// The last round in which a datagram was opened, or another key tried.
     last: u32,

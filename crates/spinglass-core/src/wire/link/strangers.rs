@@ -26,7 +26,7 @@ const SILENT_MAX: u32 = 600;
 /// A member that sends under a key that this one does not have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stranger {
-    /// The address that its datagrams come from.
+    /// The address that the stranger's datagrams come from.
     pub address: SocketAddr,
     /// The epoch that the datagrams name.
     pub epoch: Epoch,
