@@ -148,9 +148,9 @@ pub struct HostsInfo {
     pub age: f64,
     /// The number of zones that were asked.
     pub asked: u32,
-    /// The number of these that answered.
+    /// The number of queried zones that answered.
     pub answered: u32,
-    /// The number of these that did not answer.
+    /// The number of queried zones that did not answer.
     pub silent: u32,
     /// The number of zones that their summaries ruled out.
     pub ruled_out: u32,
