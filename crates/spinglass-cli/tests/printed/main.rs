@@ -111,17 +111,17 @@ fn root() -> PathBuf {
 /// README.md, and all pages in docs/ and its folders, by their path there.
 fn pages() -> BTreeMap<String, String> {
     let docs = root().join("docs");
-    let readme = fs::read_to_string(root().join("README.md")).expect("text");
+    let readme = fs::read_to_string(root().join("README.md")).expect("the README is readable");
     let mut pages = BTreeMap::from([("README.md".to_owned(), readme)]);
     let mut folders = vec![docs.clone()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).expect("the pages are there") {
-            let path = entry.expect("an entry").path();
+            let path = entry.expect("the folder is readable").path();
             if path.is_dir() {
                 folders.push(path);
             } else if path.extension().is_some_and(|end| end == "md") {
-                let name = path.strip_prefix(&docs).expect("it is in docs").display().to_string();
-                pages.insert(name, fs::read_to_string(path).expect("text"));
+                let name = path.strip_prefix(&docs).expect("page is in docs").display().to_string();
+                pages.insert(name, fs::read_to_string(path).expect("the page is readable"));
             }
         }
     }
@@ -158,18 +158,18 @@ fn run(name: &str) {
     let folder = std::env::temp_dir().join(folder);
     fs::create_dir_all(&folder).expect("a folder can be made");
     for (_, printed_in, language, file) in FILES.iter().filter(|(page, ..)| *page == name) {
-        let (_, block) = pages[*printed_in].split_once(language).expect("it is printed");
+        let (_, block) = pages[*printed_in].split_once(language).expect("the page has the file");
         let (block, _) = block.split_once("```").expect("a block ends");
-        fs::write(folder.join(file), block).expect("it can be written");
+        fs::write(folder.join(file), block).expect("the folder is writable");
     }
-    let program = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("it is in a folder");
+    let program = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("binary has a parent");
     let path = std::env::var("PATH").unwrap_or_default();
     let mut shell = Command::new("unshare");
     shell.args(["-r", "-n", "bash", "-c", &script]).current_dir(&folder).stdin(Stdio::null());
     shell.env("PATH", format!("{}:{path}", program.display())).env_remove("SPINGLASS_SOCKET");
-    let Output { status, stdout, stderr } = shell.output().expect("there is a shell");
+    let Output { status, stdout, stderr } = shell.output().expect("unshare starts");
     let said = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
-    fs::remove_dir_all(&folder).expect("it was made");
+    fs::remove_dir_all(&folder).expect("the folder can be removed");
     assert!(status.success(), "{name}: {said}");
 }
 
@@ -196,33 +196,33 @@ macro_rules! pages {
 
 pages! {
     the_readme_runs: "README.md",
-    adhoc_runs: "guides/adhoc.md",
-    agent_runs: "guides/agent.md",
-    guard_runs: "guides/guard.md",
-    certificates_runs: "guides/certificates.md",
-    items_runs: "guides/items.md",
-    mqtt_runs: "guides/mqtt.md",
-    keys_runs: "guides/key-rotation.md",
-    operating_runs: "guides/operations.md",
-    ordered_runs: "concepts/store.md",
-    partitions_runs: "guides/partitions.md",
-    placement_runs: "guides/placement.md",
-    spreadsheets_runs: "guides/spreadsheets.md",
-    postgres_runs: "guides/sql-clients.md",
-    relay_runs: "guides/relay.md",
-    requests_runs: "guides/requests.md",
-    rules_runs: "reference/access-rules.md",
-    services_runs: "start/first-service.md",
-    sql_runs: "reference/summary-functions.md",
-    store_operations_runs: "guides/store-operations.md",
-    store_runs: "guides/store.md",
-    topics_runs: "guides/topics.md",
-    production_runs: "start/production.md",
-    attributes_runs: "guides/attributes.md",
-    haproxy_runs: "guides/haproxy.md",
-    http_runs: "guides/http.md",
-    service_policies_runs: "guides/service-policies.md",
-    templates_runs: "guides/templates.md",
-    upgrade_runs: "guides/upgrade.md",
-    queries_runs: "reference/queries.md",
+    commands_of_the_adhoc_guide_succeed: "guides/adhoc.md",
+    commands_of_the_agent_guide_succeed: "guides/agent.md",
+    commands_of_the_guard_guide_succeed: "guides/guard.md",
+    commands_of_the_certificates_guide_succeed: "guides/certificates.md",
+    commands_of_the_items_guide_succeed: "guides/items.md",
+    commands_of_the_mqtt_guide_succeed: "guides/mqtt.md",
+    commands_of_the_key_rotation_guide_succeed: "guides/key-rotation.md",
+    commands_of_the_operations_guide_succeed: "guides/operations.md",
+    commands_of_the_store_concept_page_succeed: "concepts/store.md",
+    commands_of_the_partitions_guide_succeed: "guides/partitions.md",
+    commands_of_the_placement_guide_succeed: "guides/placement.md",
+    commands_of_the_spreadsheets_guide_succeed: "guides/spreadsheets.md",
+    commands_of_the_sql_clients_guide_succeed: "guides/sql-clients.md",
+    commands_of_the_relay_guide_succeed: "guides/relay.md",
+    commands_of_the_requests_guide_succeed: "guides/requests.md",
+    commands_of_the_access_rules_reference_succeed: "reference/access-rules.md",
+    commands_of_the_first_service_page_succeed: "start/first-service.md",
+    commands_of_the_summary_functions_reference_succeed: "reference/summary-functions.md",
+    commands_of_the_store_operations_guide_succeed: "guides/store-operations.md",
+    commands_of_the_store_guide_succeed: "guides/store.md",
+    commands_of_the_topics_guide_succeed: "guides/topics.md",
+    commands_of_the_production_page_succeed: "start/production.md",
+    commands_of_the_attributes_guide_succeed: "guides/attributes.md",
+    commands_of_the_haproxy_guide_succeed: "guides/haproxy.md",
+    commands_of_the_http_guide_succeed: "guides/http.md",
+    commands_of_the_service_policies_guide_succeed: "guides/service-policies.md",
+    commands_of_the_templates_guide_succeed: "guides/templates.md",
+    commands_of_the_upgrade_guide_succeed: "guides/upgrade.md",
+    commands_of_the_queries_reference_succeed: "reference/queries.md",
 }
