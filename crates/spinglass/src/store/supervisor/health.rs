@@ -67,6 +67,11 @@ impl Confirmations {
         }
     }
 
+    /// Whether a keeper is too slow to confirm entries, or has confirmed none to this leader.
+    ///
+    /// Heartbeats are not enough: a keeper whose disk hangs still sends them, but adds nothing to a
+    /// quorum. The limit grows with the commit time, so that uniformly slow disks or links do not
+    /// make healthy keepers count as failing.
     fn is_overdue(&self, keeper: MemberId) -> bool {
         let awaited = self.keepers.get(&keeper).copied().flatten();
         let limit = CONFIRM_MARGIN + 2 * self.commit_time;
@@ -88,6 +93,11 @@ pub(super) struct Health {
 
 impl Supervisor {
     /// The part of the leader's beacon that describes its keepers.
+    ///
+    /// There are two thresholds. A *failing* keeper lowers the reported fault tolerance at the
+    /// first doubt, since operators stop machines by that figure. A *lost* keeper is also left out
+    /// when replacements are planned, so it must have been silent for all of `FRESH` under this
+    /// leader.
     pub(super) fn assess(
         &self,
         member: &Member,

@@ -158,6 +158,10 @@ impl Supervisor {
     }
 
     /// Lets a new store serve once enough agents know it, and it has its keepers.
+    ///
+    /// Two agents may found stores at about the same time. A store that is not open has accepted no
+    /// writes, so it can give way without losing any. The wait for keepers is bounded, so that a
+    /// volunteer that fails to join does not block the store.
     fn open(&self, member: &mut Member, leadership: &mut Leadership, keepers: usize) {
         let Some(identity) = &member.identity else { return };
         if identity.is_open {
@@ -179,6 +183,11 @@ impl Supervisor {
         }
     }
 
+    /// Upgrades a legacy store once all members support that, and no released agent is active.
+    ///
+    /// The upgrade cannot be undone, and released agents cannot apply the commands that follow it.
+    /// The command lists the members that were checked, since the view may change before it
+    /// commits.
     fn upgrade(&self, member: &mut Member, leadership: &Leadership) {
         let observed = member.gate.observed();
         let members = &member.status.view.members;
@@ -195,6 +204,10 @@ impl Supervisor {
     }
 
     /// Freezes this store's rank while a rival is seen, and gives way to a higher one.
+    ///
+    /// Live ranks change with every write, and beacons arrive late. If leaders compared those, each
+    /// could conclude that it had lost, and both stores would end. So each store first commits its
+    /// rank to its log, where a new leader finds it too, and only such ranks are compared.
     fn meet(&self, member: &mut Member, leadership: &mut Leadership) {
         let Some(identity) = &member.identity else { return };
         let frozen = identity.frozen;
@@ -284,6 +297,8 @@ impl Supervisor {
         let remote = self.client().connect(*server, 0);
         let (replica, files, own) = (member.replica.clone(), self.files.clone(), self.own);
         member.begin_chore(async move {
+            // Read the keys before the eviction makes them unreachable. If the read fails, the
+            // legacy store keeps running, and a later turn tries again.
             let Ok(keys) = remote.snapshot("").await else { return };
             if !keys.entries.is_empty() {
                 let (id, floor) = (StoreId::random(), keys.revision.0);

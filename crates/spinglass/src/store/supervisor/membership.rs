@@ -54,6 +54,11 @@ impl Member {
         self.begin_chore(async move { drop(replica.propose(&command.into()).await) });
     }
 
+    /// Runs `chore` in the background, or drops it if another one is running.
+    ///
+    /// A proposal blocks while there is no quorum, which is when the supervisor must keep running
+    /// to report the outage. No queue is needed: each turn derives its proposals from the current
+    /// state, so one that was dropped is made again if it still applies.
     pub(super) fn begin_chore(&mut self, chore: impl Future<Output = ()> + Send + 'static) {
         if self.is_idle() {
             self.chore =
@@ -90,6 +95,8 @@ impl Supervisor {
         };
         self.live_at = self.live_at.max(leader_at).max(member.is_live().then(Instant::now));
         if !is_inside {
+            // Rejoining replaces the replica's state, perhaps with that of a store that was
+            // recovered without some writes. Keep a copy to compare before serving again.
             member.reconciled_at = None;
             if member.is_inside {
                 self.keep_copy(false).await;
@@ -104,6 +111,8 @@ impl Supervisor {
         }
         let Some(member) = &mut self.member else { return };
         if let Some(successor) = member.identity.as_ref().and_then(|it| it.successor) {
+            // Followers learn from the leader that `GiveWay` has committed. If it left at once,
+            // they would wait in a group that has ended until a beacon redirected them.
             let ended_at = *member.ended_at.get_or_insert_with(Instant::now);
             let has_followers = member.replica.is_leader() && member.status.view.members.len() > 1;
             if !has_followers || ended_at.elapsed() >= LINGER {
@@ -164,6 +173,9 @@ impl Supervisor {
 
     /// Gives up the present group for another store, or for another generation of the same one.
     /// Locks and watches end.
+    ///
+    /// The copy is saved before the log is discarded, so a crash in between leaves the data in at
+    /// least one of them. If the copy cannot be saved, the log is renamed instead of deleted.
     pub(super) async fn switch(&mut self, store: StoreId) {
         tracing::warn!(%store, "this agent leaves its replica of the store for another");
         self.end_epoch();
@@ -193,6 +205,15 @@ impl Supervisor {
     }
 
     /// Has the store account for this agent's copy, and then drops the copy.
+    ///
+    /// Clients may hold revisions and fencing tokens from the store that the copy came from. If the
+    /// present store issued lower ones, a stale lock holder would outrank the current one. `Absorb`
+    /// therefore raises the revision above the copy's, and this replica does not serve until a
+    /// later turn sees that applied. A legacy store has no such command, so there the former store
+    /// is only remembered locally.
+    ///
+    /// Diverged writes are not merged, since both stores may have acknowledged conflicting ones.
+    /// They are saved aside for the operator.
     async fn reconcile_copy(&mut self) {
         let Some(member) = self.member.as_mut().filter(|member| member.is_idle()) else { return };
         let generation = member.status.generation;
@@ -247,6 +268,9 @@ impl Supervisor {
             }
             return;
         }
+        // A store that gave way has ended for certain, so its agents move at once. A recovery only
+        // presumes it dead, and it may still work on this side of a partition. Then the agent moves
+        // only if it sees no leader of its own store, and the successor is serving.
         let is_silent = self.live_at.unwrap_or(self.started).elapsed() > PRESUMED_DEAD_AFTER;
         let successor = self.peers.within(FRESH).find_map(|(_, beacon)| {
             let former = beacon.absorbed.iter().find(|former| former.id == known)?;
@@ -284,6 +308,8 @@ impl Supervisor {
         match self.known {
             _ if self.has_log => self.start(Start::Join).await,
             Some(known) if self.should_join(known) => self.start(Start::Join).await,
+            // An unreachable store may still be serving elsewhere. Founding another one would let
+            // both grant the same lock, so only an operator may decide that.
             Some(_) => (),
             None => self.campaign().await,
         }
@@ -324,6 +350,8 @@ impl Supervisor {
             return self.bootstrap.withdraw();
         }
         let sees_released = env::is_within(self.released.last_seen_at, FRESH);
+        // A seed that restarts without state looks like the first agent of a new fleet. Give the
+        // members of an existing store time to contact it.
         let may_be_contacted = self.node.shared().seeds.has_any()
             && self.fleet.size == 1
             && self.started.elapsed() < CONTACTED_WITHIN;

@@ -13,6 +13,12 @@
 //! | `readiness` | whether the operator may stop another agent |
 //! | `announcements` | when beacons are sent |
 //!
+//!
+//! A *keeper* is a voting replica. A *released* agent runs an older version, and a *legacy* store
+//! is one that has not been upgraded, so that such agents can still join it. When two stores meet,
+//! one *gives way*: it ends, and its agents join the other. A store has *accounted for* a copy once
+//! it has recorded where the copy came from, and its revisions have caught up with those of the
+//! copy.
 //! Invariants:
 //! - An agent that knows of a store founds another only when an operator recovers it.
 //! - A replica is given up only after its content is kept as the [`struct@Copy`].
@@ -289,7 +295,11 @@ impl Supervisor {
         self.close(OrderedError::Closed);
     }
 
-    /// Returns false once there is nothing more to do.
+    /// Runs one round of reconciliation. Returns false once the supervisor should stop.
+    ///
+    /// The order matters. The replica and the beacons are read before `enter`, so that an agent
+    /// that has just learned of a store does not found a second one. The route and the beacon go
+    /// out last, so that they reflect the decisions of this turn.
     async fn turn(&mut self) -> bool {
         if !env::is_within(self.fleet_at, TURN_BUSY) {
             let Some(fleet) = self.node.shared().fleet().await else { return false };

@@ -111,6 +111,8 @@ impl Supervisor {
         let latest =
             live().filter(|it| it.store == self.known).map(|it| Position(it.revision)).max();
         let latest = latest.filter(|it| *it > applied && self.known != Some(StoreId::LEGACY));
+        // Under load a follower always trails the newest revision. So lag is measured as the time
+        // to reach one fixed revision, and the next target is set only after that.
         member.behind.take_if(|(revision, _)| *revision <= applied || member.leadership.is_some());
         member.behind = member.behind.or_else(|| Some((latest?, Instant::now())));
         member.is_unconfirmed &= !self.readiness.has_probed;

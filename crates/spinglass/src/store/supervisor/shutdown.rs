@@ -15,7 +15,7 @@ use crate::store::{StoreError, VotingRole};
 
 /// The longest handover. It is fixed, since service managers kill an agent that takes too long.
 const HANDOVER_MAX: Duration = Duration::from_secs(18);
-/// The time in which agents say what they have, before a recovery.
+/// The time in which agents report their revisions, before a recovery.
 const INQUIRY: Duration = Duration::from_secs(2);
 
 /// The waits of a handover, which grow with the round trip of the longest path.
@@ -113,6 +113,8 @@ impl Supervisor {
         let is_leaderless =
             !member.is_live() && !env::is_within(self.live_at.max(Some(since)), waits.successor);
         let has_left = member.replica.group().has_ended();
+        // Wait for the others to report whether they stop too. Otherwise, when a whole fleet stops,
+        // its members would resign one by one, and only the last could restart the store.
         let has_answers = self.fleet.size == 1 || waited > waits.answers;
         let is_last = staying == 0 && !has_volunteers && has_answers;
         let is_outside = !member.is_inside && !has_resigned;
@@ -127,6 +129,7 @@ impl Supervisor {
             self.stop_member().await;
             return true;
         }
+        // With fewer than three keepers the others are no majority, so waiting cannot help.
         let awaits_quorum =
             may_stay && member.status.view.keepers.len() >= 3 && waited < waits.quorum;
         if has_answers && !awaits_quorum {
@@ -173,6 +176,10 @@ impl Supervisor {
     }
 
     /// Checks that no agent that answers is a better one to recover from.
+    ///
+    /// Recovery founds a store from this agent's copy, without any later writes. So it is refused
+    /// while the store has a leader, and referred to any agent that is still in the group or has a
+    /// newer revision. Agents behind a partition cannot answer: the operator must rule them out.
     fn check_recovery(&self) -> Result<(), StoreError> {
         ordered::may_recover(&self.group)?;
         let own = self.copy.as_ref().map_or(0, |copy| copy.state.applied.0);
