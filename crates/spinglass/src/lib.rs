@@ -1,5 +1,13 @@
-//! Reliable multicast for very many machines: publish to a topic, and every healthy member gets
-//! every message, whole and in its sender's order, at a steady rate, however many others are slow.
+//! Publish/subscribe, shared state and coordination for large fleets, without a central broker.
+//!
+//! Start with [`Node`], which makes your program a member of a fleet. It runs on Tokio.
+//!
+//! # Join, publish and subscribe
+//!
+//! [`Node::builder`] configures a node. It joins through *seeds*, the addresses of running members;
+//! the first member needs none. To reach other machines, also give the [`Builder`] an address to
+//! bind to, and the group's key or a certificate. [`Node::topic`] returns a handle to publish and
+//! subscribe with:
 //!
 //! ```no_run
 //! use spinglass::{Event, Node};
@@ -23,6 +31,31 @@
 //! # Ok(())
 //! # }
 //! ```
+//!
+//! Messages arrive whole and in their sender's order. Delivery is probabilistic: members repair
+//! lost packets for a limited time. A subscriber gets [`Event::Gap`] for packets that could not be
+//! repaired, and [`Event::Lagged`] for messages that it was too slow to read.
+//!
+//! # Beyond topics
+//!
+//! | To | Use |
+//! |---|---|
+//! | subscribe to all topics that match a pattern | [`Node::groups`] |
+//! | send requests, or share jobs among workers | [`Group::request`], [`Group::serve`] |
+//! | deliver messages in the same order at all members | [`Group::ordered`] |
+//! | keep consistent keys, and take locks | [`Node::store`] |
+//! | publish and query keyed records that expire | [`Node::items`] |
+//! | set attributes, and query the fleet with SQL | [`Node::table`] |
+//! | offer and find services | [`Node::services`] |
+//! | list other members, or wait for them | [`Node::members`], [`Node::wait_for_members`] |
+//! | monitor the node | [`Node::stats`], [`Node::alarms`] |
+//!
+//! # Shut down
+//!
+//! [`Node::close`] sends the queued messages, for up to five seconds, and leaves the fleet.
+//! Dropping the node stops it at once, and discards them. Either ends its subscriptions.
+//!
+//! # How a node runs
 //!
 //! A [`Node`] is one task that owns the protocol's core (`spinglass-core`), its sockets and its
 //! clock. Everything else talks to that task through queues; those for messages are bounded. The
