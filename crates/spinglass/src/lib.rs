@@ -98,15 +98,15 @@ mod view_sync;
 pub use alarms::Alarm;
 pub use builder::{Builder, DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
 pub use error::{
-    Closed, DirectiveError, OrderError, PublishError, SeedError, StartError, TableError,
-    TryPublishError, Unsent,
+    Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
+    Unsent,
 };
 pub use json::{JsonPayload, json};
 pub use net::paths::PathChoice;
 pub use net::reply_ports::ReplyPorts;
 pub use net::seed::{HostPort, PORT, Seed};
 pub use net::traffic::Traffic;
-pub use node::{Absent, Node, WaitError};
+pub use node::{Node, WaitError};
 pub use ordered::{
     BadState, Founders, Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents,
     OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
@@ -123,16 +123,14 @@ pub use pubsub::options::Wanted;
 pub use pubsub::sightings::{Sighting, Sightings};
 pub use pubsub::subscription::Subscription;
 pub use pubsub::topics::Topic;
-pub use runtime::record::RecordingCrypto;
 pub use security::SecurityError;
-pub use security::directives::{Directives, Orders, StandingDirective, StandingOrder};
+pub use security::directives::{Directives, StandingDirective};
 pub use security::policy::{PolicyError, PolicyFile};
 pub use services::{
     BadService, Catalogue, Contact, Health, Instance, Instances, Lookup, Offer, PolicyInForce,
-    SERVICES_ATTRIBUTE, SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
-    drawn, needs_others, usable, weighed,
+    SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
 };
-pub use spinglass_core::directives::{Body, Directive, NewDirective, NewOrder, Order};
+pub use spinglass_core::directives::{Body, Directive, NewDirective};
 pub use spinglass_core::multicast::TopicTally;
 pub use spinglass_core::object::{Failure, OBJECT_BYTES_MAX, ObjectError, ObjectName, ObjectState};
 pub use spinglass_core::query::{AskError, Reach};
@@ -158,6 +156,22 @@ pub use store::{
 };
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
 pub use view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};
+
+// Details that applications need not name.
+#[doc(hidden)]
+pub use node::Absent;
+#[doc(hidden)]
+pub use runtime::record::RecordingCrypto;
+#[doc(hidden)]
+pub use services::{SERVICES_ATTRIBUTE, drawn, needs_others, usable, weighed};
+
+// Former names, which released programs may use.
+#[doc(hidden)]
+pub use error::OrderError;
+#[doc(hidden)]
+pub use security::directives::{Orders, StandingOrder};
+#[doc(hidden)]
+pub use spinglass_core::directives::{NewOrder, Order};
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Witness`")]

@@ -19,7 +19,8 @@ const SILENT_MAX: usize = 4;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WaitError {
-    /// The wait timed out.
+    /// The wait timed out. The error has the numbers of `known` and `wanted` members, this member's
+    /// `region`, and possible `reasons`.
     #[error(transparent)]
     Absent(#[from] Absent),
     /// The node was closed or dropped.

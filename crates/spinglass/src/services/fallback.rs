@@ -80,10 +80,11 @@ fn has_tag(name: &str) -> bool {
 }
 
 impl Services {
-    /// Finds a service's instances like [`find`](Self::find), for a proxy that keeps asking. If no
-    /// instance is usable, those that have vanished with their agents in the last minute serve as a
-    /// fallback. A partial result means that this node has just started, and the proxy should keep
-    /// the list that it has.
+    /// Finds a service's instances like [`find`](Self::find), for a proxy that keeps asking.
+    ///
+    /// If no instance is usable, those that have vanished with their agents in the last minute
+    /// serve as a fallback. A partial result means that this node has just started, and the proxy
+    /// should keep the list that it has.
     ///
     /// # Errors
     /// The node is gone.
