@@ -80,6 +80,7 @@ impl Fleet {
             }
         };
         if member.state() == State::Starting {
+            member.started_at.set(time());
             member.state.send_replace(State::Running);
             self.workloads.iter().for_each(|workload| Rc::clone(workload).attach(&member));
             let watched = Rc::clone(&member);

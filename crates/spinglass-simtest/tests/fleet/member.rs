@@ -44,7 +44,8 @@ pub(crate) struct Member {
     pub(crate) machine: usize,
     pub(crate) process: Process,
     pub(crate) state: watch::Sender<State>,
-    pub(crate) started_at: Duration,
+    /// When its clients began. A hung disk can delay that long after the start of its process.
+    pub(crate) started_at: Cell<Duration>,
     /// The end of the member's last pause, which is in the future during a pause.
     pub(crate) paused_until: Cell<Duration>,
     /// When its status was last seen to be other than ok.
@@ -69,7 +70,7 @@ impl Member {
             machine,
             process: Process::start(machine, dice::seconds(1.0, 1e6), rate),
             state: watch::Sender::new(State::Starting),
-            started_at: time(),
+            started_at: Cell::new(time()),
             paused_until: Cell::default(),
             unwell_at: Cell::default(),
             agent: RefCell::default(),

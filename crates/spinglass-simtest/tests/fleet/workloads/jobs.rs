@@ -83,7 +83,7 @@ impl Jobs {
             for _ in 0..dice::count(1, 10) {
                 let number = Some(self.jobs.borrow().len()).filter(|it| *it < JOBS_MAX)?;
                 let is_settled = |it: &Member| {
-                    it.started_at.max(it.paused_until.get()).saturating_add(delay) <= time()
+                    it.started_at.get().max(it.paused_until.get()).saturating_add(delay) <= time()
                 };
                 let mut workers = self.world.agents();
                 workers.retain(|worker| is_settled(worker) && is_settled(&member));

@@ -200,7 +200,8 @@ impl Topics {
                 Arrival::InOrder => return,
                 Arrival::First(published_at) => {
                     let publisher = world.member(stream.publisher);
-                    let is_owed = published_at >= member.started_at + subscription_delay(plan);
+                    let is_owed =
+                        published_at >= member.started_at.get() + subscription_delay(plan);
                     // The manual promises a gap only if the sender answers a question.
                     let answers = plan.is_undisturbed()
                         || world.phase() == Phase::Recovery && plan.loss == 0.0;
