@@ -1,5 +1,5 @@
-//! The test vectors of docs/reference/wire.md: the tests compare them with the output of the sources, and
-//! decode them again. `SPINGLASS_BLESS=1` writes them.
+//! The test vectors of docs/reference/wire.md: the tests compare them with the output of the
+//! sources, and decode them again. `SPINGLASS_BLESS=1` writes them.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 #![expect(deprecated, reason = "released functions make the same bytes")]

@@ -1,4 +1,5 @@
-//! Every statement, aggregate and function in docs/reference/summary-functions.md does what it says there.
+//! Every statement, aggregate and function in docs/reference/summary-functions.md does what it says
+//! there.
 //!
 //! The hosts are those of the document's table. Each statement is evaluated over the hosts of each
 //! zone, and then over the zones' rows: `-- gives: name value` is an output at the top, and

@@ -1,4 +1,5 @@
-//! Runs the table's examples, which check their own results, and parses the SQL in docs/guides/table-recipes.md.
+//! Runs the table's examples, which check their own results, and parses the SQL in
+//! docs/guides/table-recipes.md.
 
 #![expect(clippy::duplicate_mod, reason = "each example is a program, with its own copy")]
 

@@ -1,5 +1,5 @@
-//! The frames of ad hoc datagrams, as docs/reference/wire.md defines them. Each has its type and its length,
-//! so that nodes skip those that they do not know.
+//! The frames of ad hoc datagrams, as docs/reference/wire.md defines them. Each has its type and
+//! its length, so that nodes skip those that they do not know.
 
 use alloc::string::String;
 use alloc::vec::Vec;

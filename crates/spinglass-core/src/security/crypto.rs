@@ -95,7 +95,8 @@ pub enum Domain {
 
 /// Signatures, hashes and seals.
 ///
-/// Hashes are keyed by domain only and must be the same everywhere: docs/reference/wire.md defines them.
+/// Hashes are keyed by domain only and must be the same everywhere: docs/reference/wire.md defines
+/// them.
 pub trait Crypto: Send {
     /// This member's public key.
     fn public_key(&self) -> PublicKey;

@@ -1,4 +1,5 @@
-//! Ad hoc nodes with the real cryptography, and frames that are written as docs/reference/wire.md says.
+//! Ad hoc nodes with the real cryptography, and frames that are written as docs/reference/wire.md
+//! says.
 
 #[expect(unreachable_pub, reason = "the crate in fuzz/ includes the same file and exports it")]
 mod body;

@@ -1,7 +1,7 @@
 //! The vectors of the wire are those of the release.
 //!
-//! The test `wire_vectors` holds today's vectors, in docs/reference/wire.md, against today's code: it makes
-//! each one and reads it.
+//! The test `wire_vectors` holds today's vectors, in docs/reference/wire.md, against today's code:
+//! it makes each one and reads it.
 
 use std::collections::BTreeMap;
 

@@ -97,7 +97,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn csv_quoting_neutralizes_formulas_by_adding_only_apostrophes(text in "[-=+@a,;\" \t\r\n\0]{0,12}") {
+        fn csv_quoting_neutralizes_formulas_by_adding_only_apostrophes(
+            text in "[-=+@a,;\" \t\r\n\0]{0,12}"
+        ) {
             let quoted = quote(&text);
             for cell in quoted.split([';', '\t', '\r', '\n']) {
                 let cell = cell.trim_start_matches(['"', ' ', '\0']);

@@ -339,7 +339,9 @@ mod tests {
         }
 
         #[test]
-        fn lexing_and_joining_arbitrary_punctuation_is_idempotent(sql in "[-'\"$eE/*:.;\\\\a1é \\[\\]]{0,40}") {
+        fn lexing_and_joining_arbitrary_punctuation_is_idempotent(
+            sql in "[-'\"$eE/*:.;\\\\a1é \\[\\]]{0,40}"
+        ) {
             let again = joined(&tokens(&sql));
             prop_assert_eq!(&joined(&tokens(&again)), &again);
         }

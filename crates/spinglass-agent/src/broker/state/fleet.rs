@@ -253,7 +253,8 @@ impl State {
             })
     }
 
-    /// Handles a message of another agent's client, and the shared subscriptions that it has missed.
+    /// Handles a message of another agent's client, and the shared subscriptions that it has
+    /// missed.
     pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
         let version = envelope.version;
         self.clock.observe(version.stamp);

@@ -32,7 +32,7 @@ Keys stay where they are made if members make their own:
   spinglass keygen --identity n1.key --public n1.pub          on the member
   spinglass ca issue /usa/ithaca/n1 --ca usa --public-key n1.pub --out n1
 
-docs/guides/certificates.md explains names, zones and lifetimes, and how to do the same with openssl.")]
+docs/guides/certificates.md explains names, zones and lifetimes, and how to use openssl.")]
 pub(crate) enum Ca {
     /// Create a root CA: a directory with its key and its certificate
     Init(issue::Init),

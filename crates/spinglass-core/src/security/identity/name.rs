@@ -322,7 +322,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn spiffe_ids_and_scopes_parse_only_in_canonical_form(text in "(spiffe://)?[a-z./]{0,3}[a-zA-Z0-9._%/-]{0,40}") {
+        fn spiffe_ids_and_scopes_parse_only_in_canonical_form(
+            text in "(spiffe://)?[a-z./]{0,3}[a-zA-Z0-9._%/-]{0,40}"
+        ) {
             if let Ok(name) = SpiffeId::parse(&text) {
                 prop_assert_eq!(name.to_string(), text.clone());
                 prop_assert!(text.len() <= SPIFFE_BYTES_MAX);

@@ -279,7 +279,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_name_matches_itself_and_wildcards_on_its_prefixes(path in "([a-z]{1,3}/){0,4}[a-zA-Z0-9]{1,3}") {
+        fn a_name_matches_itself_and_wildcards_on_its_prefixes(
+            path in "([a-z]{1,3}/){0,4}[a-zA-Z0-9]{1,3}"
+        ) {
             let text = format!("spiffe://example.org/{path}");
             let name = SpiffeId::parse(&text).unwrap();
             prop_assert!(NamePattern::parse(&text).unwrap().matches(&name));

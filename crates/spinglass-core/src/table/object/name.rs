@@ -143,7 +143,9 @@ mod tests {
         }
 
         #[test]
-        fn object_names_parse_only_in_canonical_form(text in "(object:[0-9a-fA-F]{30,34}:[+0-9]{0,9}|.{0,60})") {
+        fn object_names_parse_only_in_canonical_form(
+            text in "(object:[0-9a-fA-F]{30,34}:[+0-9]{0,9}|.{0,60})"
+        ) {
             if let Some(name) = ObjectName::parse(&text) {
                 prop_assert_eq!(name.to_string(), text);
             }

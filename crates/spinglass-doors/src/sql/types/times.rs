@@ -667,7 +667,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn parsing_arbitrary_text_as_a_timestamp_does_not_panic(text in "[-+0-9:./tzTZ ,abcmnopuvj]{0,30}|\\PC{0,12}") {
+        fn parsing_arbitrary_text_as_a_timestamp_does_not_panic(
+            text in "[-+0-9:./tzTZ ,abcmnopuvj]{0,30}|\\PC{0,12}"
+        ) {
             read(&text, "Asia/Tokyo");
         }
 
