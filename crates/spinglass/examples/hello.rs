@@ -5,11 +5,11 @@ use spinglass::{Event, Keep, Node, Wanted};
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let node = Node::builder().seed_names(["127.0.0.1:7710"]).start().await?;
-    let news = node.group("news");
-    let mut heard = news.subscribe_to(Wanted::buffered().with_own());
+    let news = node.topic("news");
+    let mut events = news.subscribe_to(Wanted::buffered().with_own());
     news.keep(Keep::Last(1));
     news.publish(format!("hello from {}", node.id())).await?;
-    while let Some(event) = heard.next().await {
+    while let Some(event) = events.next().await {
         if let Event::Message(message) = event {
             println!("{}", String::from_utf8_lossy(&message.payload));
         }

@@ -48,7 +48,7 @@ settings: |
   [attributes]
   platform = "kubernetes"
 
-# An idle agent takes about 30 MiB. The limit leaves room for all that an agent may hold at once:
+# The request covers an idle agent. The limit leaves room for all that an agent may hold at once:
 # packets for repair (32 MiB, or 128 while an agent catches up), objects (64 MiB), outgoing messages
 # (20 MiB), items (64 MiB), the store (64 MiB of keys, 16 MiB of history, 64 MiB of log, and a
 # snapshot while it is saved or sent), and the clients of its SQL and HTTP servers. MQTT is not
