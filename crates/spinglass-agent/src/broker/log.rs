@@ -21,6 +21,9 @@ pub(super) trait Format: Codec + Send + 'static {
 
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
+/// Precedes a will without the retain flag. Version 0.1.2 retains every saved will, and after a
+/// rollback reads this as no will.
+const UNRETAINED: u8 = 0xff;
 
 /// A record of the file of retained messages and pending wills.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,13 +46,18 @@ impl Codec for Record {
         };
         out.put_u8(kind);
         client.inspect(|it| out.put_u64(*it));
+        out.extend(client.and(envelope).filter(|it| !it.message.retain).map(|_| UNRETAINED));
         envelope.inspect(|it| it.encode(out));
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         match reader.u8()? {
             RETAINED => Envelope::parse(reader.rest()).map(Self::Retained),
-            WILL => Ok(Self::Will(reader.u64()?, Envelope::parse(reader.rest()).ok())),
+            WILL => {
+                let (client, will) = (reader.u64()?, reader.rest());
+                let will = will.strip_prefix(&[UNRETAINED]).unwrap_or(will);
+                Ok(Self::Will(client, Envelope::parse(will).ok()))
+            }
             _ => Err(Malformed),
         }
     }

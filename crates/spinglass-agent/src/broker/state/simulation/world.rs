@@ -121,7 +121,8 @@ impl World {
     /// Starts a broker, and kills the machine's running one.
     pub(super) fn start(&mut self, at: usize) {
         let machine = &mut self.machines[at];
-        let (epoch_ms, disk) = (EPOCH_MS + machine.skew_ms, machine.disk.clone());
+        let (epoch_ms, disk) =
+            (EPOCH_MS + machine.skew_ms, machine.disk.iter().map(transmitted).collect());
         let mut state =
             State::new(at as AgentId, Box::new(AllowAll), self.limits, epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
