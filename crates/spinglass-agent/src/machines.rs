@@ -32,18 +32,22 @@ pub struct Machine {
     pub name: String,
     /// The machine's state: `alive` or `failed`.
     pub state: String,
+    /// The version of its agent, while that is alive and publishes the fact `agent`.
+    pub version: Option<String>,
 }
 
 impl From<&TableRow> for Machine {
     fn from(row: &TableRow) -> Self {
         let id = row.member().to_string();
         let hostname = row.attributes().get("hostname").and_then(Value::as_text);
+        let agent = row.attributes().get("agent").and_then(Value::as_text);
         Self {
             name: display_name(&id, row.name(), hostname).into(),
             id,
             address: row.contacts().first().map(ToString::to_string).unwrap_or_default(),
             region: row.zone().to_string(),
             state: "alive".into(),
+            version: agent.and_then(|it| it.strip_prefix("spinglass ")).map(String::from),
         }
     }
 }
@@ -58,6 +62,7 @@ impl From<FailedMachineInfo> for Machine {
             address: address.unwrap_or("-").into(),
             region: zone,
             state: "failed".into(),
+            version: None,
         }
     }
 }

@@ -43,3 +43,4 @@ mod scenarios;
 mod services;
 mod store;
 mod top;
+mod versions;

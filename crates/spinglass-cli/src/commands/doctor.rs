@@ -177,6 +177,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
             findings.extend(peers(&options.client).await);
+            findings.extend(versions(&options.client).await);
             findings.extend(paths(&options.client).await);
             findings.extend(store(&options.client).await);
             findings.extend(services(&options.client).await);
@@ -205,6 +206,13 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;
     Ok(Verdict::from(is_good))
+}
+
+/// Reports a fleet whose agents have different versions.
+async fn versions(client: &Client) -> Option<Finding> {
+    let advice =
+        "finish the upgrade: some features are limited until then (docs/guides/upgrade.md)";
+    Some(Finding::weak("versions", client.mixed_versions().await?, advice))
 }
 
 /// One finding for the path to each other region.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use clap::Args;
 use serde::Serialize;
+use spinglass_agent::escape::plain;
 use spinglass_agent::machines::{Machine, NAMES_TIMEOUT};
 use spinglass_agent::types::MemberInfo;
 
@@ -15,6 +16,8 @@ use crate::socket::protocol::{Answer, Request};
 
 /// The time for other regions to answer `--all`.
 const ALL_TIMEOUT_MS: u16 = 8000;
+/// The number of machines that are named for each version.
+const NAMES_MAX: usize = 5;
 
 /// Options of `members`.
 #[derive(Debug, Args)]
@@ -32,6 +35,7 @@ struct Row {
     member: MemberInfo,
     name: String,
     state: String,
+    version: Option<String>,
 }
 
 /// Lists the members that an agent knows.
@@ -49,29 +53,58 @@ pub(crate) async fn members(Members { all, client }: &Members, format: Format) -
     };
     let row = |member: MemberInfo| {
         let key = (member.region.clone(), member.id.clone());
-        (key, Row { member, name: "-".into(), state: "alive".into() })
+        (key, Row { member, name: "-".into(), state: "alive".into(), version: None })
     };
     let mut rows: BTreeMap<_, _> = members.into_iter().map(row).collect();
-    for Machine { id, address, region, name, state, .. } in machines {
+    let mixed = mixed_versions(&machines);
+    for Machine { id, address, region, name, state, version, .. } in machines {
         let (key, new) =
             row(MemberInfo { id, address, region, sent_bytes: 0, received_bytes: 0, heard: None });
         let row = rows.entry(key).or_insert(new);
-        (row.name, row.state) = (name, state);
+        (row.name, row.state, row.version) = (name, state, version);
     }
     format.print(&rows.into_values().collect::<Vec<_>>(), |rows| {
-        let cells = |Row { member, name, state }: &Row| {
+        let cells = |Row { member, name, state, .. }: &Row| {
             [&member.id, &member.address, &member.region, name, state].map(String::clone).to_vec()
         };
         let rows: Vec<_> = rows.iter().map(cells).collect();
         table(&["member", "address", "region", "name", "state"], &rows)
     })?;
+    // A further column would break the scripts that read this table during an upgrade.
+    if let Some(text) = mixed {
+        eprintln!("spinglass: {}", plain(&text));
+    }
     if !is_complete {
         eprintln!("spinglass: some regions did not answer, so their machines are missing");
     }
     Ok(Verdict::from(is_complete))
 }
 
+/// Lists the machines of each version, if there are several versions.
+fn mixed_versions(machines: &[Machine]) -> Option<String> {
+    let mut versions = BTreeMap::<&str, Vec<&str>>::new();
+    for Machine { name, version, .. } in machines {
+        version.iter().for_each(|version| versions.entry(version).or_default().push(name));
+    }
+    let describe = |(version, mut names): (&str, Vec<&str>)| {
+        // The first three releases all report the first one's version.
+        let version = if version == "0.1.0" { "0.1.0 to 0.1.2" } else { version };
+        names.sort_unstable();
+        match names.split_off(names.len().min(NAMES_MAX)).len() {
+            0 => format!("{version} on {}", names.join(", ")),
+            more => format!("{version} on {} and {more} more", names.join(", ")),
+        }
+    };
+    let parts: Vec<_> = versions.into_iter().map(describe).collect();
+    (parts.len() > 1).then(|| format!("agents run mixed versions: {}", parts.join("; ")))
+}
+
 impl Client {
+    /// Describes the versions in the regions that answer quickly, if they differ.
+    pub(super) async fn mixed_versions(&self) -> Option<String> {
+        mixed_versions(&self.machines(Some(NAMES_TIMEOUT.as_millis() as u16)).await.ok()?.0)
+    }
+
     async fn machines(&self, within_ms: Option<u16>) -> Result<(Vec<Machine>, bool)> {
         match self.call(&Request::Machines { within_ms }).await? {
             Answer::Machines { machines, is_complete } => Ok((machines, is_complete)),

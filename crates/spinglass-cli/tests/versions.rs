@@ -1,0 +1,20 @@
+//! How commands report a fleet whose agents have different versions.
+
+use crate::released::Folder;
+use crate::released::running::{HttpAgent, wait_for};
+
+#[test]
+fn members_and_doctor_report_versions_only_while_they_are_mixed() {
+    let folder = Folder::new("mixed-versions");
+    let new = HttpAgent::start(&folder, "new", &["--no-dns"]);
+    let print = |command: &str| {
+        let output = new.command(&[command]).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    assert!(!print("members").contains("mixed") && !print("doctor").contains("mixed"));
+    let options = ["--no-dns", "--seeds", new.at("address"), "--set", "agent=spinglass 0.1.0"];
+    let _old = HttpAgent::start(&folder, "old", &options);
+    let expected = concat!("0.1.0 to 0.1.2 on old; ", env!("CARGO_PKG_VERSION"), " on new");
+    wait_for("members reports both versions", || print("members").contains(expected));
+    assert!(print("doctor").contains(expected));
+}
