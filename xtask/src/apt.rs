@@ -15,7 +15,8 @@ use crate::shell::{is_there, run_quietly, run_shown};
 /// Packages ask this program before they start a service. Exit code 101 forbids it.
 const POLICY: &str = "/usr/sbin/policy-rc.d";
 
-/// Names the packages, and installs them if this user can. Returns whether they were installed.
+/// Prints the package names, and installs them with `apt-get` if running as root. Returns whether
+/// they were installed.
 pub(crate) fn install(packages: &[&str]) -> Result<bool> {
     let names = packages.join(" ");
     let is_root = fs::metadata("/proc/self").is_ok_and(|process| process.uid() == 0);
@@ -54,7 +55,7 @@ fn enabled_units() -> Option<BTreeSet<String>> {
 /// A policy that forbids packages to start services, until it is dropped.
 struct NoServices {
     path: PathBuf,
-    /// Where the machine's own policy waits meanwhile.
+    /// The path to which the machine's original `policy-rc.d` was moved, to be restored on drop.
     former: Option<PathBuf>,
 }
 

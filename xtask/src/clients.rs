@@ -41,7 +41,8 @@ const FILES: [(&str, &str); 3] = [
     ("/usr/bin/mosquitto_pub", "mosquitto-clients"),
 ];
 
-/// Installs what is missing and can be installed. Returns what is still missing, by package.
+/// Installs the missing Debian packages that the tests need, where possible. Returns those that are
+/// still missing.
 ///
 /// # Errors
 /// A program that exists can't be run.
@@ -52,7 +53,8 @@ pub(crate) fn install() -> Result<Vec<&'static str>> {
     })
 }
 
-/// Does the same for some of the programs.
+/// Installs the missing Debian packages for only the given programs. Returns those that are still
+/// missing.
 ///
 /// # Errors
 /// A program that exists can't be run.
@@ -75,7 +77,8 @@ fn missing(is_wanted: impl Fn(&str) -> bool) -> Vec<&'static str> {
     absent.flat_map(|(.., packages)| packages).copied().collect()
 }
 
-/// The folder with the clients, if they were installed before.
+/// Returns the folder with the Python and Node.js client libraries for tests, if they are already
+/// installed.
 pub(crate) fn installed() -> Option<PathBuf> {
     Some(root().join("target/clients")).filter(|folder| folder.join("node/node_modules").exists())
 }
@@ -117,7 +120,8 @@ fn conda(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Installs Node's clients beside Python's. Returns whether this succeeds.
+/// Installs the Node.js client libraries for tests into `node` in the Python environment. Returns
+/// whether this succeeds.
 fn node(environment: &Path) -> Result<bool> {
     let folder = environment.join("node");
     fs::create_dir_all(&folder)?;

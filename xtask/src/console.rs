@@ -23,7 +23,8 @@ const CHECKS: [(&str, &[&str]); 2] = [
 /// Where docs/guides/console.md has its pictures.
 const PICTURES: &str = "docs/console";
 
-/// Runs the command with these options. Returns whether all went well.
+/// Runs `cargo xtask console`: builds the web console, checks it, or takes its screenshots. Returns
+/// whether that succeeded.
 pub(crate) fn console(options: &[&str]) -> Result<bool> {
     match options {
         [] => {
@@ -55,7 +56,7 @@ pub(crate) fn install_clients() -> Result<PathBuf> {
     clients::python()?.context("Python's clients can't be had")
 }
 
-/// Checks the sources and the built files.
+/// Checks the web console's types, lints and format, and that its built files match its sources.
 ///
 /// # Errors
 /// The packages can't be installed.
@@ -71,7 +72,8 @@ pub(crate) fn check_sources(count: &mut Count) -> Result<()> {
     Ok(())
 }
 
-/// Runs the tests. `clients` is the folder with Python's clients.
+/// Runs the web console's unit and browser tests. `clients` is the Python environment that drives
+/// the browser.
 ///
 /// # Errors
 /// The packages can't be installed.

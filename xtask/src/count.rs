@@ -29,7 +29,8 @@ impl Count {
         }
     }
 
-    /// Counts a requirement of later checks. A missing one fails under `.ci/run`.
+    /// Records whether a prerequisite of later checks is met. A missing one counts as a skip, or as
+    /// a failure under `.ci/run`.
     pub(crate) fn requirement(&mut self, name: &str, is_met: bool) {
         if is_met || skips::are_failures() {
             self.one(name, is_met);
@@ -70,7 +71,8 @@ impl Count {
         }
     }
 
-    /// Prints the counts, and what failed: its own lines may be far above. True if nothing did.
+    /// Prints the totals, and the names of skips and failures, whose own output may be far above.
+    /// Returns `true` if nothing failed.
     pub(crate) fn conclude(&self) -> bool {
         for skip in &self.skips {
             println!("Skipped: {skip}");

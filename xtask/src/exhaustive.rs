@@ -12,10 +12,11 @@ use anyhow::Result;
 use crate::shell::root;
 use crate::tidy::Source;
 
-/// The types that were released without the attribute, as `CRATE TYPE`.
+/// The path of the list of public types that were released without `#[non_exhaustive]`, one `CRATE
+/// TYPE` per line.
 const RELEASED: &str = "tests/released/be049dba/exhaustive.txt";
 
-/// Names each new public type that lacks the attribute.
+/// Returns an error message for each new public type that lacks `#[non_exhaustive]`.
 pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {
     let released = fs::read_to_string(root().join(RELEASED))?;
     let released: BTreeSet<&str> = released.lines().collect();

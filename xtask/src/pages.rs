@@ -11,7 +11,8 @@ use crate::shell::root;
 const BOOK: &str = "docs";
 const CONTENTS: &str = "SUMMARY.md";
 
-/// Finds faults in the documents.
+/// Returns a message for each broken link in the Markdown pages, and each page missing from the
+/// book's table of contents.
 ///
 /// # Errors
 /// A folder or a page can't be read.
@@ -77,7 +78,7 @@ fn leads(page: &Path, folder: &Path, file: &str, heading: &str) -> bool {
     fs::read_to_string(target).is_ok_and(|text| headings(&text).any(|known| known == heading))
 }
 
-/// The names by which links reach a page's headings: small letters, with `-` for spaces.
+/// Returns the link anchors of a Markdown page's headings: lower case, with `-` for spaces.
 fn headings(text: &str) -> impl Iterator<Item = String> {
     let mut in_block = false;
     let lines = text.lines().filter(move |line| {

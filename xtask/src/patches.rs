@@ -18,13 +18,13 @@ use anyhow::{Context as _, Result, bail};
 use crate::shell::{cargo, root, run_quietly};
 use crate::upgrade::programs::target;
 
-/// The folder with the patches.
+/// The folder with the patches that inject deliberate bugs.
 const PATCHES: &str = "xtask/bugs";
 
-/// A deliberate bug.
+/// A patch that injects a deliberate bug, to show that the tests can detect it.
 #[derive(Debug)]
 pub(crate) struct Bug {
-    /// The name of its patch.
+    /// The file name of the bug's patch, without the extension.
     pub(crate) name: String,
     patch: PathBuf,
     /// The files that the patch changes, relative to the root.
@@ -32,7 +32,7 @@ pub(crate) struct Bug {
 }
 
 impl Bug {
-    /// All bugs, in the order of their names.
+    /// Loads all deliberate bug patches, sorted by name.
     pub(crate) fn all() -> Result<Vec<Self>> {
         let mut names = BTreeSet::new();
         for entry in fs::read_dir(root().join(PATCHES))? {
@@ -43,7 +43,7 @@ impl Bug {
         names.iter().map(|name| Self::of(name)).collect()
     }
 
-    /// The bug with this name.
+    /// Loads the named bug patch from `xtask/bugs`.
     pub(crate) fn of(name: &str) -> Result<Self> {
         let patch = root().join(PATCHES).join(name).with_extension("patch");
         let text = fs::read_to_string(&patch)
@@ -82,19 +82,20 @@ impl Bug {
 #[derive(Debug)]
 pub(crate) struct Tree {
     folder: PathBuf,
-    /// The folder for the programs.
+    /// The cargo target directory for this source tree.
     target: PathBuf,
-    /// The lock of the copy. There is one copy for all bugs.
+    /// The file lock on the patched copy of the sources, which all bugs share; `None` for the
+    /// working tree.
     lock: Option<File>,
 }
 
 impl Tree {
-    /// The working tree.
+    /// Returns the unpatched working tree, with its usual target directory.
     pub(crate) fn working() -> Result<Self> {
         Ok(Self { folder: root(), target: target()?, lock: None })
     }
 
-    /// The copy of the working tree, with this bug alone.
+    /// Locks and updates the copy of the working tree, with only the named bug patch applied.
     ///
     /// # Errors
     /// The patch does not apply, or the copy is in use with another bug.
@@ -121,7 +122,7 @@ impl Tree {
         command
     }
 
-    /// The program as packages contain it.
+    /// The path of this tree's `spinglass` binary in the `dist` profile, which packages use.
     pub(crate) fn program(&self) -> PathBuf {
         self.target.join("dist/spinglass")
     }

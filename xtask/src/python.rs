@@ -25,7 +25,7 @@ pub(crate) const PIP_INSTALL: &[&str] =
     &["pip", "install", "--quiet", "--disable-pip-version-check"];
 pub(crate) const REQUIREMENTS: &str = "requirements-dev.txt";
 
-/// The package's folder.
+/// The path of the Python package's source folder.
 pub(crate) fn folder() -> PathBuf {
     root().join("crates/spinglass-python")
 }
@@ -59,7 +59,8 @@ impl Tools {
     }
 }
 
-/// Installs the tools and builds the module. `None` if either fails, which is counted.
+/// Installs the Python tools and builds the native module. If either fails, records that in `count`
+/// and returns `None`.
 pub(crate) fn prepare(count: &mut Count) -> Result<Option<Tools>> {
     let tools = Tools::install()?;
     count.requirement("Python 3.11 or later, with the package's tools", tools.is_some());

@@ -25,7 +25,8 @@ const TRY_TIME: Duration = Duration::from_secs(120);
 /// A step of the check: its name, and the function that runs it and returns a summary.
 type Step = (&'static str, fn(&Release) -> Result<String>);
 
-/// Cheap steps come first. Later steps may need the output of earlier ones.
+/// The release check steps that `--quick` runs. Cheap steps come first, and later ones may need
+/// their output.
 const QUICK: &[Step] = &[
     ("packages say what they are", packages::metadata),
     ("packages hold what they must", packages::contents),
@@ -50,10 +51,11 @@ const WHEELS: &[Step] = &[
     ("pip install git+", wheels::install_by_git),
 ];
 
-/// The state of one check.
+/// The scratch folder and options of one run of `cargo xtask release --check`.
 #[derive(Debug)]
 pub(crate) struct Release {
-    /// A folder outside the workspace, as users have; removed at the end.
+    /// A temporary folder outside the workspace, to test packages as a user would; removed at the
+    /// end.
     scratch: Scratch,
     /// Builds programs without optimisation, which takes a fifth of the time.
     unoptimised: bool,
@@ -68,7 +70,8 @@ impl Drop for Scratch {
     }
 }
 
-/// Runs the check, and prints a line for each step.
+/// Builds and tests the release artifacts without publishing them, printing a line for each step.
+/// Returns whether all steps passed.
 ///
 /// # Errors
 /// An argument is unknown, or the folder for temporary files can't be created.
@@ -131,7 +134,7 @@ impl Release {
         Ok(command)
     }
 
-    /// Creates a folder for one step.
+    /// Creates a named subfolder of the scratch folder for one step of the release check.
     fn folder(&self, name: &str) -> Result<PathBuf> {
         let folder = self.scratch.0.join(name);
         fs::create_dir_all(&folder).with_context(|| format!("{}", folder.display()))?;
@@ -148,7 +151,7 @@ fn done(command: &mut Command) -> Result<Vec<String>> {
     checked(command, finished)
 }
 
-/// Does the same with a time limit, for a trial that might never end.
+/// Runs a program that might hang, for at most `TRY_TIME`, and returns its standard output.
 fn done_soon(command: &mut Command) -> Result<Vec<String>> {
     let finished = run_within(command, TRY_TIME)?;
     checked(command, finished)

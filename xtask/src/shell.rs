@@ -108,7 +108,8 @@ pub(crate) fn run_quietly(command: &mut Command) -> Result<Finished> {
     })
 }
 
-/// Does the same for a program that might never end. After `time` it is killed, which is an error.
+/// Runs a program that might hang, and captures its output. After `time` it is killed, which is an
+/// error.
 pub(crate) fn run_within(command: &mut Command, time: Duration) -> Result<Finished> {
     let name = command.get_program().display().to_string();
     let mut child = command

@@ -15,7 +15,8 @@ pub(crate) fn are_failures() -> bool {
     std::env::var_os("TESTS_REQUIRE_ALL").is_some_and(|value| value == "1")
 }
 
-/// The log of one test run. It is removed with this value.
+/// A temporary file in which the tests of one run record that they were skipped. It is deleted on
+/// drop.
 #[derive(Debug)]
 pub(crate) struct SkipLog(PathBuf);
 
@@ -40,7 +41,8 @@ impl Drop for SkipLog {
     }
 }
 
-/// Merges the lines of each test: one that goes on without an optional part can have several.
+/// Parses the skip log into one entry per test. A test that continues without an optional part can
+/// have several lines.
 fn parse(log: &str) -> Vec<String> {
     let mut tests: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for (test, missing) in log.lines().filter_map(|line| line.split_once('\t')) {

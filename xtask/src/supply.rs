@@ -57,12 +57,13 @@ const BUILD_SCRIPTS: [&str; 41] = [
 const BANNED: [&str; 6] =
     ["bincode", "atty", "proc-macro-error", "rustls-pemfile", "serde_yaml", "ansi_term"];
 
-/// Lists of the packages that npm installs, for the console and for tests. None of them runs code
-/// then: npm is told to ignore their scripts.
+/// The npm lock files of the console and the tests. No package runs code during installation, since
+/// npm is set to ignore scripts.
 const NPM: [&str; 2] =
     ["console/package-lock.json", "crates/spinglass-cli/tests/drivers/package-lock.json"];
 
-/// Finds faults in the packages from which this workspace is built.
+/// Returns the supply-chain violations among the Rust and npm dependencies, such as banned packages
+/// and unreviewed build scripts.
 ///
 /// # Errors
 /// Cargo fails, or `Cargo.lock` is not up to date.
@@ -82,8 +83,8 @@ pub(crate) fn faults() -> Result<Vec<String>> {
     Ok(faults)
 }
 
-/// Finds npm packages that are not bound to their content, or to a server: each machine takes them
-/// from the registry that it knows.
+/// Finds npm packages that are locked without an integrity hash, or with a fixed server URL: each
+/// machine must use its own configured registry.
 fn npm_faults(locked: &Value) -> Vec<String> {
     let packages = locked["packages"].as_object().into_iter().flatten();
     // The project itself has no name there.

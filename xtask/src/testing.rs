@@ -55,7 +55,8 @@ pub(crate) fn python_alone(pytest_arguments: &[&str]) -> Result<bool> {
     Ok(count.conclude() && count.passed > 0)
 }
 
-/// `cargo xtask reference`: has the tests of the generated pages write them.
+/// Runs `cargo xtask reference`: regenerates the reference pages by running their tests with
+/// `UPDATE_REFERENCE=1`.
 pub(crate) fn update_reference() -> Result<bool> {
     let mut command = cargo(&["test", "--workspace", "--test", "all", "reference_is_current"]);
     Ok(run_shown(command.env("UPDATE_REFERENCE", "1"))?.success)

@@ -17,13 +17,13 @@ use crate::shell::run_quietly;
 /// An attacker, and the defence against it.
 #[derive(Debug)]
 pub(crate) struct Threat {
-    /// The threat's number.
+    /// The threat's id in `SECURITY.md`, such as `T-01`.
     pub(crate) id: &'static str,
     /// The attacker's position and actions.
     pub(crate) attacker: &'static str,
-    /// The defence.
+    /// A description of the mechanism that stops this attacker.
     pub(crate) defence: &'static str,
-    /// The name of the bug that removes the defence.
+    /// The name of the patch in `xtask/bugs` that removes the defence.
     pub(crate) bug: &'static str,
     /// The test that fails without the defence.
     test: Test,
@@ -42,7 +42,7 @@ const fn test(package: &'static str, file: &'static str, name: &'static str) -> 
     Test { package, file, name }
 }
 
-/// All threats.
+/// The threat model: each attacker, with its defence and the test that verifies it.
 pub(crate) const THREATS: [Threat; 26] = [
     Threat {
         id: "T-01",

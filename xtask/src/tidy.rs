@@ -80,21 +80,24 @@ const FORBIDDEN: [&str; 5] = [
 const RIDDLES: [&str; 8] =
     ["What", "Who", "Whom", "Whose", "Whoever", "Whatever", "Somebody", "Nobody"];
 
-/// Retired words, which only released names may keep: use send, report or `*Info`.
+/// Words dropped from the project's vocabulary, which only names in released APIs may keep: use
+/// send, report or `*Info`.
 const RETIRED: [&str; 2] = ["tell", "told"];
 const RETIRED_MAX: usize = 130;
 
-/// Parts of file names that say nothing.
+/// Vague words that source file names must not contain.
 const FORBIDDEN_IN_FILE_NAMES: [&str; 3] = ["util", "helper", "manager"];
 
-/// The simulator and the laboratory, which only the program in [`LABORATORY`] may use.
+/// The simulator and experiment crates, which within `spinglass-cli` only the binary in
+/// [`LABORATORY`] may use.
 const FORBIDDEN_IN_AGENT: [&str; 2] = ["spinglass_sim", "spinglass_lab"];
 const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab";
 
-/// Words for the outside world, which the core must not use.
+/// Code fragments that indicate clocks, randomness, threads or networking, which the deterministic
+/// core must not use.
 const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::time", "std::net"];
 
-/// The library's modules above its runtime.
+/// The library's higher-level modules, which its `runtime` module must not depend on.
 const LAYERS: [&str; 8] =
     ["connection", "gateway", "items", "node", "ordered", "rpc", "services", "store"];
 
@@ -120,7 +123,8 @@ const NOT_SIMULATED: [&str; 9] = [
     "tests.rs",
 ];
 
-/// Runs all checks.
+/// Runs all tidiness checks on the sources, dependencies and documents, and returns each check's
+/// name and violations.
 pub(crate) fn all() -> Result<Vec<Checked>> {
     let files = source_files()?;
     Ok(vec![

@@ -34,20 +34,20 @@ impl fmt::Debug for Agent {
 }
 
 impl Agent {
-    /// An agent without a store or local services.
+    /// Creates an agent for `node`, without a store or a service registry.
     #[must_use]
     pub fn new(node: Weak<Node>) -> Self {
         let (history, user_attributes, guard) = Default::default();
         Self { node, store: None, registry: None, broker: None, history, user_attributes, guard }
     }
 
-    /// Serves the fleet's store.
+    /// Sets the key-value store that the agent serves to its callers.
     #[must_use]
     pub fn with_store(self, store: impl Into<Option<Store>>) -> Self {
         Self { store: store.into(), ..self }
     }
 
-    /// Lets callers register local services.
+    /// Sets the registry in which callers register local services.
     #[must_use]
     pub fn with_registry(self, registry: impl Into<Option<Registry>>) -> Self {
         Self { registry: registry.into(), ..self }
@@ -65,13 +65,14 @@ impl Agent {
         self.broker.as_ref()
     }
 
-    /// Keeps the history in this recorder.
+    /// Sets the recorder that holds the agent's history of events, failed machines and charts.
     #[must_use]
     pub fn with_history(self, history: Recorder) -> Self {
         Self { history, ..self }
     }
 
-    /// The node. Do not hold it while waiting for a client: it stops when the last holder drops it.
+    /// Returns the agent's node. Do not hold the `Arc` while waiting for a client: the node stops
+    /// only when its last reference is dropped.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -93,13 +94,13 @@ impl Agent {
         self.registry.as_ref().ok_or_else(missing)
     }
 
-    /// Recent events, failed machines and charts.
+    /// Returns the recorder that holds recent events, failed machines and chart data.
     #[must_use]
     pub const fn history(&self) -> &Recorder {
         &self.history
     }
 
-    /// Fills the history until the node is gone. Run it once.
+    /// Records the fleet's history until the node is dropped. Call this only once per agent.
     pub async fn record_history(self) {
         self.history.record(self.node).await;
     }

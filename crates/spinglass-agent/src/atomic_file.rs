@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 
-/// Symbolic links that are followed, as in Linux.
+/// The maximum number of symbolic links followed when resolving a path, as in Linux.
 const LINKS_MAX: usize = 40;
 
 /// Replaces a file's content. Its owner, group and mode stay, and so do symbolic links to it. A new

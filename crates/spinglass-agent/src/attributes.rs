@@ -12,7 +12,8 @@ use tokio::sync::Mutex;
 
 use crate::{Agent, Caller, Error, Permission, Result};
 
-/// The attribute in which the node announces its workers.
+/// The reserved table attribute in which the node announces its workers for requests and queue
+/// groups.
 const SERVES: &str = "&serves";
 
 type Observer = Arc<dyn Fn(&str) + Send + Sync>;
@@ -20,13 +21,14 @@ type Observer = Arc<dyn Fn(&str) + Send + Sync>;
 /// The attributes that users have set.
 #[derive(Clone, Default)]
 pub(crate) struct UserAttributes {
-    /// Locked during each write, so that no fact is written between a user's write and its entry.
+    /// The names of user-set attributes. Locked during each write, so that the agent cannot
+    /// overwrite a user's value before its name is recorded.
     names: Arc<Mutex<BTreeSet<String>>>,
     observer: Option<Observer>,
 }
 
 impl UserAttributes {
-    /// Runs a write, and records its attributes if it succeeds.
+    /// Runs `write` and, if it succeeds, marks the attributes in `written` as set by a user.
     async fn record<T>(
         &self,
         written: Vec<&str>,
@@ -70,7 +72,8 @@ impl Agent {
         self.user_attributes.record(names, table.set_all(attributes)).await
     }
 
-    /// Stores an object under an attribute of the agent's row.
+    /// Stores `bytes` as an object (a file) that attribute `name` of the agent's table row refers
+    /// to.
     ///
     /// # Errors
     /// The write is denied, the name is invalid, or the object is too large.

@@ -9,20 +9,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
-/// The most bans that a guard may report.
+/// The maximum number of address bans that the agent accepts from the guard process.
 pub const BANS_MAX: usize = 50_000;
 
 /// A ban of one address under one rule.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BanInfo {
-    /// The rule's name.
+    /// The name of the guard rule under which the address is banned.
     pub rule: String,
     /// An IPv4 address, or an IPv6 /64 network.
     pub address: String,
     /// When the ban ends, in seconds since 1970.
     pub until: f64,
-    /// The failures that led to the ban.
+    /// The number of failed attempts from the address that led to the ban.
     pub failures: u32,
     /// The number of machines that reported the failures.
     pub machines: u32,
@@ -32,18 +32,18 @@ pub struct BanInfo {
     pub manual: bool,
 }
 
-/// A guard's counters since its start.
+/// Counters of the guard, the process that bans password-guessing clients, since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct GuardCounters {
-    /// Log lines read.
+    /// The number of log lines that the guard has read.
     pub lines: u64,
-    /// Failures counted on this machine.
+    /// The number of failed attempts by clients that the guard has counted on this machine.
     pub failures: u64,
-    /// Bans that have begun.
+    /// The number of address bans that have begun since the guard started.
     pub bans: u64,
-    /// Evidence and bans dropped at a limit.
+    /// The number of failure reports and bans that the guard dropped because a limit was reached.
     pub dropped: u64,
     /// Failed updates of the firewall.
     pub firewall_errors: u64,
@@ -55,7 +55,7 @@ struct Report {
     counters: GuardCounters,
 }
 
-/// The report of the connected guard, if there is one.
+/// Holds the bans and counters of the guard process while one is connected.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct GuardSlot(Arc<Mutex<Option<Box<Report>>>>);
 
@@ -65,7 +65,8 @@ impl GuardSlot {
     }
 }
 
-/// A guard's registration. Dropping it removes the guard's report.
+/// The guard process's registration at the agent. Dropping it removes the bans and counters that
+/// the guard has reported.
 #[derive(Debug)]
 pub struct GuardHandle(GuardSlot);
 
@@ -80,14 +81,14 @@ impl GuardHandle {
         }
     }
 
-    /// Removes a ban.
+    /// Removes the ban of `address` under `rule` from the agent's list of reported bans.
     pub fn remove_ban(&self, rule: String, address: String) {
         if let Some(report) = &mut *self.0.lock() {
             report.bans.remove(&(rule, address));
         }
     }
 
-    /// Replaces the counters.
+    /// Replaces the agent's copy of the guard's counters with newly reported values.
     pub fn set_counters(&self, counters: GuardCounters) {
         if let Some(report) = &mut *self.0.lock() {
             report.counters = counters;
@@ -119,7 +120,8 @@ impl Agent {
         self.guard.lock().as_ref().map(|report| report.counters)
     }
 
-    /// Registers this machine's guard.
+    /// Registers this machine's guard process, and returns the handle through which it reports bans
+    /// and counters.
     ///
     /// # Errors
     /// The caller is not the agent's owner, or another guard is connected.

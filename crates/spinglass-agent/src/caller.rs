@@ -24,7 +24,8 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// A client of a network front end. The name appears in errors.
+    /// Creates the caller for a network front end's client, with read or write permission. `name`
+    /// appears in errors.
     #[must_use]
     pub fn client(name: impl Into<String>, may_write: bool) -> Self {
         let permission = if may_write { Permission::Write } else { Permission::Read };
@@ -43,7 +44,7 @@ impl Caller {
         self.permission >= permission
     }
 
-    /// Requires a permission.
+    /// Checks that the caller has at least `permission`.
     ///
     /// # Errors
     /// [`ErrorKind::Denied`] if the caller lacks it.

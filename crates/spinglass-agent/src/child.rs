@@ -19,14 +19,16 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 const CHUNK_BYTES: usize = 8 << 10;
-/// The most that a pipe holds, by default, on Linux.
+/// The largest pipe capacity that Linux allows by default. It bounds how much output is read after
+/// a child exits.
 const PIPE_BYTES_MAX: usize = 1 << 20;
-/// Pipes of background jobs that are read at a time. Further ones are closed.
+/// Limits how many pipes, left open by the background jobs of exited children, are drained at a
+/// time. Further ones are closed.
 static BACKGROUND_PIPES: Semaphore = Semaphore::const_new(256);
 /// The time that a [supervisor](Cleanup::Supervisor) gets to end its command.
 const SUPERVISOR_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The fate of the processes that a child has started.
+/// The policy for terminating the descendant processes that a child has started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Cleanup {
@@ -44,9 +46,9 @@ pub enum Cleanup {
 pub struct Output {
     /// The exit status; `None` after a timeout.
     pub status: Option<ExitStatus>,
-    /// The start of standard output.
+    /// The first bytes that the child wrote to standard output, up to the capture limit.
     pub stdout: Vec<u8>,
-    /// Whether there was more.
+    /// Whether standard output exceeded the capture limit, so that `stdout` is incomplete.
     pub is_truncated: bool,
     /// The start or [the end](Child::keep_stderr_end) of standard error, if it is piped.
     pub stderr: Vec<u8>,
@@ -145,7 +147,8 @@ impl Child {
         Ok(None)
     }
 
-    /// Asks a running supervisor to end. Returns whether the child is one.
+    /// Sends SIGTERM to the child if it uses `Cleanup::Supervisor` and still runs. Returns whether
+    /// the signal was sent.
     fn terminate(&self) -> bool {
         let id = pid(&self.process).filter(|_| self.cleanup == Cleanup::Supervisor);
         id.is_some_and(|id| kill_process(id, Signal::TERM).is_ok())
@@ -173,7 +176,8 @@ impl<P: AsyncRead + AsFd + Unpin + Send + 'static> Capture<P> {
         Self { pipe, bytes: Vec::new(), bytes_max, keeps_end: false }
     }
 
-    /// Keeps one byte too many, which shows that there was more.
+    /// Adds `chunk` to the captured output, within `bytes_max`. When capturing the start, one extra
+    /// byte is kept to detect truncation.
     fn keep(&mut self, chunk: &[u8]) {
         if self.keeps_end {
             self.bytes.extend_from_slice(chunk);
@@ -194,7 +198,8 @@ impl<P: AsyncRead + AsFd + Unpin + Send + 'static> Capture<P> {
         }
     }
 
-    /// Takes what is left in the pipe, which does not block. Later output is discarded.
+    /// Reads the rest of the pipe without blocking, and returns the captured bytes and whether they
+    /// were truncated. Later output is discarded.
     fn finish(mut self) -> (Vec<u8>, bool) {
         if let Some(mut pipe) = self.pipe.take() {
             let (mut chunk, mut taken) = ([0; CHUNK_BYTES], 0);
@@ -222,12 +227,12 @@ fn pid(child: &tokio::process::Child) -> Option<Pid> {
     Pid::from_raw(i32::try_from(child.id()?).ok()?)
 }
 
-/// The process group of a child that leads its own. Dropping this value kills the group.
+/// A guard for the process group that a child process leads. Dropping it kills the whole group.
 #[derive(Debug)]
 pub struct ProcessGroup(Option<Pid>);
 
 impl ProcessGroup {
-    /// The group of this child.
+    /// Creates the guard for the process group that `child` leads.
     #[must_use]
     pub fn of(child: &tokio::process::Child) -> Self {
         Self(pid(child))

@@ -11,14 +11,15 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::services::http_check::HttpCheck;
 use crate::services::{HttpOptions, Span, check};
 
-/// A check, and how often it runs.
+/// A service's health check: the probe, its schedule, and the thresholds for failing and
+/// recovering.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
     /// The target that the check probes.
     pub kind: Kind,
     /// The time between two probes.
     pub every: Option<Span>,
-    /// The time limit of one.
+    /// The time limit for one probe.
     pub timeout: Option<Span>,
     /// Probes that must fail before the service counts as failing.
     pub fall: Option<u8>,
@@ -26,28 +27,28 @@ pub struct Check {
     pub rise: Option<u8>,
 }
 
-/// A kind of check.
+/// The kind of probe that a health check runs, with its target.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Kind {
     /// An HTTP path at the service's port, or a whole address: any status from 200 to 299 passes.
     /// `https:/PATH` uses TLS. [`Check::with_http_options`] appends its options to the text.
     Http(String),
-    /// The port accepts connections.
+    /// Passes if the service's port accepts TCP connections.
     Tcp,
     /// A shell command: exit code 0 passes, 1 warns, others fail.
     Run(String),
-    /// The service itself reports, at least so often.
+    /// The service reports its own health, and must do so at least once within this TTL.
     Ttl(Span),
-    /// A systemd unit is active.
+    /// Passes if the systemd unit with this name is active.
     Systemd(String),
-    /// A Docker container runs, and is healthy if it has a check of its own.
+    /// Passes if this Docker container is running and, if it has its own health check, is healthy.
     Docker(String),
     /// No probe: the check passes as long as the agent runs.
     None,
 }
 
 impl Check {
-    /// A check at the usual pace.
+    /// Creates a health check with the default interval, timeout and thresholds.
     #[must_use]
     pub const fn new(kind: Kind) -> Self {
         Self { kind, every: None, timeout: None, fall: None, rise: None }
@@ -98,7 +99,7 @@ impl Kind {
     }
 }
 
-/// Reads the string of a released type.
+/// Parses the string in `Kind::Http`: a target, optionally followed by a space and options as JSON.
 pub(crate) fn http_check(text: &str) -> HttpCheck {
     let with_options = text.split_once(' ').and_then(|(target, json)| {
         Some(HttpCheck { target: target.into(), options: serde_json::from_str(json).ok()? })
@@ -125,7 +126,7 @@ impl fmt::Display for Check {
     }
 }
 
-/// Reads the short form, such as `http:/healthz`.
+/// Parses a health check from its short form, such as `http:/healthz`.
 impl FromStr for Check {
     type Err = String;
 

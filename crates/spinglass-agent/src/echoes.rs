@@ -11,7 +11,8 @@ use spinglass::env::sleep;
 const UNSENT_MAX: usize = 16_384;
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
-/// The number of a publisher's unsent messages with each hash.
+/// Counts one client's unsent messages by payload hash, to recognize them among all the messages
+/// that its agent sends.
 #[derive(Debug, Default)]
 pub(crate) struct Echoes(Mutex<HashMap<blake3::Hash, usize>>);
 
@@ -20,7 +21,8 @@ impl Echoes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes a message that is about to be published on a topic.
+    /// Records the hash of a payload that the client is about to publish, first waiting if
+    /// `UNSENT_MAX` are outstanding.
     pub(crate) async fn expect(&self, payload: &[u8], topic: &Group) {
         if self.lock().len() >= UNSENT_MAX {
             let has_room = async {
@@ -39,7 +41,8 @@ impl Echoes {
         *self.lock().entry(hash).or_default() += 1;
     }
 
-    /// Whether a message that has just been sent was expected.
+    /// Returns whether a just-sent payload was registered with `expect`, and if so removes one
+    /// registration.
     pub(crate) fn take(&self, payload: &[u8]) -> bool {
         let mut counts = self.lock();
         if counts.is_empty() {

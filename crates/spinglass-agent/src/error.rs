@@ -11,7 +11,7 @@ use crate::services::RegistryError;
 use crate::table::RequestError;
 use crate::types::RowLookupError;
 
-/// The result of an operation.
+/// The result type of all agent operations, whose error defaults to this crate's `Error`.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// A failed operation: a kind for programs, and a message for people.
@@ -50,7 +50,7 @@ pub enum ErrorKind {
     Closed,
     /// No worker serves the topic of a request.
     NoResponders,
-    /// A request has timed out, and may have run.
+    /// The reply to a request did not arrive in time. A worker may still have run the request.
     NoReply,
     /// All workers are full, or too many requests are open. The request has not run.
     Busy,
@@ -61,13 +61,14 @@ pub enum ErrorKind {
 }
 
 impl Error {
-    /// An error of this kind.
+    /// Creates an error with a machine-readable `kind` and a human-readable `message`.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
         Self { kind, message: message.into() }
     }
 
-    /// An error of the kind [`ErrorKind::Invalid`].
+    /// Creates an [`ErrorKind::Invalid`] error, for a request that is malformed or breaks a fixed
+    /// limit.
     #[must_use]
     pub fn invalid(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Invalid, message)

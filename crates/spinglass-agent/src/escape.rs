@@ -15,7 +15,7 @@ pub fn plain(text: &str) -> Cow<'_, str> {
     escaped(text, is_hidden)
 }
 
-/// Does the same for a text of several lines, but keeps line breaks and tabs.
+/// Escapes control and invisible characters like `plain`, but keeps line breaks and tabs.
 #[must_use]
 pub fn plain_lines(text: &str) -> Cow<'_, str> {
     escaped(text, |it| is_hidden(it) && it != '\n' && it != '\t')

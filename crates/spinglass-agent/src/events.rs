@@ -9,23 +9,25 @@ use spinglass::{DownReason, Event, Node, Subscription, Table};
 use crate::machines;
 use crate::types::iso_8601;
 
-/// A topic to which no member publishes. Its subscriptions still report events about members.
-/// The name of the store's topic of calls is chosen to share this one's place in rows.
+/// A topic without publishers, subscribed to only for membership events. The store's RPC topic is
+/// named so that both take the same slot in a member's table row.
 const TOPIC: &str = "&events";
-/// The released `target` of these log lines, by which operators filter them.
+/// The `tracing` target of membership log lines. It stays as in earlier releases, because operators
+/// filter by it.
 const LOG_TARGET: &str = "spinglass_doors::events";
-/// How often the table is read while a machine has no name. A failure takes longer to detect.
+/// How often the membership table is reread while some machine's name is unknown. This is shorter
+/// than failure detection takes.
 const NAME_REFRESH: Duration = Duration::from_secs(1);
 
-/// An event about a member.
+/// A membership event for logs and clients: a member came up, went down or misbehaved.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct MemberEvent {
     /// When this agent learned of the event, in ISO 8601.
     pub at: String,
-    /// `up`, `down`, `quarantined` or `false summary`.
+    /// The event type: `up`, `down`, `quarantined` or `false summary`.
     pub kind: &'static str,
-    /// The member's id.
+    /// The id of the member that the event is about.
     pub member: String,
     /// The member's region, or the cause of the event.
     pub detail: String,
@@ -87,7 +89,8 @@ async fn log(mut subscription: Subscription, table: Option<Table>) {
 }
 
 impl MemberEvent {
-    /// Converts an event, if it is about a member.
+    /// Converts a subscription event to a membership event. Returns `None` for messages, gaps and
+    /// lag notices.
     pub fn of(event: &Event) -> Option<Self> {
         let (kind, member, detail) = match event {
             Event::MemberUp(member) => ("up", member.id.to_string(), member.region.clone()),

@@ -1,7 +1,8 @@
 //! Bytes as hexadecimal text.
 
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
-/// The value of each digit. Branches between digits and letters would often be mispredicted.
+/// A lookup table from ASCII byte to hex digit value. Branches between digits and letters would
+/// often be mispredicted.
 static VALUES: [Option<u8>; 256] = {
     let mut values = [None; 256];
     let mut value = 0;
@@ -14,7 +15,7 @@ static VALUES: [Option<u8>; 256] = {
     values
 };
 
-/// Bytes as text, two digits each.
+/// Encodes bytes as lowercase hexadecimal, two digits per byte.
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
     let mut digits = vec![0; 2 * bytes.len()];
@@ -24,7 +25,8 @@ pub fn encode(bytes: &[u8]) -> String {
     String::from_utf8(digits).unwrap_or_default()
 }
 
-/// The bytes of a text with two digits each, in either case.
+/// Decodes hexadecimal text in upper or lower case. Returns `None` for an odd length or an invalid
+/// digit.
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };

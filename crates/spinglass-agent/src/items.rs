@@ -13,16 +13,17 @@ use crate::json::{of_json, row_to_json};
 use crate::types::ValueInfo;
 use crate::{Agent, Caller, Error, Permission, Result, hex};
 
-/// How long a query waits by default for a topic that the agent does not follow yet.
+/// How long an item query waits by default to fetch a topic that the agent does not replicate yet.
 pub const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest time that a query may wait.
 pub const QUERY_TIMEOUT_MAX: Duration = Duration::from_secs(60);
-/// The warning that accompanies an incomplete answer.
+/// The warning shown with the result of an item query that may be missing items.
 pub const INCOMPLETE: &str = "items may be missing: the agent is still fetching them, is cut off \
     from the other members, or has a full index";
 
 impl Agent {
-    /// Creates or replaces this agent's item under a key.
+    /// Creates or replaces this agent's item (a replicated record that expires after `ttl`) under
+    /// `topic` and `key`.
     ///
     /// # Errors
     /// It is denied, an argument is invalid, or a limit is reached.
@@ -38,7 +39,8 @@ impl Agent {
         Ok(self.items()?.put(topic, key, value, ttl).await?)
     }
 
-    /// Withdraws this agent's item. Returns whether the agent held it.
+    /// Deletes the item that this agent has published under `topic` and `key`. Returns whether the
+    /// agent held it.
     ///
     /// # Errors
     /// As [`put_item`](Self::put_item).
@@ -64,7 +66,8 @@ impl Agent {
         Ok(Listing { items, complete, now: handle.now() })
     }
 
-    /// Reports the present matches, then [`ItemUpdate::Synced`], then each change.
+    /// Watches the items on `topics` that match `condition`. The feed reports the current matches,
+    /// then [`ItemUpdate::Synced`], then each change.
     ///
     /// # Errors
     /// As [`query_items`](Self::query_items).
@@ -73,7 +76,7 @@ impl Agent {
         Ok(ItemFeed { watch: items.watch(topics, parse_condition(condition)?).await?, items })
     }
 
-    /// The size of the agent's index, and the topics that it follows.
+    /// Returns the size of the agent's item index, and the topics whose items it replicates.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -97,8 +100,8 @@ pub fn trim(text: &[u8]) -> &[u8] {
     text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii()
 }
 
-/// Makes an item's value of a JSON object: the text is the payload, and the scalar members with
-/// valid names are the fields. Also returns all members.
+/// Parses a JSON object into an item's value: the text becomes the payload, and its scalar
+/// properties with valid names become fields. Also returns the parsed object.
 ///
 /// # Errors
 /// The text is not a JSON object, or the item would be too large.
@@ -125,25 +128,26 @@ pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
     Ok((Draft { headers, payload: text.to_vec().into() }, members))
 }
 
-/// The result of a query.
+/// The items that match a query, and whether that result is known to be complete.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Listing {
     /// The matches, sorted by topic and key.
     pub items: Vec<Item>,
-    /// Whether the agent had everything that the members it can reach have announced.
+    /// Whether the agent had received all items announced by reachable members, so that none of
+    /// theirs is missing from the result.
     pub complete: bool,
     /// The time of the answer, by the clock that expires items.
     pub now: SystemTime,
 }
 
-/// One version of an item.
+/// The JSON form of one version of an item, which is a keyed record that expires.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ItemInfo {
-    /// The item's topic.
+    /// The name of the topic on which the item was published.
     pub topic: String,
-    /// The item's key.
+    /// The key that identifies the item among its publisher's items on the topic.
     pub key: String,
     /// The publisher's name. Without certificates, any member can claim any name.
     pub publisher: String,
@@ -159,15 +163,15 @@ pub struct ItemInfo {
     pub age: f64,
     /// Seconds until the item expires, by the agent's corrected clock.
     pub expires_in: f64,
-    /// The values that conditions refer to.
+    /// The item's named fields, on which query conditions can filter.
     pub fields: Map<String, Json>,
-    /// The item's content.
+    /// The item's payload: as text if it is valid UTF-8, otherwise as hexadecimal.
     #[serde(flatten)]
     pub payload: ValueInfo,
 }
 
 impl ItemInfo {
-    /// Describes an item at the time `now`.
+    /// Converts an item to its JSON form, with its age and remaining lifetime measured at `now`.
     #[must_use]
     pub fn new(item: &Item, now: SystemTime) -> Self {
         let [updated_ms, expires_ms, now_ms] = [item.updated(), item.expires(), now]
@@ -192,12 +196,13 @@ impl ItemInfo {
     }
 }
 
-/// An event of a watch.
+/// An event from an `ItemFeed`: a change in the set of items that match the watch, or a sync
+/// marker.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "event")]
 #[non_exhaustive]
 pub enum ItemUpdate {
-    /// An item matches, and did not before.
+    /// An item has started to match the watch's topics and condition.
     Entered(ItemInfo),
     /// A matching item was put again, and still matches.
     Changed(ItemInfo),
@@ -205,13 +210,14 @@ pub enum ItemUpdate {
     Left(ItemInfo),
     /// All present matches have been reported. It comes again whenever `complete` changes.
     Synced {
-        /// See [`Listing::complete`].
+        /// Whether the agent has received all items announced by reachable members; see
+        /// [`Listing::complete`].
         complete: bool,
     },
 }
 
 impl ItemUpdate {
-    /// The value of `event` in JSON.
+    /// Returns the variant's name as it appears in the JSON `event` field, such as `entered`.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -223,7 +229,8 @@ impl ItemUpdate {
     }
 }
 
-/// A watch of items. It does not keep the node alive.
+/// A stream of changes to the items that match a watch's topics and condition. It does not keep the
+/// node alive.
 #[derive(Debug)]
 pub struct ItemFeed {
     watch: ItemWatch,
@@ -231,7 +238,7 @@ pub struct ItemFeed {
 }
 
 impl ItemFeed {
-    /// The next event. Cancel-safe.
+    /// Waits for the next update about the watched items. Cancel-safe.
     ///
     /// # Errors
     /// The watch has ended: the agent is shutting down, or has no room for the pattern.

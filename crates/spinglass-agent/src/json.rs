@@ -3,12 +3,13 @@
 use serde_json::{Map, Value as Json};
 use spinglass::{Row, Value};
 
-/// The JSON can't be a value.
+/// The error for JSON that cannot be converted to a table value, such as an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a value is null, true, false, a number, text or a list of these")]
 pub struct InvalidValue;
 
-/// Converts a value. Times become ISO 8601, bytes hexadecimal, and numbers that JSON lacks text.
+/// Converts a table value to JSON. Times become ISO 8601 strings, bytes hexadecimal strings, and
+/// non-finite numbers strings.
 #[must_use]
 pub fn to_json(value: &Value) -> Json {
     match value {
@@ -26,13 +27,13 @@ pub fn to_json(value: &Value) -> Json {
     }
 }
 
-/// A row's attributes, by name.
+/// Converts a table row to a JSON object, keyed by attribute name.
 #[must_use]
 pub fn row_to_json(row: &Row) -> Map<String, Json> {
     row.iter().map(|(name, value)| (name.as_str().to_owned(), to_json(value))).collect()
 }
 
-/// Converts JSON to a value.
+/// Converts a JSON scalar or array to a table attribute value.
 ///
 /// # Errors
 /// It is or contains an object, or a number that is too large.

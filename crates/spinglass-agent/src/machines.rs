@@ -11,11 +11,12 @@ use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
 use crate::history::FailedMachineInfo;
 use crate::{Agent, Result};
 
-/// Digits of its id by which an agent without `--name` names itself.
+/// The number of leading digits of its member id that an agent without `--name` uses as its name.
 const DEFAULT_NAME_DIGITS: usize = 8;
-/// Zones that are read at a time.
+/// The maximum number of zones that are queried concurrently when listing machines.
 const REQUESTS_MAX: usize = 8;
-/// The time for other regions, when names only decorate another answer.
+/// How long to wait for other regions when machine names are fetched only to annotate another
+/// response.
 pub const NAMES_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A machine of the fleet, with its identity and state.
@@ -26,13 +27,14 @@ pub struct Machine {
     pub id: String,
     /// The address at which others reach the machine.
     pub address: String,
-    /// The machine's region.
+    /// The path of the zone that directly contains the machine.
     pub region: String,
     /// The machine's `--name`, or else its host name.
     pub name: String,
     /// The machine's state: `alive` or `failed`.
     pub state: String,
-    /// The version of its agent, while that is alive and publishes the fact `agent`.
+    /// The Spinglass version of the machine's agent, if that is alive and publishes the `agent`
+    /// attribute.
     pub version: Option<String>,
 }
 

@@ -10,40 +10,42 @@ use spinglass::{Node, Ordered, OrderedEvent, OrderedStatus, Position};
 use crate::types::ValueInfo;
 use crate::{Agent, Caller, Permission, Result, kv, topics};
 
-/// An event of an ordered group.
+/// The JSON form of an event on a totally ordered topic: a message, a membership change or a change
+/// in availability.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OrderedEventInfo {
     /// A message delivered on an ordered topic.
     Message {
-        /// The message's position, which is the same everywhere.
+        /// The message's position in the topic's total order, which is the same at every member.
         position: u64,
         /// The agent that sent the message.
         from: String,
-        /// The message's content.
+        /// The message's payload, as text or hexadecimal.
         #[serde(flatten)]
         value: ValueInfo,
     },
-    /// The number of members, from some position on.
+    /// The group's membership has changed, and it now has this many members.
     Members(usize),
     /// Nothing new is ordered, since too few members can reach each other.
     Paused,
     /// The group has a quorum again.
     Resumed,
-    /// Messages up to this position were left out here: the agent was away for too long.
+    /// This agent skipped the messages up to this position, because it was disconnected for too
+    /// long.
     Skipped(u64),
-    /// The reader was too slow, and gets no more.
+    /// The subscriber read too slowly and receives no further events.
     Overrun,
 }
 
-/// An ordered group, as one of its members sees it.
+/// The status of an ordered group (members that agree on one message order), as this agent sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupInfo {
     /// The group's topic; `&store` is the group that holds the fleet's store.
     pub topic: String,
     /// The number of the present view, which rises whenever a member comes or goes.
     pub view: u64,
-    /// The members, the oldest first.
+    /// The ids of the group's members, longest-standing first.
     pub members: Vec<String>,
     /// The voting replicas, which keep the group's log.
     pub keepers: Vec<String>,
@@ -55,7 +57,7 @@ pub struct GroupInfo {
     pub lag: usize,
     /// Whether nothing new is ordered, since too few members can reach each other.
     pub paused: bool,
-    /// This agent's role.
+    /// Whether this agent is a full member, a learner or a witness in the group.
     #[serde(default)]
     pub part: GroupRole,
 }
@@ -67,14 +69,14 @@ pub enum GroupRole {
     /// A full member, which appears in the group's views.
     #[default]
     Member,
-    /// A learner: it gets the messages, and is in no view.
+    /// A learner: it receives the group's messages but is not part of its agreed membership.
     Follower,
-    /// A witness: it only keeps the log.
+    /// A witness: it votes and stores the group's log, but is not a member.
     Lent,
 }
 
 impl GroupRole {
-    /// The role's name.
+    /// Returns the role's name as it appears in JSON: `member`, `follower` or `lent`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -85,7 +87,8 @@ impl GroupRole {
     }
 }
 
-/// Describes an event. `None` for one that this version does not know.
+/// Converts an ordered group's event to its JSON form. Returns `None` for a variant that this
+/// version does not know.
 #[must_use]
 pub fn describe(event: OrderedEvent) -> Option<OrderedEventInfo> {
     Some(match event {
@@ -103,7 +106,7 @@ pub fn describe(event: OrderedEvent) -> Option<OrderedEventInfo> {
     })
 }
 
-/// The ordered groups that an agent is in.
+/// Returns the status of each totally ordered group that `node` takes part in.
 #[must_use]
 pub fn groups(node: &Node) -> Vec<GroupInfo> {
     let describe = |(topic, status): (String, OrderedStatus)| {
@@ -128,7 +131,7 @@ pub fn groups(node: &Node) -> Vec<GroupInfo> {
 }
 
 impl Agent {
-    /// The ordered groups that the agent is in.
+    /// Returns the status of each totally ordered group that the agent takes part in.
     ///
     /// # Errors
     /// The agent is shutting down.

@@ -15,7 +15,8 @@ use crate::types::ValueInfo;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, hex};
 
 impl Agent {
-    /// Asks one worker. With `retry`, another one takes over if it stops before it replies.
+    /// Sends a request to one worker that serves `topic`, and waits for its reply. With `retry`,
+    /// another worker takes over if the first stops before replying.
     ///
     /// # Errors
     /// It is denied, an argument is invalid, or there is no reply.
@@ -49,7 +50,8 @@ impl Agent {
         Ok(if retry { request.retry() } else { request }.await?)
     }
 
-    /// Asks one worker at each member that serves the topic.
+    /// Sends a request to one worker at each member that serves `topic`, and collects the replies
+    /// within `timeout`.
     ///
     /// # Errors
     /// It is denied, an argument is invalid, or no member serves the topic.
@@ -95,7 +97,8 @@ impl Agent {
         Ok(self.worker(caller, topics, queue)?.capacity(capacity).await?)
     }
 
-    /// Describes the worker that [`serve`](Self::serve) starts, for further options.
+    /// Returns a builder for the worker that [`serve`](Self::serve) would start, so that further
+    /// options can be set.
     ///
     /// # Errors
     /// It is denied, or the agent is shutting down.
@@ -110,8 +113,8 @@ impl Agent {
         Ok(queue.map_or_else(|| topics.serve(), |group| topics.subscribe_queue(group)))
     }
 
-    /// How this agent's messages on a topic have ended in queue groups. With `waits`, it first
-    /// waits for those that are still open.
+    /// Counts this agent's messages on `topic` by their outcome in queue groups. With `waits`, it
+    /// first waits for those still being processed.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -129,17 +132,17 @@ impl Agent {
     }
 }
 
-/// A worker's reply.
+/// The JSON form of a worker's reply to a request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReplyInfo {
-    /// The name of the worker's member.
+    /// The name of the fleet member on which the replying worker runs.
     pub worker: String,
-    /// The id of the worker's member.
+    /// The id of the fleet member on which the replying worker runs.
     pub worker_id: String,
-    /// The reply's headers.
+    /// The headers that the worker attached to its reply, by name.
     pub headers: Map<String, Json>,
-    /// The reply's payload.
+    /// The reply's payload: as text if it is valid UTF-8, otherwise as hexadecimal.
     #[serde(flatten)]
     pub payload: ValueInfo,
 }
@@ -158,7 +161,7 @@ impl From<Reply> for ReplyInfo {
     }
 }
 
-/// A member that was asked, and has not replied.
+/// A member that did not reply to a request sent to all members, and the reason.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MissingInfo {
@@ -166,9 +169,9 @@ pub struct MissingInfo {
     pub worker: String,
     /// The id of the member that has not replied.
     pub worker_id: String,
-    /// The reason, as a stable code.
+    /// Why there is no reply, as a stable code such as `timeout` or `busy`.
     pub code: String,
-    /// The reason, for people.
+    /// Why there is no reply, as a human-readable message.
     pub message: String,
 }
 
@@ -199,7 +202,7 @@ impl MissingInfo {
 pub struct RepliesInfo {
     /// Whether the workers of all regions were known, and all have replied.
     pub complete: bool,
-    /// The replies, by name.
+    /// The replies received, sorted by the name of the replying member.
     pub replies: Vec<ReplyInfo>,
     /// The members that have not replied.
     pub missing: Vec<MissingInfo>,

@@ -10,11 +10,11 @@ use spinglass::{Member, Node, Topic, Traffic};
 use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
 use crate::{Agent, Result};
 
-/// The time between two polls of paths that are being measured.
+/// The polling interval while waiting for the first round-trip measurements to other regions.
 const PATHS_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Agent {
-    /// The active alarms.
+    /// Returns the faults that this agent currently reports as alarms.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -22,7 +22,7 @@ impl Agent {
         Ok(alarms(&*self.node()?))
     }
 
-    /// The known members, by region.
+    /// Lists the members that this agent knows, sorted by region and id.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -30,8 +30,8 @@ impl Agent {
         Ok(members(&*self.node()?).await)
     }
 
-    /// The paths to other regions, by name. Waits up to `timeout` for those that have not been
-    /// measured yet.
+    /// Returns statistics of the network paths to other regions, sorted by zone name. Waits up to
+    /// `timeout` for paths not yet measured.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -47,7 +47,8 @@ impl Agent {
         }
     }
 
-    /// The known topics, by name. Internal topics begin with `&`.
+    /// Lists the known topics with their counters, sorted by name. Internal topics, which begin
+    /// with `&`, are included only if `with_internal` is set.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -62,7 +63,7 @@ pub fn alarms(node: &Node) -> Vec<AlarmInfo> {
     node.alarms().into_iter().map(AlarmInfo::from).collect()
 }
 
-/// The members that an agent knows, by region.
+/// Lists the members that `node` knows, with traffic counters, sorted by region and id.
 pub async fn members(node: &Node) -> Vec<MemberInfo> {
     let traffic = node.traffic().await.into_iter();
     let traffic: BTreeMap<SocketAddr, Traffic> = traffic.map(|it| (it.address, it)).collect();
@@ -82,7 +83,7 @@ pub async fn members(node: &Node) -> Vec<MemberInfo> {
     members
 }
 
-/// The topics that an agent has met, by name.
+/// Lists the non-internal topics that `node` knows, with their counters, sorted by name.
 pub async fn topics(node: &Node) -> Vec<TopicInfo> {
     list_topics(node, false).await
 }

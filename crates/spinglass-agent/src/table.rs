@@ -14,7 +14,8 @@ use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
 use crate::{Agent, Caller, Permission, Result};
 
 impl Agent {
-    /// The zones of the agent's path, root first, or only this zone.
+    /// Returns the table rows of `zone` or, if it is `None`, of each zone from the root down to the
+    /// agent's region.
     ///
     /// # Errors
     /// As [`zones`].
@@ -22,7 +23,7 @@ impl Agent {
         Ok(zones(&*self.node()?, zone).await?)
     }
 
-    /// Finds hosts in a zone by a query.
+    /// Runs an SQL query over the table rows of the hosts in `zone`, and returns the matches.
     ///
     /// # Errors
     /// As [`hosts`].
@@ -30,7 +31,8 @@ impl Agent {
         Ok(hosts(&*self.node()?, zone, sql, timeout).await?)
     }
 
-    /// The summary functions in force in a zone, by default the agent's region.
+    /// Lists the summary functions (SQL aggregations of table rows) active in `zone`, by default
+    /// the agent's region.
     ///
     /// # Errors
     /// As [`summaries`].
@@ -38,7 +40,8 @@ impl Agent {
         Ok(summaries(&*self.node()?, zone).await?)
     }
 
-    /// Evaluates a summary function without installing it.
+    /// Evaluates an SQL summary function on a zone's current rows without installing it, and
+    /// reports its result and cost.
     ///
     /// # Errors
     /// As [`explain`].
@@ -46,7 +49,8 @@ impl Agent {
         Ok(explain(&*self.node()?, zone, sql).await?)
     }
 
-    /// Installs a summary function.
+    /// Installs a named summary function in `zone`, which aggregates the zone's table rows into its
+    /// summary row.
     ///
     /// # Errors
     /// The write is denied, or as [`install`].
@@ -61,7 +65,7 @@ impl Agent {
         Ok(install(&*self.node()?, zone, name, function).await?)
     }
 
-    /// Removes a summary function.
+    /// Uninstalls the summary function `name` from the zone where it was installed.
     ///
     /// # Errors
     /// The write is denied, or as [`remove`].
@@ -85,7 +89,8 @@ pub enum RequestError {
     Sql(#[from] SqlError),
 }
 
-/// The zones of the agent's path, root first, or only this zone.
+/// Returns the table rows of `zone` or, if it is `None`, of each zone from the root down to the
+/// agent's region.
 ///
 /// # Errors
 /// The zone does not exist, or no agent there answers.
@@ -114,8 +119,8 @@ pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
     }
 }
 
-/// Describes a zone. `own` holds the agent's attributes with those that were set since its
-/// row was issued.
+/// Converts a zone to its API form. The agent's own row shows `own`, which includes attributes set
+/// since that row was last published.
 fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> ZoneInfo {
     let address = node.local_addr();
     let rows = zone.rows.iter().map(|ZoneRow { row, age }| {
@@ -141,7 +146,7 @@ fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> 
     }
 }
 
-/// Finds hosts in a zone by a query.
+/// Runs an SQL query over the table rows of the hosts in `zone`, and returns the matches.
 ///
 /// # Errors
 /// The query is invalid, the zone does not exist, or no agent on the way there answers.
@@ -166,7 +171,8 @@ pub async fn hosts(
     })
 }
 
-/// The functions in force in a zone, by default the agent's region.
+/// Lists the summary functions (SQL aggregations of table rows) active in `zone`, by default the
+/// agent's region.
 ///
 /// # Errors
 /// The zone does not exist, or no agent there answers.
@@ -186,7 +192,8 @@ pub async fn summaries(node: &Node, zone: Option<&str>) -> Result<Vec<SummaryInf
     Ok(table.functions(&zone).await?.into_iter().map(describe).collect())
 }
 
-/// Installs a summary function.
+/// Installs a named summary function in `zone`, which aggregates the zone's table rows into its
+/// summary row.
 ///
 /// # Errors
 /// The text is invalid, the zone is not on the agent's path, or the rules forbid it.
@@ -199,7 +206,7 @@ pub async fn install(
     Ok(node.table().install(&ZonePath::parse(zone)?, name, function).await?)
 }
 
-/// Removes a function from the zone where it was installed.
+/// Uninstalls the summary function `name` from the zone where it was installed.
 ///
 /// # Errors
 /// The function does not exist, or the rules forbid it.
@@ -207,7 +214,8 @@ pub async fn remove(node: &Node, zone: &str, name: &str) -> Result<(), RequestEr
     Ok(node.table().remove(&ZonePath::parse(zone)?, name).await?)
 }
 
-/// Evaluates a function on a zone's current rows, and reports its cost.
+/// Evaluates an SQL summary function on a zone's current rows without installing it, and reports
+/// its result and cost.
 ///
 /// # Errors
 /// The text is invalid, or the zone does not exist.

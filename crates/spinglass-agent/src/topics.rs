@@ -9,7 +9,7 @@ use spinglass::{
 use crate::echoes::Echoes;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
-/// Checks that a name is a single topic.
+/// Checks that `topic` names a single topic, and has no wildcards.
 ///
 /// # Errors
 /// It is a pattern.
@@ -61,7 +61,8 @@ impl Agent {
         Ok(Subscriber { subscription, node: Arc::downgrade(&node) })
     }
 
-    /// Checks a topic or a pattern without subscribing.
+    /// Checks, without subscribing, that `filter` is a valid pattern or a topic that the agent may
+    /// subscribe to.
     ///
     /// # Errors
     /// The fleet's rules deny the topic, or the pattern is invalid.
@@ -76,7 +77,7 @@ impl Agent {
     }
 }
 
-/// A topic on which a caller may publish.
+/// An authorized caller's handle for publishing on one topic.
 #[derive(Debug)]
 pub struct Publisher {
     topic: Group,
@@ -93,7 +94,8 @@ impl Publisher {
         self
     }
 
-    /// If `for_all`, messages also reach subscribers that asked for only a share of the topic.
+    /// If `for_all` is set, every message also reaches subscribers that asked for only a fraction
+    /// of the topic's messages.
     #[must_use]
     pub fn for_all(self, for_all: bool) -> Self {
         if for_all { Self { topic: self.topic.for_all(), ..self } } else { self }

@@ -22,7 +22,7 @@ fn kind<T>(result: Result<T>) -> Option<ErrorKind> {
     result.err().map(|error| error.kind())
 }
 
-/// The next message, as `TOPIC PAYLOAD`.
+/// Waits for the subscriber's next message, and returns it formatted as `TOPIC PAYLOAD`.
 async fn receive(subscriber: &mut Subscriber) -> String {
     loop {
         if let Event::Message(message) = subscriber.next().await.unwrap() {

@@ -65,8 +65,9 @@ fn unmap_program() {
     own_pages(&maps, (unmap_program as *const ()).addr()).into_iter().for_each(unmap);
 }
 
-/// The mapping that holds this address of code, and the constants of the same file just below it.
-/// Libraries are left alone: a small one may have relocated data in its first page.
+/// Returns the ranges in `maps` of the mapping that contains the address `code`, and of the same
+/// file's constants below it. Libraries are excluded: a small one may have relocated data in its
+/// first page.
 #[cfg(target_os = "linux")]
 fn own_pages(maps: &str, code: usize) -> Vec<std::ops::Range<usize>> {
     let inode = |line| str::split_ascii_whitespace(line).nth(4);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-/// The units, largest first, with their seconds.
+/// The duration unit suffixes and their lengths in seconds, largest first.
 const UNITS: [(char, u64); 4] = [('d', 86_400), ('h', 3600), ('m', 60), ('s', 1)];
 
 /// Parses the duration of an option, such as `90s` or `1h30m`. Options count in whole seconds.
@@ -17,7 +17,7 @@ pub(crate) fn parse(text: &str) -> Result<Duration> {
     Ok(duration)
 }
 
-/// The two largest units of a duration, such as `29d 23h`.
+/// Formats a duration using its two largest units, such as `29d 23h`.
 pub(crate) fn shown(time: Duration) -> String {
     let mut seconds = time.as_secs();
     let mut parts = Vec::new();

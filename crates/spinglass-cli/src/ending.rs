@@ -10,15 +10,17 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// Exit code of an interrupted command, by the shells' custom: 128 and the signal's number.
 pub(crate) const INTERRUPTED: u8 = 130;
-/// How long an agent may take to stop: less than the 45 s that the unit and the chart allow.
+/// How long an agent may take to stop: less than the 45 s that the systemd unit and the Helm chart
+/// allow.
 pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(40);
-/// How long a stopping agent's thread may hang.
+/// How long the agent's thread may be unresponsive during shutdown before the watchdog exits the
+/// process.
 const HANG_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Set while the agent's thread is working through its shutdown.
 static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 
-/// Returns when the process is asked to end.
+/// Waits for SIGINT or SIGTERM, or also for SIGHUP if `or_hang_up` is set.
 pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
@@ -31,7 +33,8 @@ pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Shows the thread of [`insist`] that this one does not hang, for as long as it is polled.
+/// Sends heartbeats to the shutdown watchdog started by [`insist`], for as long as this future is
+/// polled.
 pub(crate) async fn keep_postponing() -> Infallible {
     loop {
         IS_STOPPING.store(true, Ordering::Relaxed);
@@ -39,8 +42,8 @@ pub(crate) async fn keep_postponing() -> Infallible {
     }
 }
 
-/// Starts a thread that ends the process after the request to end, whatever other threads still
-/// compute or wait for: once the agent's thread hangs, and after [`STOP_TIMEOUT`] at the latest.
+/// Starts a watchdog thread that forces the process to exit after a termination signal, if the
+/// agent's thread hangs or [`STOP_TIMEOUT`] elapses.
 ///
 /// # Errors
 /// No thread can be started.

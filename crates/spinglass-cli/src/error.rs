@@ -31,7 +31,7 @@ pub(crate) enum Code {
     /// The agent's release does not know the request.
     Unsupported,
     NoResponders,
-    /// A request has no reply, and may have run.
+    /// No reply to a request arrived in time; the request may still have been executed.
     Timeout,
     Busy,
     WorkerFailed,
@@ -43,7 +43,7 @@ pub(crate) enum Code {
     Failed,
 }
 
-/// An error with an explicit code.
+/// A command's error message, with a stable machine-readable code.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Failure {
     code: Code,
@@ -79,7 +79,8 @@ impl Code {
         Failure { code: self, message: message.into() }
     }
 
-    /// The explicit code of an error or its context, or else that of the first known cause.
+    /// Classifies `error`: returns the code attached to it or its context, or else the code of its
+    /// first recognized cause.
     pub(crate) fn of(error: &Error) -> Self {
         let explicit = error.downcast_ref::<Failure>().map(|failure| failure.code);
         explicit.or_else(|| error.chain().find_map(Self::of_cause)).unwrap_or(Self::Failed)
@@ -126,7 +127,7 @@ impl Code {
     }
 }
 
-/// The kind that the service layer gives a cause of the type `E`.
+/// Returns the `AgentError` kind of `cause` if it is of type `E`, or else `None`.
 fn kind_of<E>(cause: &(dyn std::error::Error + 'static)) -> Option<Kind>
 where
     E: std::error::Error + Clone + Into<AgentError> + 'static,

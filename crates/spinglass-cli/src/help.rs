@@ -34,7 +34,8 @@ pub(crate) mod heading {
     pub(crate) const DNS: &str = "DNS";
 }
 
-/// Lists the commands in groups. Clap has only one heading for all of them.
+/// Sets a help template that lists the subcommands under topic headings, since clap supports only
+/// one heading for all of them.
 pub(crate) fn with_groups(program: Command) -> Command {
     let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
     let mut template = String::from("{about}\n\n{usage-heading} {usage}\n");

@@ -203,13 +203,14 @@ impl From<ReplyPortsMode> for ReplyPorts {
     }
 }
 
-/// Bursts may last 1 / `BURST_PER_SECOND` of a second, much longer than a tick of the clock.
+/// The divisor that turns the `--pace` rate into a burst size: 1 / `BURST_PER_SECOND` of a second's
+/// data, much more than one clock tick's.
 const BURST_PER_SECOND: u64 = 50;
-/// Minimum burst: the largest datagram.
+/// The minimum burst size of the send rate limit in bytes, enough for the largest datagram.
 const BURST_MIN: u64 = 65_536;
 
 impl Join {
-    /// A file beside the one of `--state`, with this after its name.
+    /// Returns the state file's path with `suffix` appended, or `None` if no state is kept.
     pub(crate) fn state_sibling(&self, suffix: &str) -> Option<PathBuf> {
         Some(beside(&identity::file_of(&self.state_path()?), suffix))
     }
@@ -219,7 +220,8 @@ impl Join {
         self.data_dir.clone().or_else(|| self.state.clone())
     }
 
-    /// Starts the node.
+    /// Creates any missing state directory, and starts a node that joins the fleet with these
+    /// options.
     ///
     /// # Errors
     /// An option is invalid, or the machine lacks what it needs.
@@ -287,12 +289,12 @@ impl Join {
         Ok(node)
     }
 
-    /// Whether the options name seeds.
+    /// Whether `--seeds` lists at least one member to join through.
     pub(crate) fn has_seeds(&self) -> bool {
         self.seeds.iter().any(|seeds| !seeds.0.is_empty())
     }
 
-    /// Checks the values that need neither files nor sockets.
+    /// Validates the join options, without reading files or opening sockets.
     ///
     /// # Errors
     /// A node would not start with them.
@@ -376,8 +378,8 @@ impl Join {
     }
 }
 
-/// Makes the directory for a file, as for the agent's socket. If that fails, writing the file
-/// reports why.
+/// Creates the missing parent directory of `file` with owner-only access. Errors are ignored, since
+/// writing the file reports them later.
 fn create_parent_directory(file: &Path) {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.exists()) {
@@ -395,7 +397,8 @@ fn private_directory() -> DirBuilder {
     builder
 }
 
-/// Warns if any user could create files of the state before this member does.
+/// Warns if the state file's directory is world-writable, which lets any user create state files
+/// before this member does.
 fn warn_if_exposed(state: &Path) {
     let Ok(state) = std::path::absolute(state) else { return };
     let is_exposed = |folder: &&Path| fs::metadata(folder).is_ok_and(|it| it.mode() & 0o002 != 0);
@@ -424,14 +427,14 @@ pub(crate) async fn check_region_conflict(node: &Node) -> Result<()> {
     }
 }
 
-/// Waits until the node knows this many members, for at most `patience`: the group may have no
-/// others.
+/// Waits until the node knows `members` members, and returns whether it did within `timeout`; the
+/// fleet may have no others.
 pub(crate) async fn meet(node: &Node, members: usize, timeout: Duration) -> bool {
     matches!(tokio::time::timeout(timeout, node.wait_for_members(members)).await, Ok(Ok(())))
 }
 
-/// Waits until a new member knows the subscribers of its region. A representative that has just
-/// died can delay that, so the wait is bounded.
+/// Waits up to three seconds until a new member knows its region's subscribers. The wait is bounded
+/// because a failed zone representative can delay it.
 pub(crate) async fn synchronize(node: &Node) {
     let _ = tokio::time::timeout(Duration::from_secs(3), node.wait_until_synchronized()).await;
 }

@@ -216,7 +216,8 @@ pub fn run() -> ExitCode {
     running::run_with(async move { perform(&cli.command, format).await }, manner, ends_itself)
 }
 
-/// The command line of `spinglass`, without the options of the laboratory's commands.
+/// Builds the command-line parser of `spinglass`, without the options of the subcommands that
+/// `spinglass-lab` runs.
 pub fn command_line() -> clap::Command {
     help::with_groups(Cli::command())
 }

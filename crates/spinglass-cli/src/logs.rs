@@ -18,7 +18,8 @@ use tracing_subscriber::{Registry, reload};
 
 use crate::help::heading;
 
-/// The modules that are logged: the library, the listeners, the relay and the agent.
+/// The log target prefix to enable, which covers the library, the listeners, the relay and the
+/// agent.
 const SOURCE: &str = "spinglass";
 /// The module that is not logged, since commands report its errors themselves.
 const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
@@ -72,10 +73,11 @@ pub(crate) struct Logging {
     log_level: LogLevel,
 }
 
-/// The handle that changes the level while an agent runs.
+/// The handle through which a settings reload changes the log level of a running agent.
 static LEVEL: OnceLock<reload::Handle<Targets, Registry>> = OnceLock::new();
 
-/// Shows warnings from now on, unless the log has started already.
+/// Installs a logger that prints warnings and errors to standard error, unless one is already
+/// installed.
 pub(crate) fn show_warnings() {
     let layer =
         Layer::new().with_writer(std::io::stderr).with_ansi(false).event_format(Plain(Line));
@@ -85,7 +87,8 @@ pub(crate) fn show_warnings() {
 }
 
 impl Logging {
-    /// Starts the log.
+    /// Installs the global logger, which writes to standard error in the configured format and
+    /// level.
     pub(crate) fn start(&self) {
         let (filter, handle) = reload::Layer::new(from(self.log_level.filter()));
         let layer = Layer::new().with_writer(std::io::stderr).with_ansi(false);
@@ -111,8 +114,8 @@ fn from(level: LevelFilter) -> Targets {
     Targets::new().with_target(SOURCE, level).with_target(REPORTED_BY_COMMANDS, LevelFilter::OFF)
 }
 
-/// Wraps another format and escapes control characters, since names and errors from others may be
-/// in the text. Each event is one line.
+/// Wraps a log formatter and escapes control characters, since events may contain untrusted text
+/// from other members. Each event stays on one line.
 #[derive(Debug)]
 struct Plain<F>(F);
 

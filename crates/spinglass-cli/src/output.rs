@@ -42,7 +42,8 @@ impl Format {
         write(line.as_bytes())
     }
 
-    /// A progress bar on standard error, only for a person at a terminal.
+    /// Creates a progress bar on standard error, which is hidden in JSON mode and without a
+    /// terminal.
     pub fn bar(self, length: u64) -> ProgressBar {
         match self {
             Self::Text => ProgressBar::new(length),
@@ -50,7 +51,7 @@ impl Format {
         }
     }
 
-    /// Prints a message about the progress on standard error, only for a person.
+    /// Prints a progress message to standard error, except in JSON mode.
     pub fn say(self, line: &str) {
         if self == Self::Text {
             // The terminal may be gone.
@@ -91,7 +92,7 @@ pub fn unwritten(error: io::Error) -> anyhow::Error {
 /// Whether a command succeeded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// Exit code 0.
+    /// The command succeeded: exit code 0.
     Good,
     /// The command ran, but what it checks does not hold: exit code 1.
     Bad,

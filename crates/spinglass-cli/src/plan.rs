@@ -40,13 +40,13 @@ pub(crate) struct PlanOptions {
     fanout: u8,
 }
 
-/// Parses a share from 0 up to, but not including, 1.
+/// Parses a fraction that is at least 0 and less than 1.
 pub fn share(text: &str) -> Result<f64, String> {
     let share: f64 = text.parse().map_err(|error| format!("{error}"))?;
     if (0.0..1.0).contains(&share) { Ok(share) } else { Err("a share lies from 0 up to 1".into()) }
 }
 
-/// Parses a number of members.
+/// Parses a group's number of members, which must be at least two.
 pub fn group_size(text: &str) -> Result<usize, String> {
     let members: usize = text.parse().map_err(|error| format!("{error}"))?;
     if members >= 2 { Ok(members) } else { Err("a group has at least two members".into()) }
@@ -58,7 +58,8 @@ fn probability(text: &str) -> Result<f64, String> {
     if ok { Ok(miss) } else { Err("a miss must be between 1e-15 and 0.1".into()) }
 }
 
-/// The output of `plan`.
+/// The output of `spinglass plan`: its inputs, and the estimated time, traffic and memory that the
+/// reliability target costs.
 #[derive(Debug, Serialize)]
 struct Answer {
     members: u32,
@@ -75,16 +76,20 @@ struct Answer {
     repair_bytes_per_second: f64,
     buffer_bytes: f64,
     bufferers: u32,
-    /// The paper's other model, for groups small enough to compute it quickly.
+    /// The probability that a message reaches all members if each gossips it only once. `None` for
+    /// groups too large to compute this quickly.
     gossip_once_reaches_all: Option<f64>,
 }
 
-/// Maximum number of members for which the other model is computed: its cost grows with the cube.
+/// The largest group for which the gossip-once delivery model is evaluated, since its cost is cubic
+/// in the number of members.
 const DISTRIBUTION_MEMBERS_MAX: u32 = 80;
-/// Rounds of the other model, which saturates by the eighth.
+/// The number of rounds for which the gossip-once delivery model is evaluated; it saturates by the
+/// eighth.
 const DISTRIBUTION_ROUNDS: u32 = 10;
 
-/// Computes and prints the plan.
+/// Runs `spinglass plan`: estimates and prints the time, traffic and memory that a reliability
+/// target costs.
 ///
 /// # Errors
 /// Standard output can't be written.

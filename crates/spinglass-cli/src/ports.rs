@@ -6,36 +6,38 @@ use std::net::{Ipv4Addr, SocketAddr};
 use anyhow::{Context as _, Result, ensure};
 use tokio::net::{TcpListener, UdpSocket};
 
-/// Attempts to find a port that is free for both protocols.
+/// The number of attempts to find a port that is free for both TCP and UDP.
 const TRIES: usize = 8;
 
-/// A kind of listener.
+/// Describes one of the agent's listeners (HTTP, SQL or DNS): its command-line option and default
+/// port.
 #[derive(Debug)]
 pub(crate) struct Port {
     option: &'static str,
     port: u16,
-    /// Advice on how to serve other machines, too.
+    /// The advice on serving other machines that ends the error for a non-loopback address.
     remote_advice: &'static str,
 }
 
-/// The listener for programs that speak HTTP: health, metrics and the table.
+/// The defaults of the HTTP listener, which serves health checks, metrics and the fleet-wide table.
 pub(crate) const HTTP: Port = Port {
     option: "http",
     port: 7780,
     remote_advice: "and use --http-remote, or a reverse proxy with TLS and authentication",
 };
-/// The listener for programs that speak PostgreSQL's protocol: the table.
+/// The defaults of the SQL listener, which serves the fleet-wide table over the PostgreSQL
+/// protocol.
 pub(crate) const SQL: Port =
     Port { option: "sql", port: 7754, remote_advice: "or set --sql-users and --sql-tls-cert" };
 
-/// The listener for names of services by DNS.
+/// The defaults of the DNS listener, which resolves service names.
 pub(crate) const DNS: Port = Port {
     option: "dns",
     port: 7753,
     remote_advice: "or name the clients' networks by --dns-allow",
 };
 
-/// Sockets for both protocols of DNS, at one port.
+/// The DNS server's UDP socket and TCP listener, bound to the same port.
 #[derive(Debug)]
 pub(crate) struct Both {
     pub(crate) udp: UdpSocket,
@@ -51,7 +53,7 @@ impl Both {
 }
 
 impl Port {
-    /// The default port.
+    /// Returns the port that this listener uses unless another is configured.
     pub(crate) const fn port(&self) -> u16 {
         self.port
     }

@@ -13,14 +13,15 @@ use anyhow::{Error, anyhow};
 
 use crate::running::complain;
 
-/// The agent's program.
+/// The file name of the main executable, which runs the agent.
 pub const AGENT: &str = "spinglass";
-/// The laboratory's program.
+/// The file name of the executable that runs benchmarks, simulations and replays.
 pub const LABORATORY: &str = "spinglass-lab";
 
-/// The commands that the laboratory's program runs.
+/// The subcommands that `spinglass` delegates to the `spinglass-lab` executable.
 const COMMANDS: [&str; 3] = ["bench", "lab", "replay"];
-/// The cargo command that makes both programs where this one was built.
+/// The cargo command that builds both `spinglass` and `spinglass-lab` in this build's profile, for
+/// error messages.
 const BUILD: &str = if cfg!(debug_assertions) {
     "cargo build -p spinglass-cli"
 } else {
@@ -38,8 +39,8 @@ pub fn find(name: &str) -> Option<PathBuf> {
     files.find(|file| file.is_file())
 }
 
-/// Whether a command line names a command of the laboratory, or asks for its help. `--json` is the
-/// only option that may stand before a command.
+/// Whether `arguments` run, or ask for help on, a subcommand that `spinglass-lab` handles. `--json`
+/// is the only option that may precede it.
 pub(crate) fn is_for_laboratory(arguments: &[OsString]) -> bool {
     let mut words = arguments.iter().skip(1).filter(|word| *word != "--json");
     let first = words.next();
@@ -47,8 +48,8 @@ pub(crate) fn is_for_laboratory(arguments: &[OsString]) -> bool {
     command.is_some_and(|word| COMMANDS.iter().any(|command| word == command))
 }
 
-/// Replaces this process by the laboratory's program, with the same command line. Returns only if
-/// that fails.
+/// Replaces this process with `spinglass-lab`, passing the same command line. Returns only if that
+/// fails.
 pub(crate) fn become_laboratory(arguments: &[OsString]) -> ExitCode {
     complain(&match find(LABORATORY) {
         Some(program) => {

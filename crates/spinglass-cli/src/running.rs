@@ -11,7 +11,8 @@ use crate::ending::{self, INTERRUPTED, interruption};
 use crate::error::Code;
 use crate::output::{Unread, Verdict};
 
-/// How a command spends its time, and how it ends.
+/// Whether a command is I/O-bound, CPU-bound or a server, which determines how it is run and
+/// interrupted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Manner {
     /// The command waits for I/O or other processes. Dropping it kills its children.
@@ -19,8 +20,8 @@ pub enum Manner {
     /// The command only computes. It never yields, so it needs a thread of its own, or no
     /// interruption would be noticed.
     Computes,
-    /// The command is an agent, which has to leave gracefully first, so it handles the request to
-    /// end itself.
+    /// The command runs an agent, which handles termination signals itself so that it can leave the
+    /// fleet gracefully.
     Serves {
         /// Whether SIGHUP also stops the agent.
         ends_at_hang_up: bool,
@@ -35,7 +36,8 @@ pub fn run(
     run_with(command, manner, matches!(manner, Manner::Serves { .. }))
 }
 
-/// As [`run`]. A command that `ends_itself` handles the signals that ask it to end.
+/// Like [`run`], but if `ends_itself` is set, termination signals are left for the command to
+/// handle.
 pub(crate) fn run_with(
     command: impl Future<Output = Result<Verdict>> + Send + 'static,
     manner: Manner,
@@ -150,7 +152,8 @@ mod tests {
 
     use super::*;
 
-    /// Tests are built to unwind. This one runs itself as the child process that must end.
+    /// Re-runs this test in a child process, which must abort on a task's panic even though tests
+    /// are built to unwind.
     #[test]
     fn a_panic_in_any_task_ends_the_process() {
         const CHILD: &str = "PANICKING_CHILD";

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use spinglass::{NamePattern, ObjectName, Value};
 use spinglass_agent::json::of_json;
 
-/// Reads `NAME=VALUE`.
+/// Parses a `NAME=VALUE` argument into an attribute name and a typed value.
 pub(crate) fn assignment(text: &str) -> Result<(String, Value)> {
     let (name, value) = text.split_once('=').context("write NAME=VALUE")?;
     Ok((name.into(), parse(value)?))
@@ -48,7 +48,7 @@ pub(crate) fn pattern(who: &str) -> Result<NamePattern> {
     NamePattern::parse(who).with_context(|| format!("invalid member name or pattern {who:?}"))
 }
 
-/// Parses an object's name.
+/// Parses a reference to an object (a shared file), which begins with `object:`.
 pub(crate) fn object_name(text: &str) -> Result<ObjectName> {
     ObjectName::parse(text)
         .with_context(|| format!("invalid object name {text:?}: it must begin with \"object:\""))

@@ -56,7 +56,8 @@ fn agents_in_three_regions_share_one_table() {
     assert!(!tree.contains("eu") && !first.text(&["summary", "list"]).contains(sql), "{tree}");
 }
 
-/// Reads other zones and their hosts, from an agent in `/usa/ithaca` and one in `/eu/paris`.
+/// Checks that `first` (in `/usa/ithaca`) and `fourth` (in `/eu/paris`) can read remote zones and
+/// query their hosts.
 fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
     let paris = first.text(&["table", "show", "/eu/paris"]);
     assert!(paris.starts_with("/eu/paris") && paris.contains("fr1"), "{paris}");
@@ -232,7 +233,8 @@ impl Papers {
         assert!(output.status.success(), "{arguments:?}: {output:?}");
     }
 
-    /// An agent in `/usa` with a certificate, and no key of any group.
+    /// Issues a certificate for `name` in `/usa`, and starts an agent with it but without a group
+    /// key.
     fn agent(&self, name: &str, seeds: &str) -> Agent {
         self.run(&["ca", "issue", &format!("/usa/{name}"), "--ca", "ca", "--out", name]);
         let file = |name: &str| self.0.join(name).display().to_string();

@@ -13,7 +13,8 @@
 #![expect(clippy::all, reason = "the lines have the signatures of the release")]
 #![expect(deprecated, reason = "an item of the release may be deprecated, and still works")]
 
-/// Keeps the expectation above true while no item of the release is deprecated.
+/// A dummy deprecated item, so that this file's `expect(deprecated)` lint attribute holds even if
+/// no released item is deprecated.
 #[deprecated]
 const DEPRECATED: () = ();
 const _: () = DEPRECATED;

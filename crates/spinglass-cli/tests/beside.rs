@@ -15,7 +15,7 @@ use spinglass_testbed::{Agent, Process};
 
 use crate::machines::require::{Need, require};
 
-/// A test that takes longer has failed.
+/// How long a test waits for an expected line of output before it fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn spinglass(socket: &Path) -> Command {
@@ -78,7 +78,8 @@ fn recv(socket: &Path, arguments: &[&str]) -> (Process, Lines, Lines) {
     (process.into(), out, errors)
 }
 
-/// Runs `send` with a message. It waits until there are this many members and commands.
+/// Publishes `message` with `spinglass send`, once `members` members and local clients are present.
+/// Returns its standard error.
 fn send(socket: &Path, members: usize, arguments: &[&str], message: &[u8]) -> String {
     let mut command = spinglass(socket);
     command.args(["send", "--patience", "60", "--members", &members.to_string()]).args(arguments);
@@ -163,8 +164,8 @@ fn clients_of_one_agent_receive_each_others_messages() {
     }
 }
 
-/// Bytes of any kind, and headers, go through the agent unchanged. Options mean the same as for the
-/// command's own member.
+/// Binary payloads and headers pass through the agent unchanged, and options work as they do when
+/// the command runs its own node.
 #[test]
 fn payloads_and_headers_pass_through_an_agent_unchanged() {
     let socket = file("bytes.sock");
@@ -234,7 +235,8 @@ fn recv_switches_to_a_new_agent_and_survives_its_restart() {
     in_a_network_of_its_own("follows", script);
 }
 
-/// A program with no more settings than README.md's.
+/// A helper subprocess that starts a node with the README's minimal settings, and prints whether it
+/// found another member.
 #[test]
 #[ignore = "a subprocess of a_program_takes_part_beside_the_agent"]
 fn program() {
@@ -273,8 +275,8 @@ fn a_program_takes_part_beside_the_agent() {
     let _ = std::fs::remove_file(key);
 }
 
-/// Runs a script with nothing else on the network, where the system allows that. Its processes end
-/// with it.
+/// Runs a shell script in a private network namespace, then kills its background jobs. Skipped
+/// without user namespaces.
 fn in_a_network_of_its_own(name: &str, script: &str) {
     if !require(&[Need::UserNamespaces]) {
         return;

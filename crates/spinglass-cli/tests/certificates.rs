@@ -25,7 +25,8 @@ impl Folder {
         output.unwrap_or_else(|error| panic!("{program} {arguments}: {error}"))
     }
 
-    /// Runs our command, which must end with this code. Returns its output.
+    /// Runs `spinglass` with `arguments`, asserts that it exits with `code`, and returns its
+    /// combined output.
     fn ours(&self, arguments: &str, code: i32) -> String {
         self.check(env!("CARGO_BIN_EXE_spinglass"), arguments, code)
     }
@@ -75,7 +76,8 @@ fn mode(path: &Path) -> u32 {
     fs::metadata(path).expect("the file exists").permissions().mode() & 0o777
 }
 
-/// A root, a certifier of /usa, and a member n1 below it.
+/// Uses `spinglass ca` to create a folder with a root CA, an intermediate CA for `/usa`, and a
+/// certificate for the member `n1`.
 fn our_chain(name: &str) -> Folder {
     let folder = Folder::new(name);
     folder.ours("ca init example.org --dir ca", 0);
@@ -84,7 +86,8 @@ fn our_chain(name: &str) -> Folder {
     folder
 }
 
-/// The extensions for openssl, as docs/guides/certificates.md shows them.
+/// The openssl configuration with the X.509 extensions from docs/guides/certificates.md, plus
+/// invalid variants.
 const CONFIG: &str = "\
 [req]
 distinguished_name = nothing
@@ -344,7 +347,7 @@ fn a_policy_explains_its_decisions() {
     assert!(said.contains("bad.toml, line 3") && said.contains("subscribe TOPIC"), "{said}");
 }
 
-/// The text of all blocks of one language in a document, one after the other.
+/// Concatenates the fenced code blocks of the language `kind` in a Markdown document.
 fn blocks(document: &str, kind: &str) -> String {
     let fence = format!("```{kind}\n");
     let parts = document.split(&fence).skip(1).filter_map(|part| part.split("```").next());

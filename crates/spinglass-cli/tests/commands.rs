@@ -20,7 +20,7 @@ fn run(arguments: &[&str]) -> Output {
     spinglass(arguments).output().expect("the program that cargo built runs")
 }
 
-/// A name for a file of this test process alone.
+/// Returns a temporary file path that is unique to this test process.
 fn scratch(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()))
 }
@@ -57,7 +57,8 @@ fn a_demo_across_continents_sends_the_file_over_their_links() {
     std::fs::remove_file(svg).unwrap();
 }
 
-/// Without options, the demo chooses members and messages by what the machine can do now.
+/// Without `--members` or `--file`, the demo picks its numbers of members and messages from the
+/// machine's measured capacity.
 #[test]
 fn a_demo_chooses_its_size_and_streams_two_megabytes_whole() {
     let svg = scratch("sized.svg");
@@ -358,7 +359,8 @@ fn shell_completions_and_man_pages_cover_the_commands() {
     std::fs::remove_dir_all(&folder).unwrap();
 }
 
-/// `spinglass` hands `lab` commands to another program, transparently to the user.
+/// Also covers the transparent delegation of `lab` commands from `spinglass` to the `spinglass-lab`
+/// executable.
 #[test]
 fn a_missing_baseline_program_is_reported_before_measuring() {
     let folder = env!("CARGO_MANIFEST_DIR");
@@ -382,7 +384,8 @@ fn completed_runs_are_reported_when_a_baseline_fails() {
     assert_eq!(report["runs"][0]["ours"], true);
 }
 
-/// `.cargo/config.toml` takes this protection from the compiler's defaults, and gives it back.
+/// `.cargo/config.toml` overrides the compiler's default of full RELRO (read-only relocations) and
+/// then restores it; this checks the result.
 #[test]
 #[cfg(target_os = "linux")]
 fn the_binary_is_linked_with_full_relro() {

@@ -18,7 +18,7 @@ fn spinglass() -> Command {
     command
 }
 
-/// A file of this test alone.
+/// Returns a temporary file path that is unique to this test process.
 fn file(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("spinglass-doors-{}-{name}", std::process::id()))
 }
@@ -52,7 +52,8 @@ impl Configured {
         self.http("GET", path, &format!("Host: {host}"), "")
     }
 
-    /// Sends a request. Returns the status and the body, and checks the form of every refusal.
+    /// Sends an HTTP request to the agent and returns the status and body. Asserts that error
+    /// responses are `application/problem+json`.
     fn http(&self, method: &str, path: &str, headers: &str, body: &str) -> (u16, String) {
         let door = self.at("http");
         let mut stream = TcpStream::connect(door).expect("connect succeeds");
@@ -83,7 +84,7 @@ impl Configured {
         serde_json::from_str(&body).expect("valid JSON")
     }
 
-    /// The agent's own row, once it has this attribute.
+    /// Waits until the agent's own table row has the attribute `name`, and returns the row.
     fn own_row(&self, region: &str, name: &str) -> Value {
         for _ in 0..100 {
             let zone = self.json(&format!("/v1/zones{region}"));
@@ -396,7 +397,8 @@ fn sighup_reloads_the_settings() {
     assert_eq!((change("b"), change("c")), (204, 401), "nothing of a wrong file holds");
 }
 
-/// Three machines, of which one dies.
+/// Kills one of three agents, and checks that the failure and the later restart appear in the HTTP
+/// API and the fleet summary.
 #[test]
 fn surviving_agents_report_a_failed_machine() {
     let start = |name: &str, seed: &str| {

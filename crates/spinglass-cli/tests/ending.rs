@@ -42,7 +42,7 @@ fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
     (client, String::from_utf8_lossy(&heard).into_owned())
 }
 
-/// Sends a statement.
+/// Sends `sql` as a PostgreSQL simple query message, without reading the response.
 fn say(client: &mut TcpStream, sql: &str) {
     let length = u32::try_from(sql.len() + 5).expect("the length fits u32").to_be_bytes();
     let message = [&b"Q"[..], &length, sql.as_bytes(), b"\0"].concat();
@@ -70,8 +70,8 @@ fn an_agent_exits_even_if_its_log_pipe_is_full() {
     std::fs::remove_file(key).expect("the file is removed");
 }
 
-/// Clients whose statements keep all of the agent's threads for queries busy for a minute, and one
-/// that never reads its rows.
+/// Stops an agent while long-running statements occupy all its query threads and one client never
+/// reads its rows.
 #[test]
 fn an_agent_leaves_gracefully_under_client_load() {
     let stays = start("stays", Stdio::null(), &[]);

@@ -31,7 +31,8 @@ fn ships(speeds: &[(u32, u32)]) -> String {
         .collect()
 }
 
-/// The rows of a statement, then its warnings and errors.
+/// Runs `sql` against the agent with psql. Returns the result rows, followed by any warnings and
+/// errors.
 fn psql(agent: &HttpAgent, sql: &str) -> String {
     let url = format!("postgresql://{}", agent.at("sql"));
     let output = Command::new("psql").args(["-XAtq", "-c", sql, &url]).output().unwrap();

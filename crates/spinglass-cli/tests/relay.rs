@@ -9,7 +9,7 @@ use rcgen::{CertifiedKey, generate_simple_self_signed};
 use serde_json::Value;
 use spinglass_testbed::{Process, Signal};
 
-/// A folder of this test's own, removed with the test.
+/// A temporary directory for one test, removed on drop.
 struct Folder(PathBuf);
 
 impl Drop for Folder {

@@ -20,7 +20,7 @@ use crate::released::{Folder, spinglass};
 /// A script that creates the file `held`, and waits until it is removed.
 const HOLD: &str = "echo $$ > held; for _ in $(seq 900); do [ -e held ] || break; sleep .1; done";
 
-/// Runs a worker's command in the folder, and waits until it serves.
+/// Spawns the worker `command` in `folder`, and waits until it logs that it is serving requests.
 pub(crate) fn start_worker(folder: &Folder, command: &mut Command) -> Process {
     let log = (0..).map(|at| folder.0.join(format!("{at}.log"))).find(|it| !it.exists()).unwrap();
     let worker = Process::spawn(command.current_dir(&folder.0).stderr(File::create(&log).unwrap()));
@@ -46,7 +46,8 @@ fn via(agent: &HttpAgent, words: &str) -> Command {
     agent.command(&Vec::from_iter(words.split(' ')))
 }
 
-/// A command with a member of its own.
+/// Builds a `spinglass` command that starts its own node and joins `seed`, instead of using an
+/// agent's socket.
 fn beside(seed: &HttpAgent, words: &str) -> Command {
     let mut command = spinglass();
     command.args(words.split(' ')).args(["--bind", "127.0.0.1:0", "--seeds", seed.at("address")]);
@@ -68,7 +69,8 @@ fn run(command: Command, input: &[u8]) -> Output {
     start(command, input).wait_with_output().unwrap()
 }
 
-/// Standard output, or the code of the error.
+/// Waits for `child`, and returns its standard output on success, or else its JSON error code or
+/// raw standard error.
 fn result(child: Child) -> String {
     let Output { status, stdout, stderr } = child.wait_with_output().unwrap();
     match serde_json::from_slice::<Value>(&stderr) {
@@ -82,7 +84,8 @@ fn ask(agent: &HttpAgent, words: &str) -> String {
     result(start(via(agent, words), b""))
 }
 
-/// Waits until a script has reached [`HOLD`]. Returns whether its process has ended since.
+/// Waits until a job's script blocks in [`HOLD`]. Returns a closure that checks whether the
+/// script's process has exited.
 fn held(folder: &Folder) -> impl Fn() -> bool + use<> {
     wait_for("a job runs", || read(folder.0.join("held")).ends_with('\n'));
     let stat = format!("/proc/{}/stat", read(folder.0.join("held")).trim());

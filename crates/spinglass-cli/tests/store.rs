@@ -13,7 +13,8 @@ fn agents(count: usize) -> Vec<Agent> {
     agents_with("store", count, |_| Vec::new())
 }
 
-/// Agents that know one another, each with options of its own.
+/// Starts `count` agents, each with the extra options that `more` returns for its index, and waits
+/// until all know one another.
 fn agents_with(name: &str, count: usize, more: impl Fn(usize) -> Vec<String>) -> Vec<Agent> {
     let mut agents: Vec<Agent> = Vec::new();
     for number in 0..count {

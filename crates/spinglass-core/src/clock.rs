@@ -35,28 +35,30 @@ const FAR_MS: u64 = 10_000;
 /// correction. It is lower than [`FAR_MS`], so that a clock at the limit does not go back and
 /// forth.
 const NEAR_MS: u64 = 5_000;
-/// The longest time that a row takes from its issuer to a member that holds the row before it: some
-/// rounds of gossip.
+/// The longest expected gossip delay of a table row's update, from its publisher to a member that
+/// holds the previous version.
 const ROW_DELAY_MS: i64 = 15_000;
-/// Clocks that differ by less may agree: one is known exactly, and one from a row.
+/// Clocks that differ by less than this count as agreeing, since one may be known exactly and the
+/// other only from a delayed table row.
 const ALIKE_MS: u64 = ROW_DELAY_MS as u64 + NEAR_MS;
-/// How long the votes must support a correction.
+/// How long most neighbours' clocks must support a clock correction before it is applied.
 const SURE_AFTER: Duration = Duration::from_secs(3);
 /// How long a correction waits if only half of the clocks support it, and are ahead. Those members
 /// correct their own clocks, unless their version can't.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// How long a neighbour's time counts: some refreshes of its row.
+/// How long a sample of a neighbour's clock stays valid: several refresh intervals of its table
+/// row.
 const COUNTS_FOR: Duration = Duration::from_secs(300);
-/// How long a member's time counts if the member is not in the table: it is gone, unless its rows
-/// keep being refused.
+/// How long a clock sample stays valid if its member is not in the table. Such a member has left,
+/// unless its rows keep being rejected.
 const ABSENT_COUNTS_FOR: Duration = Duration::from_secs(30);
-/// Maximum number of neighbours with other times that are remembered: as many as a table has rows
-/// by default. When full, further ones do not count.
+/// Maximum number of neighbours with differing clocks that are tracked: the table's default row
+/// limit. Further ones are ignored.
 const OTHERS_MAX: usize = 4096;
-/// Maximum number of rows from the future whose signatures are checked in one round.
+/// Maximum number of future-dated table rows whose signatures are checked in one gossip round.
 const EARLY_PER_ROUND: u32 = 16;
-/// The host's clock was set if it has moved by this much more or less than the time that has
-/// passed.
+/// The wall clock counts as stepped if it deviates from the elapsed monotonic time by this many
+/// milliseconds.
 const STEP_MS: u64 = 1_000;
 
 /// How a neighbour's time was learned.
@@ -64,14 +66,15 @@ const STEP_MS: u64 = 1_000;
 pub(crate) enum Source {
     /// The neighbour reported the time in answer to a probe.
     Reported,
-    /// From the date of a row that replaced another one, and so came soon after it was issued.
+    /// From the timestamp of a table row that replaced an older version, and so arrived soon after
+    /// it was published.
     Row,
-    /// From the date of a row from the future: the neighbour's clock shows this time or a later
-    /// one.
+    /// From the timestamp of a future-dated table row: the neighbour's clock shows this time or a
+    /// later one.
     EarlyRow,
 }
 
-/// A neighbour's clock.
+/// The estimated offset of a neighbour's clock, with the source and age of the estimate.
 #[derive(Debug, Clone, Copy)]
 struct Other {
     member: MemberId,
@@ -79,7 +82,7 @@ struct Other {
     ahead_ms: i64,
     source: Source,
     last_seen: Instant,
-    /// When any time of it last arrived, also a less precise one.
+    /// When any timestamp last arrived from this neighbour, including ones too imprecise to use.
     last_heard: Instant,
 }
 
@@ -90,18 +93,17 @@ pub(crate) struct Clock {
     correction_ms: i64,
     /// The host's time in the last round.
     last: Now,
-    /// Sorted by member.
+    /// The estimated offsets of the neighbours' clocks, sorted by member.
     others: Vec<Other>,
-    /// When the votes began to support another correction.
+    /// When the neighbours' clocks began to support a correction other than the current one.
     since: Option<Instant>,
-    /// The numbers of the last probes sent.
+    /// The ids of the last two probes sent. Only answers to these count as clock samples.
     asked: [u64; 2],
     early_left: u32,
     /// Whether clocks differ by more than members accept, and too few agree to correct them.
     is_disputed: bool,
-    /// The host's time at the last output, uncorrected, as reported to others. If members reported
-    /// their corrected times, they would keep each other at a wrong time after their clocks are
-    /// right.
+    /// The uncorrected wall time at the last send, which is reported to peers. Reporting corrected
+    /// times would keep members at a wrong time after their clocks are fixed.
     pub(crate) wall_ms: u64,
 }
 
@@ -116,7 +118,7 @@ impl Clock {
         self.is_disputed
     }
 
-    /// The host's time, corrected.
+    /// Applies the clock correction to the host's time.
     pub(crate) const fn date(&self, host: Now) -> Now {
         Now { wall_ms: host.wall_ms.saturating_add_signed(self.correction_ms), ..host }
     }
@@ -133,7 +135,8 @@ impl Clock {
         i64::try_from(difference.clamp(-highest, highest)).unwrap_or_default()
     }
 
-    /// Whether a neighbour's time can make a difference here.
+    /// Whether a neighbour's timestamp could affect the clock correction: it is far off, or some
+    /// clocks already differ.
     pub(crate) fn is_news(&self, reported_ms: u64, now: Now) -> bool {
         !self.others.is_empty() || self.is_far(self.ahead_ms(reported_ms, now))
     }
@@ -143,7 +146,8 @@ impl Clock {
         ahead_ms.unsigned_abs() >= limit_ms
     }
 
-    /// Whether the signature of one more row from the future may be checked in this round.
+    /// Spends one of this round's signature checks for future-dated table rows. Returns `false` if
+    /// none is left.
     pub(crate) const fn may_check(&mut self) -> bool {
         crate::budget::take_one(&mut self.early_left)
     }
@@ -162,7 +166,8 @@ impl Clock {
         }
     }
 
-    /// Notes a neighbour's time.
+    /// Updates the estimated offset of a neighbour's clock from a timestamp, unless the current
+    /// estimate is more precise.
     pub(crate) fn note(&mut self, member: MemberId, reported_ms: u64, source: Source, now: Now) {
         let ahead_ms = match (self.ahead_ms(reported_ms, now), source) {
             // The row may have taken this long to arrive.
@@ -245,7 +250,7 @@ impl Clock {
         Some(self.date(host))
     }
 
-    /// Takes the votes of members that are gone, which could outnumber the others after churn. A
+    /// Drops the clock samples of departed members, which could outnumber the others after churn. A
     /// member that is alone keeps them, and so its correction.
     fn forget_departed(&mut self, neighbours: &[MemberId], now: Instant) {
         let is_here = |other: &Other| {
@@ -276,7 +281,8 @@ impl Clock {
         (clocks.len() <= 2 || agreeing * 5 >= clocks.len() * 3).then_some(wanted)
     }
 
-    /// Notices that the host's clock was set. Returns whether it needs no correction any more.
+    /// Detects a step of the host's wall clock and adjusts all offsets by it. Returns whether the
+    /// step ended the need for a correction.
     fn detect_step(&mut self, host: Now) -> bool {
         let last = core::mem::replace(&mut self.last, host);
         let passed = host.monotonic.since(last.monotonic).as_millis();
@@ -355,7 +361,7 @@ mod tests {
             self.clocks[own].date(host(self.second, self.off_ms[own]))
         }
 
-        /// How far each is from the true time.
+        /// Each corrected clock's offset from the true time, in milliseconds.
         fn errors(&self) -> Vec<i64> {
             let error = |own| self.now(own).wall_ms as i64 - host(self.second, 0).wall_ms as i64;
             (0..self.clocks.len()).map(error).collect()

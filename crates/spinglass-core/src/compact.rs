@@ -15,7 +15,7 @@ pub(crate) fn make_room<T>(list: &mut Vec<T>) {
     }
 }
 
-/// Items per piece.
+/// Number of items in each fixed-size chunk of a `Pieces` list.
 const PIECE_ITEMS: usize = 8;
 
 /// A list in pieces that never move in memory, so that a million lists can grow side by side
@@ -78,8 +78,8 @@ impl<T> Pieces<T> {
     }
 }
 
-/// Finds an item's position in a list by 32 bits of its key, best of a hash. Several items may have
-/// the same bits, so the caller compares the keys.
+/// Finds an item's position in a list by 32 bits of its key, ideally hash bits. Several items may
+/// have the same bits, so the caller compares the keys.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
     /// Sorted. Each entry has a few bits of the key in front, then the position.
@@ -97,7 +97,8 @@ impl Index {
         Self { entries: Vec::new() }
     }
 
-    /// The positions of items with these bits, in order, and seldom those of others.
+    /// The list positions of the items with these key bits, in order, with occasional false
+    /// positives.
     pub(crate) fn positions(&self, bits: u32) -> impl Iterator<Item = usize> {
         let front = front(bits);
         let first = self.entries.partition_point(|entry| *entry < front);
@@ -140,7 +141,7 @@ impl Index {
     }
 }
 
-/// The front bits of an entry; they depend on all of the given bits.
+/// Hashes all 32 key bits into the high bits of an index entry.
 const fn front(bits: u32) -> u32 {
     bits.wrapping_mul(0x9e37_79b9) & !POSITION_MASK
 }

@@ -12,8 +12,8 @@ use crate::security::crypto::Epoch;
 use crate::security::identity::Chain;
 use crate::security::rules::Policy;
 
-/// The smallest value of `datagram_bytes`: below it, a packet's proof and seal leave too little
-/// room for content.
+/// The smallest allowed `datagram_bytes`: below it, a packet's signature proof and encryption
+/// overhead leave too little space for content.
 pub const DATAGRAM_BYTES_MIN: usize = 576;
 /// The default of `multicast.give_up_rounds_max`.
 pub(crate) const GIVE_UP_ROUNDS_MAX: u16 = 100;
@@ -21,8 +21,8 @@ pub(crate) const GIVE_UP_ROUNDS_MAX: u16 = 100;
 pub const DATAGRAM_BYTES_MAX: usize = 65_507;
 /// The largest message: 16 MiB.
 pub const MESSAGE_BYTES_MAX: usize = 16 << 20;
-/// The shortest time between rotations of the link key, in nanoseconds: a directive takes a second
-/// or two to reach all members, and the old key is accepted for some seconds more.
+/// The shortest interval between group key rotations, in nanoseconds: the command takes a second or
+/// two to reach all members, and the old key is accepted for some seconds more.
 const ROTATE_EVERY_MIN_NS: u64 = 10_000_000_000;
 /// The longest region path, in bytes.
 pub const REGION_BYTES_MAX: usize = 64;
@@ -30,24 +30,24 @@ pub const REGION_BYTES_MAX: usize = 64;
 /// A node's settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Config {
-    /// Sealed datagrams.
+    /// Settings of datagram size and encryption.
     pub link: LinkConfig,
-    /// Records of members.
+    /// Settings of the cache of members' signed records.
     pub members: MembersConfig,
-    /// Streams, repair and buffers.
+    /// Settings of multicast streams, loss repair and packet buffers.
     pub multicast: MulticastConfig,
-    /// The hierarchical table.
+    /// Settings of the hierarchical membership table.
     pub table: TableConfig,
-    /// The failure detector of the region.
+    /// Settings of failure detection among the agents of one region.
     pub detector: DetectorConfig,
-    /// Announcements on the local network.
+    /// Settings of peer discovery by announcements on the local network.
     pub discovery: DiscoveryConfig,
-    /// Objects: values too large for a row.
+    /// Settings for transferring objects: values too large for a table row.
     pub objects: ObjectsConfig,
     /// Certified mode: only members with certificates are accepted. Default: off.
     pub security: Option<Box<Security>>,
-    /// Whether this member publishes at `multicast.send_rate`, whatever others can take. Default:
-    /// no. It finds the rate that most receivers can take, up to that one.
+    /// Whether to publish at `multicast.send_rate` without flow control. Default: no; the rate
+    /// adapts to what most receivers can handle, up to that limit.
     pub fixed_pace: bool,
 }
 
@@ -57,11 +57,11 @@ pub struct Config {
 pub struct Security {
     /// This member's own certificates.
     pub chain: Chain,
-    /// The rules for members. `None`: certified members may do everything.
+    /// The access rules for members. `None`: certified members may do everything.
     pub policy: Option<Policy>,
 }
 
-/// Settings of the link.
+/// Settings of the link layer: datagram size and the group's encryption key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkConfig {
     /// The largest UDP payload that this member sends, proof and tag included.
@@ -69,18 +69,18 @@ pub struct LinkConfig {
     /// Every member must be able to receive it, since a repair resends a packet unchanged. Default:
     /// 1,200, which every path carries. Loopback takes up to 65,507.
     pub datagram_bytes: usize,
-    /// The epoch that this member first seals under. Default: 0.
+    /// The generation (epoch) of the group key with which this member starts to encrypt.
+    /// Default: 0.
     pub epoch: Epoch,
     /// In certified mode: the age at which a member that may rotate the link key replaces it.
     /// Default: zero, never. At least 10 s: a group moves one epoch at a time.
     pub rotate_every: Duration,
-    /// In certified mode: whether this member drew the first epoch's key itself, and so asks for
-    /// the group's key at once. Default: no; it asks after a while without a datagram that it can
-    /// open.
+    /// In certified mode: whether this member starts with a random key, and so requests the group
+    /// key at once. Default: no; it asks only after decrypting nothing for a while.
     pub keyless: bool,
 }
 
-/// Settings of the membership.
+/// Settings of the cache of members' signed records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MembersConfig {
     /// Maximum number of members' records kept, some 500 bytes each. When full, the member seen
@@ -88,7 +88,8 @@ pub struct MembersConfig {
     pub records_max: usize,
 }
 
-/// Maximum number of an agent's observers: a verdict with an accusation by each fits a datagram.
+/// Maximum number of observers that probe one agent, chosen so that a signed failure report from
+/// each fits in one datagram.
 pub const OBSERVERS_MAX: u32 = 10;
 
 /// Settings of the failure detector.
@@ -97,11 +98,11 @@ pub struct DetectorConfig {
     /// How long an answer to a probe may take, and half the time between two regular probes.
     /// Default: 500 ms, as in SWIM's and Lifeguard's measurements; zero: no detector.
     pub probe_timeout: Duration,
-    /// Observers of each agent. Default: 10, of which 7 must agree (Rapid, section 4.1).
+    /// How many agents probe each agent for failure. Default: 10, of which 7 must agree to remove
+    /// it (Rapid, section 4.1).
     pub observers: u32,
-    /// Extra wait before an agent returns that was removed while its own probes went unanswered, in
-    /// regular probes: it must be well for as long as they went unanswered, and then for this time.
-    /// Default: 10.
+    /// Extra probe rounds before an agent rejoins that was removed while its own probes failed: it
+    /// must be healthy for as long as they failed, plus this. Default: 10.
     pub return_rounds: u32,
 }
 
@@ -121,8 +122,8 @@ pub struct DiscoveryConfig {
 pub struct TableConfig {
     /// The table's gossip round. Default: 1 s, as Astrolabe's measurements had at the lowest level.
     pub round: Duration,
-    /// Rounds after which an unchanged row is issued again: a zone's by its representatives, an
-    /// agent's by itself. With a failure detector, agents wait six times as long. Default: 10.
+    /// Rounds after which an unchanged table row is republished: a zone's by its representatives,
+    /// an agent's by itself. With a failure detector, agents wait six times as long. Default: 10.
     pub refresh_rounds: u32,
     /// Rounds after which a row that is not refreshed is dropped; six times as many for an agent's
     /// row with a failure detector. Default: 40, four refreshes.
@@ -130,7 +131,8 @@ pub struct TableConfig {
     /// Rounds for which the version of a dropped row is remembered, so that a partition that heals
     /// in that time does not bring the row back. Default: 3,600, an hour.
     pub gone_rounds: u32,
-    /// Rows and inventories sent per round, in bytes. Default: 16 KiB, some 50 rows.
+    /// Maximum bytes of table rows and row listings sent per gossip round. Default: 16 KiB, some 50
+    /// rows.
     pub bytes_per_round: usize,
     /// Maximum number of live agents or zones in a zone; further ones are refused. Default: 4,096;
     /// zones of about 64 cost least.
@@ -140,8 +142,8 @@ pub struct TableConfig {
 /// Settings of objects: values that are too large for a row, and are fetched in bulk.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObjectsConfig {
-    /// The round of fetching and serving; rounds begin at whole multiples of it on the host's
-    /// clock. Default: 100 ms, as for multicast.
+    /// The interval for which object transfers are budgeted; rounds begin at whole multiples of it
+    /// on the host's clock. Default: 100 ms, as for multicast.
     pub round: Duration,
     /// Bytes that all fetches together request per round, at most half of them from one source.
     /// Default: 16 MiB. Congestion control finds the rate below this limit.
@@ -165,7 +167,7 @@ pub enum Dissemination {
     Multicast,
     /// Both: IP multicast, and trees for members that it does not reach.
     Both,
-    /// Not at all: packets arrive by gossip alone. For experiments.
+    /// No initial broadcast: packets arrive by gossip alone. For experiments.
     #[doc(hidden)]
     Gossip,
 }
@@ -173,7 +175,7 @@ pub enum Dissemination {
 /// The point at which a new subscriber joins a stream that has already begun.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Start {
-    /// At the next message sent.
+    /// Delivery starts at the next message sent.
     #[default]
     Live,
     /// At the oldest message that this member or its gossip partners still buffer.
@@ -183,7 +185,7 @@ pub enum Start {
 /// Which of a member's messages on a topic are kept for later subscribers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Keep {
-    /// This many of the last messages.
+    /// Retains this many of the most recent messages.
     Last(usize),
     /// The latest message of each key, and all messages sent since the oldest of these. A message's
     /// key is the part before the first occurrence of this byte, or the whole message.
@@ -193,7 +195,7 @@ pub enum Keep {
 /// The target probability that a given member misses a given message: `10^-nines`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reliability {
-    /// How many nines, 1 to 15.
+    /// The number of nines in the delivery probability, 1 to 15: 3 means 99.9 %.
     pub nines: u8,
 }
 
@@ -213,9 +215,9 @@ pub struct MulticastConfig {
     pub give_up_rounds_min: u16,
     /// The most rounds before a missing packet is given up, whatever the loss. Default: 100.
     pub give_up_rounds_max: u16,
-    /// Rounds without a request after which a packet that all members seem to hold is left to its
-    /// long-term bufferers. Default: 5. Origin: a guess between one round trip (RRMP) and 20 rounds
-    /// (ZBCAST's `idle`).
+    /// Rounds without a repair request after which a packet that all members seem to hold stays
+    /// only with those chosen to buffer it long-term. Default: 5, a guess between one round trip
+    /// (RRMP) and 20 rounds (ZBCAST's `idle`).
     pub idle_rounds: u16,
     /// How many members keep a packet for the long term. Default: 6, so that 0.25 % of packets
     /// would have none if each member drew alone [Ozkasap et al. 1999]; 0 keeps every packet
@@ -233,8 +235,8 @@ pub struct MulticastConfig {
     /// Bytes of packets that this member asks for per round. Default: 256 KiB. It asks for up to 32
     /// times as many while others answer, to catch up after a sleep.
     pub solicit_bytes_per_round: usize,
-    /// Whether a gap is solicited as soon as it is seen, not only when a digest shows it. Default:
-    /// yes. Off in the paper's model, which the analysis uses.
+    /// Whether missing packets are requested as soon as a later one arrives, not only when a digest
+    /// lists them. Default: yes. Off in the paper's model, which the analysis uses.
     pub solicit_on_arrival: bool,
     /// Whether old packets that a digest lacks are pushed to its sender. Default: yes.
     pub push_old: bool,
@@ -242,10 +244,10 @@ pub struct MulticastConfig {
     /// that measure the effect.
     #[doc(hidden)]
     pub pull_offered: bool,
-    /// How long a gap may be mere reordering before it is solicited; this first value then adapts.
-    /// Default: 2 ms (LAN).
+    /// How long to wait for a reordered packet before requesting its retransmission; this initial
+    /// value then adapts. Default: 2 ms (LAN).
     pub gap_wait: Duration,
-    /// The shortest time between two solicitations of one packet. Default: 10 ms (LAN).
+    /// The shortest time between two retransmission requests for one packet. Default: 10 ms (LAN).
     pub solicit_retry: Duration,
     /// How long a stream must be quiet before its newest packets are announced to a random member,
     /// so that a lost last packet is found before the next round. Default: 10 ms; zero: never.
@@ -260,9 +262,8 @@ pub struct MulticastConfig {
     /// copy per eight members. Default: no (LAN), yes (WAN), where a repair takes a round trip of
     /// tens of milliseconds.
     pub tree_spares: bool,
-    /// Maximum rate at which this member publishes, in bytes per second, packets' overhead
-    /// included. Default: 1 GiB/s, of which 64 MiB/s are used until receivers say that they take
-    /// more, and with a fixed pace.
+    /// Maximum publishing rate in bytes per second, including packet overhead. Default: 1 GiB/s,
+    /// capped at 64 MiB/s without flow control or until receivers report that they can take more.
     pub send_rate: u64,
     /// Bytes that this member may publish at once after a quiet time. Default: 1 MiB.
     pub send_burst_bytes: usize,
@@ -315,7 +316,7 @@ impl Default for ObjectsConfig {
 }
 
 impl ObjectsConfig {
-    /// Each setting, and the range that it must lie in.
+    /// The name, value, minimum and maximum of each setting, for validation.
     fn rules(&self) -> [(&'static str, u64, u64, u64); 4] {
         let round = u64::try_from(self.round.as_nanos()).unwrap_or(u64::MAX);
         let (fetch, serve) = (self.fetch_bytes_per_round, self.serve_bytes_per_round);
@@ -350,7 +351,7 @@ impl Default for MulticastConfig {
 
 /// The default of [`MulticastConfig::send_rate`].
 const SEND_RATE: u64 = 1 << 30;
-/// The part of it that is used until receivers say that they take more.
+/// The default send rate in bytes per second until receivers report that they can take more.
 const UNGUIDED_RATE: u64 = 64 << 20;
 
 /// The default of [`MulticastConfig::repair_bytes_per_round`].
@@ -370,8 +371,8 @@ impl MulticastConfig {
         if is_lowered { self.buffer_bytes_max } else { self.buffer_bytes_max.max(4 * BUFFER_BYTES) }
     }
 
-    /// The rate of a sender that no receivers guide: the configured one, or by default what the
-    /// buffers of agents of 0.1.0 are made for.
+    /// The send rate in bytes per second without receiver feedback: the configured one, or by
+    /// default the rate that the buffers of version 0.1.0 are sized for.
     pub(crate) const fn unguided_rate(&self) -> u64 {
         if self.send_rate == SEND_RATE { UNGUIDED_RATE } else { self.send_rate }
     }
@@ -427,16 +428,16 @@ impl MulticastConfig {
     }
 }
 
-/// The shape of senders' trees.
+/// The fan-out and redundancy of the per-sender multicast trees.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TreeShape {
     /// Children per member.
     pub(crate) arity: usize,
-    /// Whether a second head of each zone forwards packets.
+    /// Whether a second representative of each zone also forwards packets, for redundancy.
     pub(crate) has_spares: bool,
 }
 
-/// Checked settings; a node takes no others.
+/// Node settings that have passed validation. A node accepts only this type.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Checked(Arc<Config>);
 
@@ -453,7 +454,7 @@ impl Config {
         Self { multicast: MulticastConfig::wan(), ..Self::default() }
     }
 
-    /// Checks every bound.
+    /// Validates that every setting lies within its allowed range.
     ///
     /// # Errors
     /// The first setting out of its range, and that range.
@@ -529,7 +530,7 @@ impl Config {
 }
 
 impl Checked {
-    /// The settings.
+    /// Returns the validated settings.
     #[must_use]
     pub fn get(&self) -> &Config {
         &self.0

@@ -40,7 +40,7 @@ pub enum NodeError {
     },
     /// The node is not in certified mode.
     NotCertified,
-    /// The rules do not let it join its region.
+    /// The access rules do not let the node join its region.
     Denied(Denied),
 }
 
@@ -90,12 +90,12 @@ impl From<ConfigError> for NodeError {
     }
 }
 
-/// Why a message was not taken. Nothing changed.
+/// Why a message was rejected for publishing. The node's state is unchanged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PublishError {
     /// The message is larger than any message may be.
     TooLarge(TooLarge),
-    /// The send queue is full: the application publishes faster than the pace allows.
+    /// The send queue is full: the application publishes faster than flow control allows.
     Full {
         /// The queue's limit, in bytes.
         limit: usize,

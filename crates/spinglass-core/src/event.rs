@@ -18,21 +18,21 @@ pub enum Event {
     /// Packets of a stream that were given up, in their place in the stream. Every message that
     /// lies wholly or partly in them is lost; nothing of it is delivered later.
     Gap(Gap),
-    /// From here on, a stream's messages come from kept or buffered packets, since a subscriber
-    /// asked for them ([`Start::Buffered`](crate::Start::Buffered)), perhaps later than others
-    /// subscribed. Messages that end before the packet `until` are only for such subscribers: live
-    /// ones have had them, or did not ask for them.
+    /// The stream's next messages are replayed from retained or buffered packets, as a subscriber
+    /// requested ([`Start::Buffered`](crate::Start::Buffered)), perhaps after others subscribed.
+    /// Messages that end before the packet `until` are only for such subscribers: live ones already
+    /// have them, or did not ask for them.
     Kept {
-        /// The stream.
+        /// The stream whose earlier messages are replayed.
         stream: StreamId,
-        /// The first packet that is for live subscribers, too.
+        /// The first packet after the replay, from which live subscribers also get the messages.
         until: Sequence,
     },
     /// A member appeared, or came back in a new incarnation.
     MemberUp(Member),
     /// A member left, or was silent for too long.
     MemberDown {
-        /// The member.
+        /// The member that left or failed.
         id: MemberId,
         /// The incarnation that ended.
         incarnation: Incarnation,
@@ -43,22 +43,23 @@ pub enum Event {
     /// this member itself, another machine signs with its key, or its disk and clock were both set
     /// back: others refuse it, and it needs a new key.
     Quarantined {
-        /// The member.
+        /// The member that was proven to equivocate.
         id: MemberId,
-        /// The proven offence.
+        /// The kind of conflicting data that the member signed.
         offence: Offence,
     },
-    /// For some rounds, the row that summarizes a zone on this member's path has not matched the
-    /// zone's rows, as this member holds them: its issuer is mistaken, or lies.
+    /// For several rounds, the summary row of a zone that contains this member has not matched the
+    /// local copies of the zone's rows: its publisher is mistaken or lies.
     FalseSummary {
         /// The zone, such as `/usa`.
         zone: String,
-        /// The issuer of its row.
+        /// The member that published the zone's summary row.
         issuer: MemberId,
     },
 }
 
-/// An offence, proven by two different things that one member signed under one number.
+/// A kind of equivocation: one member signed two different packets or table rows under the same
+/// number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Offence {
     /// Two packets with the same stream and sequence number.
@@ -76,7 +77,7 @@ pub struct Message {
     pub first: Sequence,
     /// The packet in which the message ends.
     pub last: Sequence,
-    /// Named values, if its sender gave it any.
+    /// The message's key-value headers; empty if the sender set none.
     pub headers: Row,
     /// The message's bytes, 0 to 16 MiB. They may share their memory with messages that arrived at
     /// the same time: copy a payload that you keep for long.
@@ -86,11 +87,11 @@ pub struct Message {
 /// A run of packets that this member will never deliver.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Gap {
-    /// The stream.
+    /// The stream from which the packets are missing.
     pub stream: StreamId,
-    /// The first packet given up.
+    /// The sequence number of the first lost packet.
     pub from: Sequence,
-    /// How many packets, at least 1.
+    /// The number of consecutive lost packets, at least 1.
     pub packets: u64,
 }
 
@@ -99,7 +100,7 @@ pub struct Gap {
 pub struct Member {
     /// The member's ID.
     pub id: MemberId,
-    /// The member's incarnation.
+    /// Identifies the member's current run; it rises with each restart.
     pub incarnation: Incarnation,
     /// The address at which the member receives.
     pub address: SocketAddr,
@@ -118,7 +119,7 @@ pub enum DownReason {
     Restarted,
 }
 
-/// The destinations of a transmit.
+/// The destinations of a batch of outgoing datagrams.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Destinations {
     /// To each of these addresses, the same bytes. At most [`DESTINATIONS_MAX`].
@@ -133,10 +134,12 @@ pub enum Destinations {
     Fresh(SocketAddr),
 }
 
-/// The most unicast destinations of one transmit: a bound on what one poll can make a host do.
+/// Maximum number of unicast destinations of one batch of datagrams, which bounds the host's work
+/// per poll.
 pub const DESTINATIONS_MAX: usize = 64;
 
-/// A run of sealed datagrams of equal size for the same destinations, made for one offloaded send.
+/// A batch of encrypted datagrams of equal size for the same destinations, suited to one send with
+/// segmentation offload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Transmit {
     /// The destinations of the datagrams.
@@ -145,7 +148,7 @@ pub struct Transmit {
     pub segment_bytes: usize,
 }
 
-/// A datagram that arrived. It is opened in place.
+/// A received datagram, which the node decrypts in place.
 #[derive(Debug)]
 pub struct Datagram<'a> {
     /// The address the datagram came from.
@@ -157,19 +160,22 @@ pub struct Datagram<'a> {
 /// Why an input from the network was ignored. Nothing changed, nothing was answered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reject {
-    /// Shorter than a header and a tag, or longer than any datagram.
+    /// The datagram is too short for a header and an authentication tag, or exceeds the maximum
+    /// size.
     Length,
     /// A wire version that this build does not speak.
     Version,
-    /// An epoch whose key this member does not hold.
+    /// The datagram is encrypted with a generation (epoch) of the group key that this member does
+    /// not hold.
     Epoch,
-    /// Sealed by a boot that this member has not met.
+    /// The datagram is from a process start (boot) that this member does not know, so it cannot be
+    /// decrypted.
     UnknownBoot,
     /// Seen before, or older than the replay window.
     Replayed,
     /// The tag does not match: damaged, forged, or another group's.
     Unsealed,
-    /// Sealed by a group member, yet its frames do not parse.
+    /// The datagram was encrypted by a group member, but its frames do not parse.
     Malformed,
     /// A signature or a proof does not verify.
     Forged,
@@ -193,14 +199,14 @@ pub enum Reject {
     Denied,
     /// From a member whose certificate was revoked, or that a directive bans.
     Revoked,
-    /// From a member that was proven to lie.
+    /// The input is from a member that is quarantined for signing conflicting data.
     Quarantined,
 }
 
 impl Reject {
-    /// How many kinds there are.
+    /// The number of rejection reasons.
     pub const COUNT: usize = 19;
-    /// Every kind, in order.
+    /// Every rejection reason, in declaration order.
     pub const ALL: [Self; Self::COUNT] = [
         Self::Length,
         Self::Version,

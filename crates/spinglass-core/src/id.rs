@@ -10,15 +10,15 @@ use crate::wire::{Malformed, Put as _, Reader};
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberId(pub [u8; 16]);
 
-/// A topic's name on the wire: the first 8 bytes of the hash of its text, without the last bit.
+/// A topic's id on the wire: the first 8 bytes of the hash of its name, with one bit reserved.
 ///
 /// With that bit set, it names the messages that are [for all](Self::for_all) subscribers of the
 /// topic.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicId(pub [u8; 8]);
 
-/// The bit of a topic's name that marks messages for all subscribers. Rows name topics by other
-/// bits, so they do not contain it.
+/// The topic id bit that marks messages which bypass sampling and go to all subscribers. Table rows
+/// identify topics by other bits, so they never contain it.
 const FOR_ALL: u8 = 0x80;
 
 /// Which incarnation of a member this is: `max(persisted, wall-clock seconds) + 1` at each start,
@@ -31,13 +31,13 @@ pub struct Incarnation(pub u64);
 pub struct Sequence(pub u64);
 
 impl Sequence {
-    /// The number after this one; the last number stays where it is.
+    /// Returns the next sequence number, saturating at the maximum.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
 
-    /// The number `count` later, or the last one.
+    /// Adds `count` to the sequence number, saturating at the maximum.
     #[deprecated(note = "add to the number itself")]
     #[must_use]
     pub const fn plus(self, count: u64) -> Self {
@@ -48,11 +48,12 @@ impl Sequence {
 /// A packet stream: all packets that one incarnation of a sender publishes on one topic.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StreamId {
-    /// The topic.
+    /// The topic on which the stream's packets are published.
     pub topic: TopicId,
-    /// The sender.
+    /// The member that publishes the stream.
     pub sender: MemberId,
-    /// The sender's incarnation.
+    /// The run (incarnation) of the sender that publishes the stream; a restart begins a new
+    /// stream.
     pub incarnation: Incarnation,
 }
 
@@ -70,46 +71,47 @@ impl StreamId {
 }
 
 impl MemberId {
-    /// The name that belongs to a public key's hash.
+    /// Creates a member id from the hash of the member's public key.
     #[must_use]
     pub const fn from_hash(hash: Hash) -> Self {
         Self(hash.0)
     }
 
-    /// The name that belongs to a public key.
+    /// Derives a member id by hashing the member's public key.
     pub fn of_key(key: &PublicKey, crypto: &mut dyn Crypto) -> Self {
         Self::from_hash(crypto.hash(Domain::Member, &key.0))
     }
 }
 
 impl TopicId {
-    /// The name that belongs to the hash of a topic's text.
+    /// Creates a topic id from the hash of the topic's name.
     #[must_use]
     pub fn from_hash(hash: Hash) -> Self {
         let [a, b, c, d, e, f, g, h, ..] = hash.0;
         Self([a, b, c, d, e, f, g, h]).plain()
     }
 
-    /// The name that belongs to a topic's text.
+    /// Derives a topic id by hashing the topic's name.
     pub fn of_text(text: &str, crypto: &mut dyn Crypto) -> Self {
         Self::from_hash(crypto.hash(Domain::Topic, text.as_bytes()))
     }
 
-    /// The name of messages for all subscribers of this topic, whatever their share.
+    /// Returns the variant of this id whose messages reach every subscriber, including those that
+    /// sample only a fraction of the topic.
     #[must_use]
     pub const fn for_all(self) -> Self {
         let [a, b, c, d, e, f, g, h] = self.0;
         Self([a, b, c, d, e, f, g, h | FOR_ALL])
     }
 
-    /// Whether this ID names messages for all subscribers.
+    /// Whether this id marks messages that bypass sampling and reach every subscriber of the topic.
     #[must_use]
     pub const fn is_for_all(self) -> bool {
         let [.., last] = self.0;
         last & FOR_ALL != 0
     }
 
-    /// The name of the topic itself.
+    /// Returns the base topic id, without the bit that marks messages for all subscribers.
     #[must_use]
     pub const fn plain(self) -> Self {
         let [a, b, c, d, e, f, g, h] = self.0;

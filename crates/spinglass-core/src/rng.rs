@@ -70,7 +70,7 @@ pub(crate) fn fnv1a(hash: u64, bytes: impl IntoIterator<Item = u8>) -> u64 {
     bytes.into_iter().fold(hash, step)
 }
 
-/// A well-spread function of two numbers; not for secrets.
+/// Mixes two numbers into a well-distributed 64-bit hash; not cryptographic.
 pub(crate) fn mix(wide: u128, word: u64) -> u64 {
     let mut hash = word;
     for half in [wide as u64, (wide >> 64) as u64] {

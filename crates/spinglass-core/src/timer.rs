@@ -11,19 +11,19 @@ pub(crate) enum Timer {
     Solicit,
     /// The next check for streams that have gone quiet.
     Tail,
-    /// The time from which more may be published, or sent on a path.
+    /// Fires when rate limiting next allows publishing, or sending on a network path.
     Pace,
-    /// The table's next round.
+    /// Starts the next gossip round of the membership table.
     Table,
-    /// The next time that news of the table are passed on.
+    /// Fires when recently changed table rows should be pushed to peers.
     News,
-    /// The failure detector's next half round.
+    /// Runs the failure detector, which acts twice per round.
     Probe,
-    /// The next chance to announce this agent.
+    /// Fires when this agent may send its next discovery announcement.
     Announce,
-    /// The deadline of a question, or of an agent that was asked.
+    /// Fires when a fleet query or one of its subqueries times out.
     Query,
-    /// The next round, request or timeout of objects' fetches.
+    /// Fires when an object download needs to start a round, send a request or detect a timeout.
     Object,
 }
 
@@ -62,7 +62,7 @@ impl Timers {
         *self.slot(timer) = at;
     }
 
-    /// Sets a timer, if there is a time for it.
+    /// Sets the timer if `at` is `Some`, and otherwise leaves it unchanged.
     pub(crate) fn set_if(&mut self, timer: Timer, at: Option<Instant>) {
         at.into_iter().for_each(|at| self.set(timer, at));
     }

@@ -16,21 +16,21 @@ use crate::id::{MemberId, Sequence, StreamId};
 use crate::rng::mix;
 use crate::time::Instant;
 
-/// Maximum number of waiting sightings: those of a busy turn.
+/// Maximum number of trace events buffered for the host: enough for one busy event-loop iteration.
 const SIGHTINGS_MAX: usize = 1024;
-/// Maximum number of packets in a gap that are noted one by one.
+/// Maximum number of lost packets per delivery gap that are considered for trace events.
 const LOST_MAX: u64 = 1024;
 
 /// An event of a traced packet at this member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sighting {
-    /// The time.
+    /// When the event occurred, on this member's monotonic clock.
     pub at: Instant,
     /// The packet's stream.
     pub stream: StreamId,
-    /// The packet's number.
+    /// The traced packet's sequence number within its stream.
     pub sequence: Sequence,
-    /// The kind of event.
+    /// Whether the packet was created, received, delivered or lost.
     pub seen: Seen,
 }
 
@@ -39,17 +39,18 @@ pub struct Sighting {
 pub enum Seen {
     /// This member made the packet.
     Made {
-        /// How long the first message that starts in it has waited to be sent.
+        /// How long the first message that starts in this packet was queued before being sent.
         waited: Duration,
     },
     /// The packet arrived for the first time.
     Received {
-        /// The member that sent it here: its sender, or one that forwarded or repaired it.
+        /// The member from which the packet arrived: its publisher, or one that forwarded or
+        /// retransmitted it.
         from: MemberId,
         /// Whether the packet came as a repair, not by dissemination.
         repaired: bool,
     },
-    /// A message that starts in it was handed to the application.
+    /// A message that starts in the traced packet was delivered to the application.
     Delivered {
         /// The packet in which the message ends.
         last: Sequence,
@@ -60,13 +61,14 @@ pub enum Seen {
     Lost,
 }
 
-/// The sampled share of packets and their sightings. It takes no memory until tracing is requested.
+/// Records trace events for a deterministic sample of packets. It allocates nothing until tracing
+/// is enabled.
 #[derive(Debug, Default)]
 pub(crate) struct Tracer(Option<Box<Following>>);
 
 #[derive(Debug, Default)]
 struct Following {
-    /// Packets whose [`position`] is not above this are traced.
+    /// The sampling threshold: a packet is traced if its hash ([`position`]) does not exceed it.
     share: u64,
     waiting: VecDeque<Sighting>,
     missed: u64,
@@ -116,13 +118,14 @@ impl Tracer {
         self.0.as_mut()?.waiting.pop_front()
     }
 
-    /// Sightings for which there was no room.
+    /// Returns the number of trace events dropped because the buffer was full.
     pub(crate) fn missed(&self) -> u64 {
         self.0.as_ref().map_or(0, |following| following.missed)
     }
 }
 
-/// A packet's position among all: evenly distributed, and the same at all members.
+/// Hashes a packet's identity for trace sampling. The result is uniformly distributed, and the same
+/// at all members.
 fn position(stream: &StreamId, sequence: u64) -> u64 {
     let sender = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0);
     let topic = u64::from_le_bytes(stream.topic.0);

@@ -115,7 +115,8 @@ struct Group {
     loss_ppm: u32,
     rng: Prng,
     flying: VecDeque<(usize, SocketAddr, Vec<u8>)>,
-    /// Datagrams that a node is handed at once. Unless this is 0, it reads all before it sends.
+    /// The number of datagrams delivered to a node per call. If nonzero, a node receives all
+    /// pending datagrams before it sends; if 0, it sends after each.
     batch: usize,
     /// The largest datagram that reaches each node.
     mtu: Vec<usize>,

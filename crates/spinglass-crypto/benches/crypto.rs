@@ -52,7 +52,7 @@ fn sign(bencher: Bencher<'_, '_>) {
     bencher.bench_local(|| crypto.sign(&[5; 35]));
 }
 
-/// A signature of a busy sender, whose key has a table.
+/// Measures verifying a signature from a frequent sender, whose public key has a precomputed table.
 #[divan::bench]
 fn verify_a_busy_sender(bencher: Bencher<'_, '_>) {
     let mut crypto = crypto();
@@ -61,7 +61,7 @@ fn verify_a_busy_sender(bencher: Bencher<'_, '_>) {
     bencher.bench_local(|| crypto.verify(&key, &[5; 35], &signature));
 }
 
-/// The first signature of a member: its key is new.
+/// Measures verifying a signature by a previously unseen public key, without any precomputation.
 #[divan::bench]
 fn verify_a_stranger(bencher: Bencher<'_, '_>) {
     let mut own = crypto();
@@ -78,7 +78,7 @@ fn seal(bencher: Bencher<'_, '_>, bytes: usize) {
     bencher.bench_local(|| crypto.seal(key, 1, &[0; 16], &mut frames));
 }
 
-/// Measures how long a link takes to refuse an unsealed datagram of 400 bytes.
+/// Measures how long it takes to reject a 400-byte datagram that is not validly encrypted.
 fn refuse(bencher: Bencher<'_, '_>, boot: HeaderBoot) {
     let mut crypto = crypto();
     let own = Boot { sender: MemberId([1; 16]), salt: Salt([2; 16]), generation: 0 };

@@ -17,7 +17,7 @@ use spinglass_core::{
 };
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
-/// Messages per run: several bursts.
+/// The number of messages published in one benchmark run, enough for several bursts.
 const MESSAGES: usize = 20_000;
 /// Messages published between two drains, as a busy event loop does.
 const BATCH: usize = 256;

@@ -21,17 +21,20 @@ const INFO: &[u8] = b"spinglass epoch key v1";
 /// Length of an encapsulated key.
 const ENCAPSULATED_BYTES: usize = 32;
 
-/// The private half of an offer; the library erases it when it is dropped.
+/// The one-time HPKE private key with which a member receives a group key. It is erased when
+/// dropped.
 pub(crate) struct Exchange(<X25519HkdfSha256 as Kem>::PrivateKey);
 
 impl Exchange {
-    /// A new pair, from the operating system's randomness.
+    /// Generates a one-time key pair from the operating system's randomness, and returns the
+    /// private key and the public `Offer`.
     pub(crate) fn new() -> (Self, Offer) {
         let (private, public) = X25519HkdfSha256::gen_keypair();
         (Self(private), Offer(public.to_bytes().into()))
     }
 
-    /// Opens a key that was sealed to this offer.
+    /// Decrypts a group key that was encrypted to this key pair's public key. Returns `None` if
+    /// decryption fails.
     pub(crate) fn open(&self, sealed: &SealedKey, context: &[u8]) -> Option<Zeroizing<[u8; 32]>> {
         let (encapsulated, sealed) = sealed.0.split_at(ENCAPSULATED_BYTES);
         let encapsulated = <X25519HkdfSha256 as Kem>::EncappedKey::from_bytes(encapsulated).ok()?;
@@ -50,7 +53,8 @@ impl Exchange {
     }
 }
 
-/// Seals a key for the member that made an offer. `None` if the offer holds no valid public key.
+/// Encrypts a group key with HPKE to a member's one-time public key, `to`. Returns `None` if that
+/// public key is invalid.
 pub(crate) fn seal(key: &[u8; 32], to: &Offer, context: &[u8]) -> Option<SealedKey> {
     let to = <X25519HkdfSha256 as Kem>::PublicKey::from_bytes(&to.0).ok()?;
     let (encapsulated, sealed) = single_shot_seal::<AesGcm256, HkdfSha256, X25519HkdfSha256>(

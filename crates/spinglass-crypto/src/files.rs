@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 pub enum Former {
     /// The file stays, and the write fails.
     Stays,
-    /// The new file replaces it.
+    /// An existing file is replaced by the new one.
     IsReplaced,
 }
 
@@ -119,7 +119,8 @@ fn sync_folder(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Whether an error comes from the folder and not from the disk.
+/// Whether an error means that the directory entry cannot be created or replaced (busy, forbidden
+/// or read-only), rather than a disk failure.
 fn is_about_folder(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -19,13 +19,14 @@ use spinglass_core::crypto::{Domain, Hash};
 use self::side_by_side::SideBySide;
 
 const BLOCK_BYTES: usize = 64;
-/// The most that one lane can hash: two of BLAKE3's chunks, enough for an Ethernet frame.
+/// The maximum padded input size for one SIMD lane: two BLAKE3 chunks, enough for an Ethernet
+/// frame.
 const LANE_BYTES: usize = 2048;
 
 /// The first byte of the padding; zeros follow.
 const END: u8 = 0x80;
 
-/// The keys of the domains.
+/// The public BLAKE3 keys that separate the hash domains, one for each `Domain`.
 static KEYS: LazyLock<[[u8; 32]; 13]> = LazyLock::new(|| {
     [
         "spinglass 2026-11 packet leaf",
@@ -77,7 +78,8 @@ fn words(key: &[u8; 32]) -> [u32; 8] {
     from_fn(|at| u32::from_le_bytes(words[at]))
 }
 
-/// Hashes one message. The domain's key is public.
+/// Returns the 16-byte BLAKE3 hash of `message`, keyed by `domain`. The key is public, and only
+/// separates domains.
 #[must_use]
 pub fn hash(domain: Domain, message: &[u8]) -> Hash {
     hash_one(key(domain), message)
@@ -126,7 +128,8 @@ mod tests {
 
     use super::*;
 
-    /// The definition, by the stable interface alone.
+    /// The reference implementation of the hash, which uses only the stable API of the `blake3`
+    /// crate.
     fn defined(domain: Domain, message: &[u8]) -> Hash {
         let mut padded = message.to_vec();
         padded.push(0x80);

@@ -31,7 +31,8 @@ const GROUP_TAG: &str = "spinglass-group-key v1";
 const IDENTITY_TAG: &str = "spinglass-identity-key v1";
 /// Bytes of a group key file's longest line: tag, epoch, 64 digits.
 const FILE_LINE_BYTES: usize = 112;
-/// An Ed25519 key in PKCS#8, up to the seed [RFC 8410 §7].
+/// The fixed DER prefix of an Ed25519 private key in PKCS#8, which the 32-byte seed follows [RFC
+/// 8410 §7].
 const PKCS8: [u8; 16] = *b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 /// The permission bits of all users but the owner.
 const OTHERS: u32 = 0o077;
@@ -39,16 +40,16 @@ const OTHERS: u32 = 0o077;
 /// groups that the ACL names.
 const GROUP_READS: u32 = 0o040;
 
-/// An error of a key file.
+/// An error from reading, writing or rotating a key file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KeyError {
     /// The key file can't be read or written.
     #[error("cannot use {path}")]
     Io {
-        /// The file.
+        /// The path of the key file that could not be read or written.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error that the operating system returned.
         source: io::Error,
     },
     /// This process has no permission to read the file.
@@ -57,7 +58,7 @@ pub enum KeyError {
          folder lets that user in"
     )]
     Denied {
-        /// The file.
+        /// The path of the key file that this process may not read.
         path: PathBuf,
         /// The user ID of the process.
         user: u32,
@@ -68,7 +69,7 @@ pub enum KeyError {
          anybody else had access, make a new key"
     )]
     Exposed {
-        /// The file.
+        /// The path of the key file whose permissions are too open.
         path: PathBuf,
         /// The file's permission bits.
         mode: u32,
@@ -76,14 +77,14 @@ pub enum KeyError {
     /// The key file exists already.
     #[error("{0} exists: choose another name, or overwrite it with --force")]
     Exists(PathBuf),
-    /// A line is not a key.
+    /// A line of the key file could not be parsed as a key.
     #[error("{path}, line {line}: {what}; `spinglass keygen` makes a good one")]
     Line {
-        /// The file.
+        /// The path of the key file that contains the invalid line.
         path: PathBuf,
         /// The line's number, from 1.
         line: usize,
-        /// The problem.
+        /// A description of why the line is not a valid key.
         what: &'static str,
     },
     /// The file holds no key.
@@ -92,9 +93,9 @@ pub enum KeyError {
     /// The key file does not allow this step of a rotation.
     #[error("{path}: {what}")]
     Change {
-        /// The file.
+        /// The path of the group key file that was to be rotated.
         path: PathBuf,
-        /// The reason, and the remedy.
+        /// Why this step of the key rotation is not possible, and what to do instead.
         what: &'static str,
     },
 }
@@ -115,7 +116,7 @@ impl SigningKey {
         Self::from_seed(random())
     }
 
-    /// The key that belongs to a seed.
+    /// Derives an Ed25519 signing key deterministically from a 32-byte seed.
     ///
     /// # Panics
     /// Never: every 32 bytes are a seed.
@@ -133,7 +134,8 @@ impl SigningKey {
         Self::parse(&read_private(path)?, path)
     }
 
-    /// Reads an identity file's text; errors name it by `path`.
+    /// Parses a private signing key from the contents of an identity file. `path` is used only in
+    /// error messages.
     ///
     /// # Errors
     /// The text holds no identity.
@@ -183,7 +185,7 @@ impl SigningKey {
         write_private(path, &self.pem(), overwrite)
     }
 
-    /// An identity file's text. It holds the private key.
+    /// Serializes the private key in the identity file format. The result is secret.
     #[must_use]
     pub fn text(&self) -> Zeroizing<String> {
         Zeroizing::new(format!("{IDENTITY_TAG} {}\n", *hex(&*self.seed)))
@@ -197,7 +199,7 @@ impl SigningKey {
         write_private(path, &self.text(), overwrite)
     }
 
-    /// The public half.
+    /// Returns the Ed25519 public key that verifies this key's signatures.
     #[must_use]
     pub fn public_key(&self) -> PublicKey {
         let mut key = [0; 32];
@@ -205,7 +207,7 @@ impl SigningKey {
         PublicKey(key)
     }
 
-    /// The member's name: a hash of the public key.
+    /// Returns the member id that belongs to this key: a hash of its public key.
     #[must_use]
     pub fn member_id(&self) -> MemberId {
         MemberId::from_hash(hash(Domain::Member, &self.public_key().0))
@@ -233,7 +235,7 @@ impl fmt::Debug for SigningKey {
     }
 }
 
-/// The link keys of a group, by epoch.
+/// The shared secret keys that encrypt a fleet's traffic, indexed by key generation (epoch).
 #[derive(Clone)]
 pub struct GroupKeys {
     keys: EpochKeys,
@@ -249,7 +251,7 @@ impl GroupKeys {
         Self::from_key(random())
     }
 
-    /// This key, for epoch 0.
+    /// Creates a key set that holds only `key`, as the first generation (epoch 0).
     #[must_use]
     pub fn from_key(key: [u8; 32]) -> Self {
         Self::of_epoch(Epoch(0), key)
@@ -274,7 +276,7 @@ impl GroupKeys {
         Self::parse(&read_private(path)?, path)
     }
 
-    /// Reads a group key file's text; errors name it by `path`.
+    /// Parses the contents of a group key file. `path` is used only in error messages.
     ///
     /// # Errors
     /// A line is wrong, or there is no key.
@@ -283,7 +285,7 @@ impl GroupKeys {
         Ok(Self { keys })
     }
 
-    /// A group key file's text. It holds the keys.
+    /// Serializes the keys in the group key file format. The result is secret.
     #[must_use]
     pub fn text(&self) -> Zeroizing<String> {
         epoch_keys_text(&self.keys, GROUP_TAG)
@@ -364,7 +366,7 @@ fn parse_hex(text: &str) -> Option<[u8; 32]> {
     Some(key)
 }
 
-/// Keys by epoch.
+/// Secret 32-byte keys, indexed by key generation (epoch) and erased when dropped.
 pub(crate) type EpochKeys = BTreeMap<Epoch, Zeroizing<[u8; 32]>>;
 
 /// Reads lines `TAG epoch=N HEX`; skips empty lines and lines that start with `#`.
@@ -397,7 +399,7 @@ pub(crate) fn parse_epoch_keys(
     if keys.is_empty() { Err(KeyError::Empty(path.into())) } else { Ok(keys) }
 }
 
-/// The lines that [`parse_epoch_keys`] reads.
+/// Serializes keys as `TAG epoch=N HEX` lines, the format that [`parse_epoch_keys`] reads.
 pub(crate) fn epoch_keys_text(keys: &EpochKeys, tag: &str) -> Zeroizing<String> {
     let mut text = Zeroizing::new(String::with_capacity(FILE_LINE_BYTES * keys.len()));
     for (epoch, key) in keys {

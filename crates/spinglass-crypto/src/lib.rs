@@ -59,23 +59,26 @@ pub struct RealCrypto {
     group: GroupKeys,
     links: Vec<Option<SealKey>>,
     free: Vec<u32>,
-    /// The memory of the key forgotten last: a fabricated datagram needs a key only briefly.
+    /// The wiped allocation of the last discarded encryption key, kept for reuse because each
+    /// forged datagram needs a key only briefly.
     spare: Option<SealKey>,
     signers: Signers,
     verifier: Option<Verifier>,
-    /// The private half of the last offer.
+    /// The one-time private key for the latest key-exchange offer, which decrypts the group key
+    /// sent in reply.
     exchange: Option<Exchange>,
 }
 
 impl RealCrypto {
-    /// Uses these keys, and accepts no certificates.
+    /// Creates a cryptography provider from a member's signing key and the group keys. It rejects
+    /// all certificates until `trusting` is called.
     #[must_use]
     pub fn new(own: SigningKey, group: GroupKeys) -> Self {
         let (links, free, signers) = (Vec::new(), Vec::new(), Signers::default());
         Self { own, group, links, free, spare: None, signers, verifier: None, exchange: None }
     }
 
-    /// Accepts the certificates that this verifier accepts.
+    /// Sets the verifier with which other members' certificate chains are checked.
     #[must_use]
     pub fn trusting(self, verifier: Verifier) -> Self {
         Self { verifier: Some(verifier), ..self }
@@ -356,7 +359,8 @@ mod tests {
         assert_eq!(tag(crypto.spare.as_ref().unwrap()), blank);
     }
 
-    /// Agents of 0.1.0 seal with aws-lc-rs.
+    /// Agents of release 0.1.0 encrypt with aws-lc-rs, so this build must produce identical
+    /// ciphertexts.
     #[test]
     fn ciphertexts_match_those_of_an_independent_library() {
         use aws_lc_rs::aead as other;

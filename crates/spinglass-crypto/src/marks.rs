@@ -9,11 +9,12 @@ use std::time::{Duration, SystemTime};
 pub struct Marks(Vec<Option<(SystemTime, u64)>>);
 
 impl Marks {
-    /// The interval between two checks: certificates are renewed hours before they expire, but a
-    /// new list of revocations should take effect soon.
+    /// How often key and certificate files are polled for changes. Certificates are renewed hours
+    /// before they expire, but a new revocation list should take effect soon.
     pub const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-    /// The marks of these files, in this order. A missing file has a mark, too.
+    /// Records the modification time and length of each file, in order. A missing file is recorded
+    /// as absent.
     pub fn of<'a>(files: impl IntoIterator<Item = &'a Path>) -> Self {
         let mark = |path: &Path| {
             let metadata = path.metadata().ok()?;

@@ -7,18 +7,20 @@ use curve25519_dalek::edwards::EdwardsPoint;
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::Identity as _;
 
-/// A factor has a digit for each of its bytes, from -127 to 128.
+/// The number of signed base-256 digits in a scalar: one per byte, each from -127 to 128.
 const DIGITS: usize = 32;
 const DIGIT_MAX: usize = 128;
 
-/// Entries that one step adds: about a page of memory, and half of the work of a check.
+/// The number of precomputed points that one call to `grow` adds: about a page of memory, and half
+/// the work of a signature check.
 const STEP: usize = 32;
 const _: () = assert!(DIGIT_MAX.is_multiple_of(STEP));
-/// Steps until a table is whole.
+/// The number of calls to `grow` that complete a table of precomputed points.
 #[cfg(test)]
 pub(crate) const STEPS: usize = DIGITS * DIGIT_MAX / STEP;
 
-/// For each position `i`, the point times 256^i times each positive digit.
+/// A precomputed table for fast scalar multiplication of a curve point: for each digit position
+/// `i`, the point times 256^i times each positive digit.
 ///
 /// The table is made in steps. All at once takes milliseconds, mostly for new memory, and all
 /// receivers of a stream would pause at the same message.
@@ -29,7 +31,7 @@ pub(crate) struct Multiples {
 }
 
 impl Multiples {
-    /// A table without entries.
+    /// Creates an empty table of the multiples of `point`, to be filled by calls to `grow`.
     pub(crate) const fn of(point: EdwardsPoint) -> Self {
         Self { entries: Vec::new(), unit: point }
     }
@@ -39,7 +41,7 @@ impl Multiples {
         self.entries.len() == DIGITS * DIGIT_MAX
     }
 
-    /// Adds the next entries, if any are missing.
+    /// Precomputes the next `STEP` multiples of the point, unless the table is complete.
     pub(crate) fn grow(&mut self) {
         if self.is_whole() {
             return;
@@ -56,8 +58,8 @@ impl Multiples {
         }
     }
 
-    /// The point times a factor; `None` until the table is whole. Factors are below 2^253, so the
-    /// last digit carries nothing.
+    /// Multiplies the table's point by `factor`, or returns `None` while the table is incomplete.
+    /// Scalars are below 2^253, so the top digit never carries.
     pub(crate) fn times(&self, factor: &Scalar) -> Option<EdwardsPoint> {
         if !self.is_whole() {
             return None;

@@ -16,7 +16,8 @@ const RELAY_TAG: &str = "spinglass-relay-key v1";
 /// BLAKE3's context, which binds the derived keys to this use.
 const CONTEXT: &str = "spinglass 2026-11 relay key";
 
-/// The relay keys of a group, by epoch.
+/// The keys with which a relay server authenticates a fleet's members, one derived from each
+/// generation (epoch) of the group key.
 #[derive(Clone)]
 pub struct RelayKeys {
     keys: EpochKeys,

@@ -6,21 +6,21 @@ use std::sync::LazyLock;
 
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 
-/// A key that is no secret.
+/// The all-zero AES key with which secret keys are overwritten when they are wiped.
 static BLANK: LazyLock<Option<LessSafeKey>> = LazyLock::new(|| expand(&[0; 32]));
 
 /// An AES-256-GCM key. It has its own allocation, so a growing list leaves no copy behind.
 pub(crate) struct SealKey(Box<LessSafeKey>);
 
 impl SealKey {
-    /// Makes a key, in the memory of a spare one if there is any.
+    /// Expands an AES-256-GCM key, reusing the allocation of `spare` if one is given.
     pub(crate) fn new(key: &[u8; 32], spare: Option<Self>) -> Option<Self> {
         let Some(mut spare) = spare else { return expand(key).map(Box::new).map(Self) };
         *spare.0 = expand(key)?;
         Some(spare)
     }
 
-    /// Overwrites the key's tables with those of the blank key.
+    /// Erases the secret by overwriting its expanded key schedule with that of the all-zero key.
     pub(crate) fn wipe(&mut self) {
         if let Some(blank) = &*BLANK {
             *self.0 = blank.clone();

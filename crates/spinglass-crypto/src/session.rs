@@ -18,19 +18,19 @@ pub struct KeyShare {
 }
 
 impl KeyShare {
-    /// The share for a random seed.
+    /// Derives an X25519 key pair from a random 32-byte seed.
     #[must_use]
     pub fn from_seed(seed: [u8; 32]) -> Self {
         Self { public: MontgomeryPoint::mul_base_clamped(seed).0, secret: Zeroizing::new(seed) }
     }
 
-    /// The part for the other member. Its sender must sign it.
+    /// Returns the X25519 public key to send to the peer. The caller must sign it.
     #[must_use]
     pub const fn public(&self) -> [u8; 32] {
         self.public
     }
 
-    /// The key that this share and the other member's agree on.
+    /// Derives the connection's shared session key from this private key and the peer's public key.
     #[must_use]
     pub fn session_key(&self, other: &[u8; 32]) -> SessionKey {
         let shared = Zeroizing::new(MontgomeryPoint(*other).mul_clamped(*self.secret).0);
@@ -44,7 +44,7 @@ impl KeyShare {
 pub struct SessionKey(Zeroizing<[u8; 32]>);
 
 impl SessionKey {
-    /// The tag of a message.
+    /// Computes the authentication tag (MAC) of `message` under this session key.
     #[must_use]
     pub fn tag(&self, message: &[u8]) -> [u8; SESSION_TAG_BYTES] {
         let mut tag = [0; SESSION_TAG_BYTES];

@@ -23,41 +23,47 @@ use spinglass_core::crypto::{PublicKey, Signature};
 
 use crate::multiples::Multiples;
 
-/// The base point's table, from the first signer's on.
+/// The process-wide table of precomputed multiples of the Ed25519 base point, built when the first
+/// signer gets a table.
 static BASE: RwLock<Multiples> = RwLock::new(Multiples::of(ED25519_BASEPOINT_POINT));
 
-/// Keys kept: parsing one costs an eighth of a check. When full, all are forgotten.
+/// Maximum number of parsed public keys in the cache, which is cleared when full. Parsing a key
+/// costs an eighth of a verification.
 const SIGNERS_MAX: usize = 1024;
-/// Tables kept: as many as can be earned in a span. When full, the oldest is dropped.
+/// Maximum number of signers with a precomputed table: as many as can qualify in one counting
+/// window. When full, the oldest table is dropped.
 const TABLES_MAX: usize = 4;
-/// Checks in a span. Each span counts the checks per signer anew.
+/// The number of signature verifications after which the per-signer counts are reset.
 const SPAN_CHECKS: u32 = 1024;
-/// Checks in one span that earn a signer a table: a quarter of all.
+/// The number of valid signatures, a quarter of one counting window, at which a signer gets a
+/// precomputed table.
 const BUSY_CHECKS: u32 = SPAN_CHECKS / 4;
-/// Checks that earn a table for a signer from which more signatures are expected, and the steps by
-/// which its table then grows with each.
+/// The lower number of valid signatures at which a signer that is expected to be busy gets a
+/// precomputed table. Each call to `expect` then grows it by `EXPECTED_STEPS`.
 const EXPECTED_CHECKS: u32 = 16;
 const EXPECTED_STEPS: usize = 16;
 
-/// The signers seen so far.
+/// A signature verifier that caches parsed public keys, and precomputes tables for the most
+/// frequent signers.
 #[derive(Debug, Default)]
 pub(crate) struct Signers {
     signers: BTreeMap<PublicKey, Signer>,
-    /// Signers with a table, the oldest table first.
+    /// The signers that have a precomputed verification table, oldest table first.
     busy: Vec<PublicKey>,
-    /// Checks in this span.
+    /// The number of signature verifications, for all signers, in the current counting window.
     checks: u32,
 }
 
 #[derive(Debug)]
 struct Signer {
     key: ParsedPublicKey,
-    /// Checks in this span.
+    /// The number of this signer's valid signatures in the current counting window.
     checks: u32,
     table: Option<Box<Table>>,
 }
 
-/// Multiples of a signer's point, negated.
+/// Precomputed multiples of a signer's negated public key point, which speed up Ed25519
+/// verification.
 struct Table {
     key: PublicKey,
     multiples: Multiples,
@@ -95,7 +101,8 @@ impl Signers {
         true
     }
 
-    /// Builds a signer's table early, unless that would displace another one.
+    /// Builds the precomputed table early for a signer that is expected to be busy, unless that
+    /// would evict another signer's.
     pub(crate) fn expect(&mut self, key: &PublicKey) {
         let Some(signer) = self.signers.get_mut(key) else { return };
         match &mut signer.table {
@@ -138,7 +145,8 @@ impl Table {
         is_one_form.then(|| Self { key: *key, multiples: Multiples::of(-point) })
     }
 
-    /// Takes one step, first for the base point's table: that is whole once this one is.
+    /// Precomputes one more step of the shared base point table or, once that is complete, of this
+    /// signer's table.
     fn grow(&mut self) {
         let mut base = BASE.write().unwrap_or_else(PoisonError::into_inner);
         if base.is_whole() {
@@ -149,7 +157,8 @@ impl Table {
         }
     }
 
-    /// Whether the signer signed this message. A table that is not whole accepts nothing.
+    /// Verifies an Ed25519 signature with the precomputed tables. Returns `false` while they are
+    /// incomplete.
     fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let (signed_point, rest) = signature.0.split_at(32);
         let Ok(scalar) = rest.try_into() else { return false };
@@ -187,7 +196,8 @@ mod tests {
         0x14, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x10,
     ];
 
-    /// Steps for the base point's table and a signer's.
+    /// The number of calls to `grow` that complete both the base point's precomputed table and one
+    /// signer's.
     const STEPS: usize = 2 * crate::multiples::STEPS;
 
     fn by_library(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
@@ -196,8 +206,8 @@ mod tests {
     }
 
     proptest! {
-        /// Table and library agree on genuine signatures, on those with a flipped bit, of another
-        /// message, and with the group's order added to the scalar.
+        /// Compares precomputed and library verification on a valid signature, one with a flipped
+        /// bit, one for another message, and one with the group order added to its scalar.
         #[test]
         fn precomputed_verification_accepts_the_same_signatures_as_the_library(
             seed: [u8; 32],

@@ -40,14 +40,16 @@ fn root(seed: u8) -> Authority {
     Authority::root(&domain(), key(seed), days(3650)).unwrap()
 }
 
-/// A certifier of `zone` that `issuer` certified, with the chain that comes with it.
+/// Creates an intermediate CA for `zone`, certified by `issuer`, together with its certificate
+/// chain.
 fn certifier(issuer: &Authority, zone: &str, seed: u8) -> Authority {
     let issued = issuer.certify_zone(&scope(zone), &key(seed).public_key(), days(365)).unwrap();
     let chain = parse_chain(issuer.chain_pem(&issued).as_bytes(), Path::new("zone")).unwrap();
     Authority::new(chain, key(seed)).unwrap()
 }
 
-/// A member's chain, as it is in its file.
+/// Issues a member certificate, and returns its chain as it would be read from the member's PEM
+/// file.
 fn member(issuer: &Authority, named: &str, seed: u8) -> Vec<Certificate> {
     let issued = issuer.issue(&name(named), &key(seed).public_key(), days(7)).unwrap();
     parse_chain(issuer.chain_pem(&issued).as_bytes(), Path::new("member")).unwrap()

@@ -39,13 +39,13 @@ use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 const DOCUMENT: &str = "../../docs/reference/wire.md";
 const FENCE: &str = "```";
 const VECTOR: &str = "```vector ";
-/// Hexadecimal digits on one line of the document.
+/// The number of hexadecimal digits per line of a test vector in the wire format reference.
 const LINE_DIGITS: usize = 96;
-/// Content bytes of the vectors' packets.
+/// The payload capacity, in bytes, of each packet in the test vectors.
 const ROOM: usize = 8;
 const INCARNATION: Incarnation = Incarnation(3);
 const PORT: ReplyPort = ReplyPort { port: NonZeroU16::new(40_123).unwrap(), has_met: true };
-/// A probe's number.
+/// The request id used in the test vectors for probes and their replies.
 const NUMBER: u64 = 0x0807_0605_0403_0201;
 
 type Vectors = BTreeMap<&'static str, Vec<u8>>;
@@ -70,7 +70,7 @@ fn record() -> MemberRecord {
     MemberRecord::sign(&boot(), INCARNATION, address, (region, None), &mut member(1))
 }
 
-/// The record of the same member with a certificate that has this hash.
+/// Returns a variant of the sample member record that also carries a certificate hash.
 fn certified_record() -> MemberRecord {
     let record = record();
     let said = (record.region.clone(), Some(Hash([6; 16])));
@@ -95,8 +95,8 @@ fn solicit() -> Solicit {
     Solicit { round: 5, stream: stream(), wanted: vec![12..13, 5..9] }
 }
 
-/// The rows that A issues when it is alone, in this order: its own, its region's, and that of a
-/// function that it installed at the root.
+/// Returns the table rows that sample member A publishes when alone: its own, its region's summary,
+/// and a function installed at the root.
 fn rows() -> Vec<TableRow> {
     let now = Now { monotonic: Instant::from_nanos(0), wall_ms: 1_700_000_000_000 };
     let region = ZonePath::parse("/usa/ithaca").unwrap();
@@ -122,12 +122,12 @@ fn rows() -> Vec<TableRow> {
     [table.own_row().unwrap(), zone, function].map(|row| TableRow::clone(row)).into()
 }
 
-/// A's request for an epoch's key.
+/// Returns sample member A's signed request for the group key of epoch 258.
 fn key_ask() -> KeyAsk {
     KeyAsk::sign(258, Offer([7; 32]), boot().sender, &mut member(1))
 }
 
-/// An inventory of the region that lists A's row.
+/// Returns a row-version list for the region that contains only sample member A's row.
 fn inventory() -> Inventory {
     let agent = &rows()[0];
     let line =
@@ -143,7 +143,7 @@ fn table_digest() -> TableDigest {
     TableDigest { levels: vec![[0; 8], [0; 8], region] }
 }
 
-/// A's accusation against B, which it can't reach.
+/// Returns sample member A's signed failure detector report that member B is unreachable.
 fn verdict() -> Verdict {
     let key = |seed| {
         let name = SigningKey::from_seed([seed; 32]).member_id();
@@ -156,7 +156,8 @@ fn verdict() -> Verdict {
     Verdict { zone, subject, incarnation: version.incarnation, accusations: vec![accusation] }
 }
 
-/// The frames of the table and of the failure detector.
+/// Encodes the test vectors for the table gossip, failure detector, connectivity check and
+/// flow-control frames.
 fn table_frames() -> Vectors {
     let want = Want { depth: 2, keys: vec![rows()[0].key(), RowKey(u64::MAX)] };
     let rows = rows().into_iter().map(|row| bytes(|buffer| frame::put_row(row.encoded(), buffer)));
@@ -189,12 +190,13 @@ const fn time_told() -> TimeReport {
     TimeReport { number: NUMBER, wall_ms: 1_700_000_000_000 }
 }
 
-/// `good day`, and an empty message with a header.
+/// Returns the two sample messages of the test vectors: `good day`, and an empty message with a
+/// header.
 fn messages() -> [Draft; 2] {
     ["good day".into(), Draft::default().header("n", 1).unwrap()]
 }
 
-/// A burst of two packets with these messages.
+/// Encodes the two sample messages as a signed burst of two packets.
 fn packets() -> Vec<Vec<u8>> {
     let mut framer = Framer::default();
     messages().into_iter().for_each(|message| framer.push(message, Instant::START));
@@ -230,7 +232,7 @@ fn ask_pieces() -> object::Ask {
     object::Ask { name: an_object().0, pieces: vec![0, 1] }
 }
 
-/// The second piece of that object.
+/// Encodes the second chunk of the sample object from `an_object`, with its Merkle proof.
 fn piece() -> Vec<u8> {
     let (name, tree) = an_object();
     let path = bytes(|buffer| tree.put_path(1, buffer));
@@ -238,7 +240,8 @@ fn piece() -> Vec<u8> {
     bytes(|buffer| PieceRef { name, index: 1, path: &path, content }.encode(buffer))
 }
 
-/// An empty frame who-is, sealed under the counters 1 and 2; another datagram uses up counter 0.
+/// Returns two encrypted datagrams, with a long and a short header, that each hold an empty `WhoIs`
+/// frame. They use counters 1 and 2, since a discarded datagram takes 0.
 fn datagrams() -> [Vec<u8>; 2] {
     let mut crypto = member(1);
     let mut link = Link::new(Epoch(0), boot(), &mut crypto).unwrap();
@@ -313,7 +316,7 @@ fn document() -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(DOCUMENT)).unwrap()
 }
 
-/// The document's vectors.
+/// Parses the test vectors in the text of the wire format reference, keyed by name.
 fn written(text: &str) -> BTreeMap<String, Vec<u8>> {
     let mut vectors = BTreeMap::new();
     let mut lines = text.lines();
@@ -327,7 +330,8 @@ fn written(text: &str) -> BTreeMap<String, Vec<u8>> {
     vectors
 }
 
-/// The document with these vectors in it.
+/// Returns the text of the wire format reference with each test vector replaced by its entry in
+/// `vectors`.
 fn blessed(text: &str, vectors: &Vectors) -> String {
     let mut out = String::new();
     let mut lines = text.lines();

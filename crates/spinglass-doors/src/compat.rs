@@ -75,7 +75,7 @@ pub mod stored {
     use tokio::time::timeout;
     renamed!(types: EntryTold = EntryInfo, LockTold = LockInfo);
 
-    /// The reason why the store does not answer.
+    /// The reason why a key-value store operation failed: it was refused, or it timed out.
     #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
     pub enum NotStored {
         /// The store refused the operation.
@@ -89,7 +89,8 @@ pub mod stored {
         Silent,
     }
 
-    /// Waits for the store, but not for ever.
+    /// Awaits a key-value store operation, and fails if it does not complete within the standard
+    /// timeout.
     ///
     /// # Errors
     /// It refuses, or does not answer in time.
@@ -99,7 +100,7 @@ pub mod stored {
         timeout(TIMEOUT, answer).await.map_or(Err(NotStored::Silent), |answer| Ok(answer?))
     }
 
-    /// All keys that begin with a text.
+    /// Lists all entries of the key-value store whose keys begin with `prefix`.
     ///
     /// # Errors
     /// As [`soon`].

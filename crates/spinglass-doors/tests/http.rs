@@ -21,8 +21,8 @@ use tokio_tungstenite::{WebSocketStream, client_async};
 
 const TOKEN: &str = "a-token-of-the-test";
 
-/// A member that publishes, and an agent with a server. Each of its subscriptions holds `queue`
-/// events.
+/// A test fixture of two connected nodes: a publisher, and an agent that serves the HTTP API. Each
+/// of the agent's subscriptions buffers `queue` events.
 struct Doors {
     publisher: Node,
     _agent: Arc<Node>,
@@ -63,7 +63,8 @@ impl Doors {
         Self { publisher, _agent: agent, at, _serving: serving }
     }
 
-    /// Sends a request's head, and reads the answer's head. Returns it with the unread rest.
+    /// Sends an HTTP request line and headers. Returns the response's headers in lowercase, and a
+    /// reader for its body.
     async fn ask(&self, head: &str) -> (String, Lines<BufReader<TcpStream>>) {
         let mut stream = TcpStream::connect(self.at).await.unwrap();
         stream.write_all(head.as_bytes()).await.unwrap();
@@ -256,7 +257,8 @@ async fn each_rejected_request_gets_a_problem_response_with_the_reason() {
     assert!(answer.starts_with("http/1.1 202"), "a proxy's password is no matter: {answer}");
 }
 
-/// A single agent whose store is not founded yet.
+/// A test fixture: one agent that serves the HTTP API, and whose key-value store has not been
+/// created yet.
 struct StoreAgent {
     node: Arc<Node>,
     store: Store,

@@ -40,7 +40,8 @@ async fn collect(State(collected): State<Collected>, body: Bytes) -> Vec<u8> {
     ExportTraceServiceResponse::default().encode_to_vec()
 }
 
-/// The spans of each trace, once there are as many as `spans`.
+/// Waits up to 30 s until the collector has received `spans` spans, and returns them grouped by
+/// trace id.
 async fn traces_of(collected: &Collected, spans: usize) -> BTreeMap<Vec<u8>, Vec<(String, Span)>> {
     for _ in 0..150 {
         if collected.lock().unwrap().len() >= spans {

@@ -10,7 +10,8 @@ pub(crate) struct Gaps {
 }
 
 impl Gaps {
-    /// Adds a delivery, by its time or number.
+    /// Records a delivery at `at`, a timestamp or a sequence number, and accumulates the gap since
+    /// the previous one.
     pub(crate) fn add(&mut self, at: u64) {
         if let Some(last) = self.last.replace(at) {
             let gap = (at - last) as f64;

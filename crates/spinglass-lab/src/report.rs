@@ -11,12 +11,13 @@ use crate::experiment::Point;
 
 /// Size of a plot, in pixels.
 const SIZE: (u32, u32) = (760, 460);
-/// Generous estimates, in pixels, of a letter's width in a legend, the space before a name, and a
-/// name's height.
+/// A generous estimate of a character's width in a plot's legend, in pixels. The indent and height
+/// of a legend entry follow.
 const NAME_WIDTH: usize = 8;
 const NAME_INDENT: usize = 60;
 const NAME_HEIGHT: usize = 26;
-/// Points checked per segment of a line.
+/// The number of points sampled on each line segment when choosing the corner in which the legend
+/// hides the least.
 const PLACES_PER_PIECE: u32 = 16;
 /// Colours that are distinct for any colour vision (Okabe and Ito), on light and on dark.
 const COLOURS: [RGBColor; 8] = [
@@ -30,39 +31,40 @@ const COLOURS: [RGBColor; 8] = [
     RGBColor(150, 75, 0),
 ];
 
-/// The report of an experiment.
+/// The plots, notes and benchmark targets of a finished experiment, which can be rendered as
+/// Markdown or HTML.
 #[derive(Debug, Clone)]
 pub struct Report {
-    /// The heading.
+    /// The title shown at the top of the report.
     pub title: String,
     /// A description of the experiment.
     pub about: String,
-    /// The figures.
+    /// The charts of the results, in the order in which the report shows them.
     pub plots: Vec<Plot>,
-    /// Further remarks.
+    /// Remarks on the results, shown as a bulleted list below the plots.
     pub notes: Vec<String>,
-    /// The goals, and whether they were reached.
+    /// The experiment's benchmark targets, each with the value that was measured.
     pub bars: Vec<Bar>,
 }
 
-/// A figure.
+/// A line chart of an experiment's results.
 #[derive(Debug, Clone)]
 pub struct Plot {
-    /// The caption.
+    /// The title drawn above the chart.
     pub title: String,
-    /// The horizontal axis.
+    /// The label of the horizontal axis.
     pub x: String,
-    /// The vertical axis.
+    /// The label of the vertical axis.
     pub y: String,
     /// The top of the vertical axis; `None` fits it to the values.
     pub y_most: Option<f64>,
     /// Whether the horizontal and the vertical axis are logarithmic.
     pub logarithmic: (bool, bool),
-    /// The lines of the figure.
+    /// The data series, each drawn as one line.
     pub series: Vec<Series>,
 }
 
-/// A line of a figure.
+/// A named data series, drawn as one line of a plot.
 #[derive(Debug, Clone)]
 pub struct Series {
     /// The name of the series in the legend.
@@ -71,27 +73,27 @@ pub struct Series {
     pub points: Vec<Point>,
 }
 
-/// A goal for a measured value.
+/// A benchmark target: a measured value, and the minimum or maximum that it must meet.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Bar {
     /// The name of the benchmark target.
     pub name: String,
     /// The measured value.
     pub value: f64,
-    /// The bound on the value.
+    /// The threshold that `value` must meet: a minimum if `at_least` is set, otherwise a maximum.
     pub bound: f64,
     /// Whether the bound is a minimum; else it is a maximum.
     pub at_least: bool,
 }
 
 impl Bar {
-    /// A goal with a minimum.
+    /// Creates a benchmark target that is met if `value >= bound`.
     #[must_use]
     pub fn at_least(name: &str, value: f64, bound: f64) -> Self {
         Self { name: name.into(), value, bound, at_least: true }
     }
 
-    /// A goal with a maximum.
+    /// Creates a benchmark target that is met if `value <= bound`.
     #[must_use]
     pub fn at_most(name: &str, value: f64, bound: f64) -> Self {
         Self { name: name.into(), value, bound, at_least: false }
@@ -111,7 +113,7 @@ impl Bar {
 }
 
 impl Plot {
-    /// Makes a figure without lines.
+    /// Creates an empty plot with a title and the labels of its two axes.
     #[must_use]
     pub fn new(title: &str, x: &str, y: &str) -> Self {
         let (title, x, y) = (title.into(), x.into(), y.into());
@@ -126,7 +128,8 @@ impl Plot {
         self
     }
 
-    /// The points in the coordinates of the axes.
+    /// Each series' name and its points in drawing coordinates, that is, as log10 on logarithmic
+    /// axes. Omits points that are not finite.
     fn placed(&self) -> Vec<(&str, Vec<Point>)> {
         let (x_log, y_log) = self.logarithmic;
         let on = |log: bool, value: f64| if log { value.log10() } else { value };
@@ -228,7 +231,7 @@ impl Plot {
     }
 }
 
-/// Points along a line, as shares of the axes.
+/// Samples positions along the line through `points`, as fractions of each axis's range.
 fn along(points: &[Point], x: Axis, y: Axis) -> Vec<(f64, f64)> {
     let place = |at: &Point| (x.share(at.x), y.share(at.mean));
     let pieces = points.windows(2).flat_map(|ends| {
@@ -241,7 +244,7 @@ fn along(points: &[Point], x: Axis, y: Axis) -> Vec<(f64, f64)> {
     pieces.chain(points.last().map(place)).collect()
 }
 
-/// An axis with its range; a logarithmic one has powers of ten.
+/// The range of a plot's axis. On a logarithmic axis, the bounds are base-10 exponents.
 #[derive(Debug, Clone, Copy)]
 struct Axis {
     least: f64,
@@ -250,7 +253,8 @@ struct Axis {
 }
 
 impl Axis {
-    /// Makes an axis for these values, with some room.
+    /// Creates an axis that covers `values`: widened by the factor `room` if linear, or to whole
+    /// powers of ten if logarithmic.
     fn of(values: impl Iterator<Item = f64> + Clone, is_logarithmic: bool, room: f64) -> Self {
         let most = values.clone().fold(f64::NEG_INFINITY, f64::max);
         let least = values.fold(f64::INFINITY, f64::min);
@@ -287,7 +291,7 @@ impl Axis {
 }
 
 impl Series {
-    /// Makes a line.
+    /// Creates a data series from its name in the legend and its points.
     #[must_use]
     pub fn new(name: &str, points: Vec<Point>) -> Self {
         Self { name: name.into(), points }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::experiment::{Experiment, Job, Measured, Results};
 
-/// A line of the file: one result of a run.
+/// One row of the results CSV file: a job and one of its measurements.
 #[derive(Debug, Serialize, Deserialize)]
 struct Line {
     protocol: String,
@@ -57,10 +57,12 @@ pub fn run(
     })
 }
 
-/// Marks the end of a run in the file, with its number of results. A run without it was cut off.
+/// The metric name of the CSV row that ends a run and holds its number of measurements. A run
+/// without this row was truncated.
 const END: &str = "measures";
 
-/// Writes a run's results.
+/// Appends a job's measurements as CSV rows, followed by a row that marks the run as complete, and
+/// flushes.
 ///
 /// # Errors
 /// Fails if the writer does.
@@ -77,10 +79,11 @@ pub fn write(to: &mut impl Write, job: &Job, measured: &Measured) -> io::Result<
     to.flush()
 }
 
-/// The first line of a file.
+/// The header row of the results CSV file.
 pub const HEADER: &str = "protocol,members,x,seed,measure,value\n";
 
-/// Reads the runs of a file written by [`write()`], without one that was cut off.
+/// Reads the runs from a CSV file written by [`write()`], skipping any that was only partly
+/// written.
 ///
 /// # Errors
 /// Fails if the file can't be read.
@@ -107,7 +110,7 @@ mod tests {
     use crate::experiment::SettingError;
     use crate::report::Report;
 
-    /// Returns its x, doubled.
+    /// A stub experiment whose measurements are twice and a third of the job's `x`.
     struct Doubles;
 
     impl Experiment for Doubles {

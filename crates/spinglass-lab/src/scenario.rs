@@ -23,7 +23,8 @@ pub fn built_in() -> impl Iterator<Item = (&'static str, &'static str)> {
     BUILT_IN.into_iter().chain([("adhoc", include_str!("../scenarios/adhoc.toml"))])
 }
 
-/// The scenarios of [`built_in`] that 0.1.0 has: their number is part of this type.
+/// The subset of [`built_in`] scenarios that release 0.1.0 shipped. It cannot grow, because the
+/// array's length is part of its public type.
 pub const BUILT_IN: [(&str, &str); 12] = [
     ("figure1", include_str!("../scenarios/figure1.toml")),
     ("figure3", include_str!("../scenarios/figure3.toml")),
@@ -68,7 +69,8 @@ pub enum ScenarioError {
     Setting(#[from] SettingError),
 }
 
-/// A scenario's file.
+/// The contents of a scenario's TOML file: which experiment to run, and its settings at full and at
+/// small size.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "experiment", rename_all = "lowercase")]
 enum Scenario {
@@ -87,7 +89,7 @@ enum Scenario {
     Adhoc { full: Adhoc, small: Adhoc },
 }
 
-/// Reads a scenario.
+/// Parses a scenario's TOML, and returns its validated experiment at the size `extent`.
 ///
 /// # Errors
 /// Fails if the text is not TOML, names no experiment, or lacks, adds or misuses a setting.

@@ -15,14 +15,15 @@ use spinglass_sim::Topology;
 use spinglass_sim::crypto::mix;
 use spinglass_sim::queue::{Queue, nanos};
 
-/// Length of the slots in which a host sleeps or not [FACTS 1].
+/// The length of the time slots for each of which a simulated host is randomly either paused or
+/// running [FACTS 1].
 pub const SLEEP_SLOT: Duration = Duration::from_millis(100);
 /// Buffer of a sleeping or busy host's socket: the usual `rmem_default` of Linux.
 pub const SOCKET_BYTES_MAX: usize = 212_992;
 /// Bytes of the headers of a UDP datagram, with IP and Ethernet.
 pub const HEADER_BYTES: usize = 42;
 
-/// Categories of messages in the figures.
+/// The categories by which protocol messages are counted for the plots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// An application's message, sent for the first time.
@@ -40,11 +41,11 @@ pub enum Kind {
 pub struct Counts {
     /// First transmissions of applications' messages.
     pub data: u64,
-    /// Repairs.
+    /// The number of retransmissions of application messages.
     pub repairs: u64,
-    /// Requests.
+    /// The number of retransmission requests.
     pub requests: u64,
-    /// Other protocol messages.
+    /// The number of control messages, such as acknowledgements and view changes.
     pub control: u64,
     /// Bytes of all messages, including headers.
     pub bytes: u64,
@@ -71,41 +72,42 @@ impl Counts {
 
 /// A protocol: one member's state and its event handlers.
 pub trait Protocol: Sized + Debug {
-    /// Messages between members.
+    /// The type of the messages that members of this protocol exchange.
     type Message: Clone + Debug;
-    /// The purpose of a timer.
+    /// The value that identifies a timer. It is passed to `wake` when the timer fires.
     type Timer: Copy + Debug;
 
-    /// Starts the member.
+    /// Called once when the simulation starts, so that the member can set its first timers.
     fn start(&mut self, cx: &mut Cx<'_, Self>);
 
     /// Publishes a message of the application; returns `false` if there is no room now.
     fn publish(&mut self, bytes: usize, cx: &mut Cx<'_, Self>) -> bool;
 
-    /// Handles a received message.
+    /// Called when `message` arrives from member `from`. Replies, timers and deliveries go through
+    /// `cx`.
     fn hear(&mut self, from: usize, message: Self::Message, cx: &mut Cx<'_, Self>);
 
     /// Handles an expired timer. Timers can't be cancelled: the protocol must recognise outdated
     /// ones.
     fn wake(&mut self, timer: Self::Timer, cx: &mut Cx<'_, Self>);
 
-    /// The category of a message.
+    /// Classifies a message as data, repair, request or control for the traffic counters.
     fn kind(message: &Self::Message) -> Kind;
 }
 
 /// A member's access to time, random numbers and the network.
 #[derive(Debug)]
 pub struct Cx<'a, P: Protocol> {
-    /// The current time.
+    /// The simulated time, in nanoseconds since the start of the run.
     pub now: u64,
-    /// The member's number.
+    /// This member's index in the simulated group.
     pub own: usize,
     /// The member's random number generator.
     pub rng: &'a mut Prng,
     out: &'a mut Vec<Out<P>>,
 }
 
-/// An action of a member.
+/// An action that a member asks the simulator to perform: send, multicast, set a timer or deliver.
 #[derive(Debug)]
 pub(crate) enum Out<P: Protocol> {
     Send {
@@ -140,12 +142,12 @@ impl<P: Protocol> Cx<'_, P> {
         self.out.push(Out::Multicast { among: None, bytes, message });
     }
 
-    /// Sends a message to all others of `among`, by IP multicast to their own group.
+    /// Sends a message to the members in `among`, except this one, as a single IP multicast.
     pub fn multicast_among(&mut self, among: Arc<[usize]>, bytes: usize, message: P::Message) {
         self.out.push(Out::Multicast { among: Some(among), bytes, message });
     }
 
-    /// Sets a timer.
+    /// Schedules `timer` to be passed to the protocol's `wake` once `after` has elapsed.
     pub fn set_timer(&mut self, after: Duration, timer: P::Timer) {
         self.out.push(Out::Timer { at: self.now + nanos(after), timer });
     }
@@ -155,7 +157,8 @@ impl<P: Protocol> Cx<'_, P> {
         self.out.push(Out::Deliver { sender, sequence });
     }
 
-    /// Runs a protocol that is a part of this one, as member `own`; returns its actions.
+    /// Runs `act` in a context for a nested protocol, in which this member has the index `own`.
+    /// Returns the actions that it requested.
     pub(crate) fn part<Q: Protocol>(
         &mut self,
         own: usize,
@@ -183,13 +186,13 @@ pub struct Costs {
 /// The network between members.
 #[derive(Debug, Clone)]
 pub enum Wires {
-    /// A tree of links.
+    /// A tree topology whose links each add delay and may lose datagrams.
     Tree(Arc<Topology>),
     /// All members at the same distance; datagrams are lost independently at each receiver.
     Flat {
-        /// The shortest delay.
+        /// The minimum one-way delay of a datagram.
         least: Duration,
-        /// The longest delay.
+        /// The maximum one-way delay of a datagram.
         most: Duration,
         /// Share of datagrams lost, in parts per million.
         loss_ppm: u32,
@@ -227,7 +230,8 @@ impl Audience for Nobody {
     fn delivered(&mut self, _at: u64, _member: usize, _sender: usize, _sequence: u64) {}
 }
 
-/// A simulated group.
+/// A deterministic discrete-event simulation of a group whose members run the baseline protocol
+/// `P`.
 #[derive(Debug)]
 pub struct Stage<P: Protocol> {
     hosts: Vec<Host<P>>,
@@ -243,7 +247,7 @@ pub struct Stage<P: Protocol> {
 }
 
 impl<P: Protocol> Stage<P> {
-    /// Makes a group of these members.
+    /// Creates a simulation of `members` on the network `wires`, and starts each member at time 0.
     pub fn new(members: Vec<P>, wires: Wires, costs: Costs, seed: u64) -> Self {
         let rng = Prng::new(seed);
         let host = |(at, protocol)| Host {
@@ -265,13 +269,13 @@ impl<P: Protocol> Stage<P> {
         stage
     }
 
-    /// The current time.
+    /// The simulated time, in nanoseconds since the start of the run.
     #[must_use]
     pub const fn now(&self) -> u64 {
         self.now
     }
 
-    /// One member's state.
+    /// The protocol state of the member with index `member`.
     #[must_use]
     pub fn member(&self, member: usize) -> &P {
         &self.hosts[member].protocol
@@ -295,12 +299,13 @@ impl<P: Protocol> Stage<P> {
         self.overflowed
     }
 
-    /// Makes a member sleep in this share of slots from now on.
+    /// From now on, pauses `member` in a random fraction of the 100 ms time slots, given in parts
+    /// per million.
     pub fn set_sleep(&mut self, member: usize, ppm: u32) {
         self.hosts[member].sleep_ppm = ppm;
     }
 
-    /// Replaces the network.
+    /// Replaces the network model for all datagrams sent from now on.
     pub fn rewire(&mut self, wires: Wires) {
         self.wires = wires;
     }
@@ -471,7 +476,8 @@ impl<P: Protocol> Stage<P> {
 mod tests {
     use super::*;
 
-    /// Sends a constant, and delivers all that it receives.
+    /// A stub protocol that multicasts a constant, and delivers every message and timer that it
+    /// gets.
     #[derive(Debug, Default)]
     struct Parrot;
 

@@ -10,32 +10,35 @@ use crate::ids::{Index, Reach};
 use crate::message::{Append, Body, Held, To};
 use crate::timeouts::RoundTrips;
 
-/// A round trip counts as at least this part of the time for which the member has waited.
+/// While a member waits for a commit, the assumed round-trip time is raised to the time waited
+/// divided by this.
 const WAIT_PART: u32 = 4;
 /// Backoff raises the assumed round trip to at most this multiple of the measured one, so a local
 /// network keeps its configured timeouts.
 const FACTOR_MAX: u32 = 32;
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
-/// After a wait, the assumed round trip falls this many times as slowly as time passes. Otherwise
-/// the next leader would time out like the last one.
+/// After a wait, the assumed round-trip time decays by the elapsed time divided by this. A faster
+/// decay would make the next leader time out like the last one.
 const DECAY_PART: u32 = 16;
 
 #[derive(Debug, Default)]
 pub(crate) struct Backoff {
     pub(crate) measured: RoundTrips,
-    /// The least round trip, and when it was computed.
+    /// The lower bound that backoff puts on the assumed round-trip time, as of `updated`.
     least: Duration,
     updated: Duration,
-    /// The commit index at which the member waits, and since when.
+    /// While this member waits for others: the commit index that has not advanced, and when the
+    /// wait began.
     wait: Option<(Index, Duration)>,
-    /// The end of the last entries that it has sent as the leader, and when it did.
+    /// The term and index of the last entry that this member sent as leader, and when it was sent.
     appended: Option<(Reach, Duration)>,
     /// This member's last acknowledgment as a follower, and when it was sent.
     acknowledged: Option<((To, Held), Duration)>,
 }
 
 impl Backoff {
-    /// `waits_at` is the commit index, if the member waits for others.
+    /// Raises the assumed round-trip time while the commit index is stuck, and lets it decay
+    /// otherwise. `waits_at` is that index, if this member waits for others.
     pub(crate) fn update(&mut self, waits_at: Option<Index>, now: Duration) {
         self.wait.take_if(|(index, _)| Some(*index) != waits_at);
         self.wait = self.wait.or_else(|| Some((waits_at?, now)));
@@ -51,8 +54,8 @@ impl Backoff {
         RoundTrips::new(leader.max(self.least), quorum.max(self.least), farthest.max(self.least))
     }
 
-    /// Leaves out what is still on its way: the entries of a heartbeat, or a repeated answer to
-    /// one. Returns whether anything is left to send.
+    /// Suppresses retransmissions that are probably still in flight: the entries of a heartbeat, or
+    /// a repeated acknowledgment. Returns whether the message should still be sent.
     pub(crate) fn trim(&mut self, to: To, body: &mut Body, idle_beat: Duration) -> bool {
         let (timeout, now) = (self.round_trips().longest().saturating_mul(2), self.updated);
         match body {
@@ -72,7 +75,8 @@ impl Backoff {
     }
 }
 
-/// Whether a value differs from the `last` one, or that has timed out. It then takes its place.
+/// Whether `value` should be sent: it differs from the one in `last`, or that was sent at least
+/// `timeout` ago. If so, stores it in `last`.
 fn is_due<T: PartialEq>(
     last: &mut Option<(T, Duration)>,
     value: T,

@@ -5,58 +5,64 @@ use alloc::vec::Vec;
 use crate::ids::{Generation, Incarnation, Life, Reach, Seat, Signature, Term};
 use crate::message::{Intent, Join};
 
-/// An entry of the log.
+/// An entry of the replicated log. It may refer to multicast packets, but never contains their
+/// payload.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Entry {
-    /// The term of the sequencer that wrote it.
+    /// The election term of the leader (sequencer) that created this entry.
     pub epoch: Term,
-    /// The entry's content.
+    /// The event that the entry records, such as a range of packets to deliver or a membership
+    /// change.
     pub kind: Kind,
 }
 
-/// The content of an entry.
+/// The event that a log entry records: a new term, packets to deliver or skip, a member's restart,
+/// or a membership change.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// The first entry of each term: the proof that its writer is the sequencer.
     Opened(ElectionCertificate),
-    /// The messages that end in a member's next packets, up to this number, come next.
+    /// Appends to the total order the messages that end in one sender's next packets, up to but
+    /// excluding `until`.
     Run {
-        /// The sender.
+        /// The member index of the sender whose packets are ordered.
         seat: Seat,
-        /// The packet after the last one.
+        /// The exclusive end of the range of packet sequence numbers to deliver.
         until: u64,
     },
-    /// A member's next packets, up to this number, are left out, with every message that has a part
-    /// in them: the sequencer could not get them.
+    /// Drops one sender's next packets below `until` from the order, with every message that has a
+    /// part in them, because the leader could not get them.
     Skip {
-        /// The sender.
+        /// The member index of the sender whose packets are skipped.
         seat: Seat,
-        /// The packet after the last one.
+        /// The exclusive end of the range of packet sequence numbers to skip.
         until: u64,
     },
-    /// A restarted member's packets are those of another incarnation from here on.
+    /// A member has restarted: from this entry on, its packets come from the stream of its new
+    /// incarnation.
     Resumed {
-        /// The member.
+        /// The index of the member that restarted.
         seat: Seat,
-        /// The incarnation that its packets are of.
+        /// The member's new incarnation, which identifies its packet stream from now on.
         stream: Incarnation,
         /// The first packet of the new incarnation to be ordered.
         next: u64,
     },
-    /// The next view.
+    /// A membership change, which starts the group's next view.
     View(Change),
 }
 
 /// The votes by which a candidate became the sequencer of a term.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ElectionCertificate {
-    /// The generation in which it was elected.
+    /// The group's generation at the time of the election. A forced recovery starts a new
+    /// generation.
     pub generation: Generation,
-    /// The view whose keepers it asked.
+    /// The number of the view whose voting replicas (keepers) the candidate asked for votes.
     pub view: u64,
     /// Whether the candidate continues a generation or recovers the group in a new one.
     pub intent: Intent,
-    /// The sequencer. Its own vote is implied.
+    /// The candidate that was elected leader (sequencer). Its vote for itself is implied.
     pub claimer: Life,
     /// The other members that voted for the candidate, and their signatures.
     pub grants: Vec<(Life, Signature)>,
@@ -65,37 +71,39 @@ pub struct ElectionCertificate {
 /// The difference between a view and the one before it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Change {
-    /// Whether the view begins a new generation.
+    /// Whether this view starts a new generation of the group, by creating it or by a forced
+    /// recovery.
     pub founds: bool,
     /// New members. They take the next free member indices, in this order.
     pub joined: Vec<Joined>,
-    /// Members that are gone or left out.
+    /// The indices of the members that this change removes, because they are gone or were excluded.
     pub left: Vec<Seat>,
-    /// All keepers from this entry on.
+    /// The member indices of all voting replicas (keepers) from this entry on.
     pub keepers: Vec<Seat>,
-    /// The member that gives the new ones the state. The first view has none.
+    /// The member that sends the application's snapshot to the new members. `None` in the first
+    /// view.
     pub provider: Option<Seat>,
 }
 
 /// A new member of a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Joined {
-    /// The member.
+    /// The id and incarnation of the joining member.
     pub life: Life,
     /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
-    /// The first of its packets that is ordered.
+    /// The sequence number of the member's first packet to be included in the total order.
     pub next: u64,
     /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
     /// How often the member joined before, in this incarnation.
     pub attempt: u32,
-    /// The incarnation that its packets are of.
+    /// The incarnation that identifies the member's packet stream.
     pub stream: Incarnation,
 }
 
 impl Joined {
-    /// The member that a join request describes.
+    /// Builds the record of a new member from its identity and its join request.
     #[must_use]
     pub const fn new(life: Life, join: Join) -> Self {
         let Join { place, next, is_lent, attempt, stream, .. } = join;
@@ -106,14 +114,15 @@ impl Joined {
 /// Consecutive entries of a log.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Slice {
-    /// The entry before the first one. Logs that have it in common agree on all before it, too.
+    /// The term and index of the entry that precedes `entries`. Two logs that share it also agree
+    /// on all earlier entries.
     pub before: Reach,
-    /// The entries.
+    /// The log entries that directly follow `before`, in order.
     pub entries: Vec<Entry>,
 }
 
 impl Slice {
-    /// The last entry, or the one before the slice if that is empty.
+    /// The term and index of the slice's last entry, or `before` if the slice is empty.
     #[must_use]
     pub fn last(&self) -> Reach {
         let term = self.entries.last().map_or(self.before.epoch, |entry| entry.epoch);

@@ -7,7 +7,7 @@ use crate::message::{Join, Message, StateName};
 use crate::outbox::Timer;
 use crate::roster::{Member, Roster};
 
-/// An input of a protocol.
+/// An event or command that drives the ordering protocol's state machine.
 ///
 /// Inputs are values, so that a recording or a simulator can hold them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,11 +15,11 @@ pub enum Input {
     /// A message arrived. The host has verified its sender, its signature and those of all votes in
     /// it, and that rules allow the sender to take part.
     Message {
-        /// The sender.
+        /// The id and incarnation of the member that sent the message.
         from: Life,
-        /// The message.
+        /// The decoded protocol message, already authenticated by the caller.
         message: Message,
-        /// The message's signature, if it has one of its own.
+        /// The sender's signature, for messages that are signed individually, such as votes.
         signature: Signature,
     },
     /// A timer is due.
@@ -27,46 +27,48 @@ pub enum Input {
     /// This member's process was stopped for longer than [`Settings::silence`](crate::Settings).
     /// [`Member`](crate::Member) finds that out by itself.
     Woke,
-    /// The host has all of a sender's packets below this one that are not in a gap, so every
-    /// message that ends there. May be repeated.
+    /// All of a sender's packets below `until` have arrived, except those reported lost, and so
+    /// have the messages that end in them. May be reported repeatedly.
     Arrived {
-        /// The sender; it may be this member.
+        /// The member that published the packets, which may be this one.
         sender: Life,
-        /// The packet after the last one.
+        /// The exclusive end of the packet sequence numbers that have arrived.
         until: u64,
     },
-    /// The multicast has given up these packets, which come next in their stream.
+    /// The multicast layer has stopped trying to recover these packets, which are the next ones in
+    /// the sender's stream.
     Lost {
-        /// The sender.
+        /// The member that published the lost packets.
         sender: Life,
-        /// The packets.
+        /// The range of lost packets in the sender's stream.
         packets: Packets,
     },
-    /// The host got packets of a gap from another member.
+    /// Packets that the multicast layer had lost have been fetched from another member.
     Fetched {
-        /// The sender.
+        /// The member that originally published the fetched packets.
         sender: Life,
-        /// The packets.
+        /// The range of fetched packets in the sender's stream.
         packets: Packets,
     },
     /// No member that the host reaches has the packets that [`Notice::PacketsWanted`] named.
     Unfetched {
-        /// The sender.
+        /// The member that originally published the unavailable packets.
         sender: Life,
-        /// The packets.
+        /// The range of packets that could not be fetched.
         packets: Packets,
     },
-    /// The application is too far behind: it gets a later state instead.
+    /// The application has fallen too far behind on deliveries, so it gets a newer snapshot
+    /// instead.
     Overrun,
-    /// The failure detector's verdict: the member whose packets are of this incarnation is gone for
-    /// good.
+    /// The failure detector has declared the member whose packet stream has this incarnation
+    /// permanently failed.
     Down(Life),
-    /// Whether the rules exclude a member, perhaps this one, from keeping the log. The host says so
-    /// before that member's first message, and again when the rules change.
+    /// Whether the access rules forbid a member, possibly this one, to be a voting replica.
+    /// Reported before that member's first message, and whenever the rules change.
     Barred(MemberId, bool),
     /// Whether this member is healthy. An unhealthy one starts an election later than others.
     Healthy(bool),
-    /// Join the group, or found it.
+    /// Join the ordered group or, as one of its founders, create it.
     ///
     /// A restarted founder may have voted for another founder, or founded the group. So it may name
     /// itself a founder again only if the host [keeps](crate::Keep) that on disk.
@@ -74,7 +76,7 @@ pub enum Input {
     /// Become a learner: get the group's state and all deliveries, without being in its views. A
     /// later [`Join`](Self::Join) asks for membership, and deliveries continue meanwhile.
     Follow,
-    /// Continue in the group of a former incarnation, whose log was
+    /// Resume this member's place in the group after a restart, once its log has been
     /// [restored](crate::Member::restore).
     ///
     /// The host first reports all packets that the file has, of every sender, and of those that it
@@ -85,60 +87,67 @@ pub enum Input {
     },
     /// Records up to this number are on disk.
     Stored(u64),
-    /// The file of records has become long: begin a new one, with the application's present state.
+    /// The log file has grown long: start a new one from a snapshot of the application's current
+    /// state.
     Checkpoint,
     /// Leave the group.
     Leave,
-    /// The host made the application's state as of an entry, as [`Delivery::StateWanted`] asked.
+    /// The application's snapshot that [`Delivery::StateWanted`] requested has been taken, or has
+    /// failed.
     StateMade {
-        /// The entry.
+        /// The log index at which the snapshot was taken.
         at: Index,
-        /// The state. `None` if it could not be made: then another member is asked.
+        /// The snapshot's hash and size, or `None` if it could not be taken, in which case another
+        /// member is asked.
         state: Option<StateName>,
     },
-    /// The application has the state as of an entry, as [`Notice::StateOffered`] suggested.
+    /// The application has loaded the snapshot that [`Notice::StateOffered`] offered.
     StateLoaded {
-        /// The entry.
+        /// The log index at which the loaded snapshot was taken.
         at: Index,
     },
-    /// The state could not be fetched.
+    /// The offered snapshot of the application's state could not be fetched.
     StateFailed,
-    /// An administrator gives up the lost keepers: ask which members are left.
+    /// Begin a forced recovery: an administrator has written off the lost voting replicas, so ask
+    /// which members survive.
     ///
     /// That is for a person to decide, since members that are only cut off may do the same: two
     /// groups are then one too many, and the later one [yields](Generation::yields_to), with all
     /// that it delivered since.
     Recall,
-    /// Found a new generation with the members that [`Notice::Survivors`] named last. Deliveries
-    /// continue after the last one, and lost members join again if they return.
+    /// Complete a forced recovery: start a new generation with the members in the last
+    /// [`Notice::Survivors`]. Deliveries continue where they stopped, and lost members rejoin if
+    /// they return.
     Recover,
-    /// Take entries and states from this member, as [`Notice::Estranged`] asked.
+    /// Accept log entries and snapshots from this unverified member, in answer to
+    /// [`Notice::Estranged`].
     Trust(Life),
-    /// Give up the group, since another one replaces it.
+    /// Abandon this group, because a rival group on the same topic replaces it.
     Dissolve,
 }
 
-/// The next thing in the group's order, for the application. Every member gets the same ones.
+/// An event delivered to the application in the group's total order. Every member gets the same
+/// sequence.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Delivery {
-    /// The messages that end in these packets, but for those with a part in packets that were left
-    /// out.
+    /// Deliver the messages that end in these packets, except those that have a part in skipped
+    /// packets.
     Run {
-        /// The entry.
+        /// The index of the log entry that orders these packets.
         at: Index,
-        /// The sender.
+        /// The member that published the messages.
         sender: Life,
-        /// The packets.
+        /// The range of packets to deliver from the sender's stream.
         packets: Packets,
     },
     /// A range of packets is left out of the order. If the sender is this member, it learns that
     /// the messages in them will never be delivered.
     Skip {
-        /// The entry.
+        /// The index of the log entry that skips these packets.
         at: Index,
-        /// The sender.
+        /// The member that published the skipped packets.
         sender: Life,
-        /// The packets.
+        /// The range of skipped packets in the sender's stream.
         packets: Packets,
     },
     /// A new view. If this member is not in it, it is out of the group: messages of its own that
@@ -147,28 +156,29 @@ pub enum Delivery {
     /// The application's state is needed as of this entry: after everything delivered so far, and
     /// nothing else. The answer is [`Input::StateMade`].
     StateWanted {
-        /// The entry.
+        /// The log index at which the snapshot must be taken.
         at: Index,
     },
 }
 
-/// A view.
+/// The agreed membership of an ordered group, from one membership change to the next.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct View {
-    /// The entry that began it.
+    /// The index of the log entry that started this view.
     pub at: Index,
-    /// The view's generation.
+    /// The generation of the group that the view belongs to. A forced recovery starts a new
+    /// generation.
     pub generation: Generation,
     /// The view's number, which rises by one from view to view.
     pub number: u64,
-    /// The view's members, without those that only keep the log. The first one is the oldest.
+    /// The view's members, oldest first. Excludes witnesses, which only store the log.
     pub members: Vec<Member>,
-    /// The view's keepers, witnesses included.
+    /// The view's voting replicas (keepers), including witnesses.
     pub keepers: Vec<Life>,
 }
 
 impl View {
-    /// The view that a roster is in.
+    /// Builds the application's view from `roster`, the protocol's record of the membership.
     #[must_use]
     pub fn of(roster: &Roster) -> Self {
         Self {
@@ -181,40 +191,41 @@ impl View {
     }
 }
 
-/// Notifications for the host.
+/// Status changes and requests from the ordering protocol to the runtime that hosts it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Notice {
     /// This member has no contact with a sequencer, so nothing new is delivered.
     Paused,
-    /// There is one again.
+    /// This member is in contact with a leader (sequencer) again after `Paused`, so deliveries
+    /// continue.
     Resumed,
-    /// This member follows the log from here on. The host must report, from each member's given
-    /// packet on, which packets it has.
+    /// This member has begun to follow the log. For each listed sender, the runtime must report
+    /// which packets it has, starting at the given sequence number.
     Following(Vec<(Life, u64)>),
-    /// The next entry needs packets that the multicast gave up, or that have not come for too long.
-    /// Any keeper may have them.
+    /// The next log entry needs packets that the multicast layer lost or that are overdue. They can
+    /// be requested from any voting replica (keeper).
     PacketsWanted {
-        /// The sender.
+        /// The member that published the missing packets.
         sender: Life,
-        /// The packets.
+        /// The range of packets to fetch from the sender's stream.
         packets: Packets,
     },
-    /// The application needs this state. It can be fetched from `provider`, and from members that
-    /// have fetched it.
+    /// The application must load this snapshot. It can be fetched from `provider`, or from members
+    /// that already have it.
     StateOffered {
-        /// The entry that the state is as of.
+        /// The log index at which the snapshot was taken.
         at: Index,
-        /// The state.
+        /// The hash and size that identify the snapshot to fetch.
         state: StateName,
-        /// The member that made it.
+        /// The member that took the snapshot.
         provider: Life,
     },
-    /// This member is out of the group, at its own request or since it was silent for too long. If
-    /// the last delivery was a view without it, its messages that were not delivered never will be.
-    /// Else their fate is open.
+    /// This member has left the group, or was removed for being silent. If the last delivery was a
+    /// view without it, its undelivered messages never will be delivered; otherwise they may or may
+    /// not be.
     Out,
-    /// Another founder counts a different number of founders, or there are more than that: no group
-    /// is founded, since it might not be the only one.
+    /// The founding members disagree on their number, or there are more than configured. No group
+    /// is created, since that could result in two.
     OtherFounders {
         /// The founder count that the other founder expects, or the actual number of founders.
         theirs: u8,
@@ -233,15 +244,16 @@ pub enum Notice {
         /// The sequencer or candidate that could not be verified.
         from: Life,
     },
-    /// No group has answered this member's requests to join for a while. If all its members were
-    /// restarted and kept no log, it is gone: an administrator then has the host delete what it
-    /// stored for each founder, and they found a new one.
+    /// No group has answered this member's join requests for a while. If all members restarted
+    /// without a log, the group is lost: an administrator deletes each founder's stored state so
+    /// that they create a new one.
     Unanswered,
-    /// Members that are left, of how many. Their longest history is in this member's log.
+    /// Reports the members that remain for a forced recovery. This member's log holds the longest
+    /// history among them.
     Survivors {
-        /// The members, this one included.
+        /// The surviving members, including this one.
         lives: Vec<Life>,
-        /// How many there were in the last view that was delivered.
+        /// The number of members in the last view that was delivered.
         members: usize,
         /// Whether the survivors certainly have everything that any member ever delivered.
         /// Otherwise the lost members may have delivered more.
@@ -249,7 +261,7 @@ pub enum Notice {
     },
 }
 
-/// Why an input changed nothing.
+/// The reason why the ordering protocol ignored an input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reject {
     /// The message is from a term that is over.

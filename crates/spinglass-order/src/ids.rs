@@ -10,13 +10,14 @@ pub struct MemberId(pub [u8; 16]);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Incarnation(pub u64);
 
-/// One incarnation of a member.
+/// Identifies one run of a member, from a start to the next stop: its id and its incarnation
+/// number.
 ///
 /// Groups consist of incarnations, not of members: a restarted process remembers no vote, so it
 /// must not pass for the keeper that it was.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Life {
-    /// The member.
+    /// The member's id, which stays the same across restarts.
     pub member: MemberId,
     /// The member's incarnation number.
     pub incarnation: Incarnation,
@@ -47,21 +48,23 @@ pub struct Reach {
     pub index: Index,
 }
 
-/// Packets of one sender's stream, from the first number up to the second, which is excluded.
+/// A half-open range, `from..until`, of packet sequence numbers in one sender's stream.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Packets {
-    /// The first packet.
+    /// The sequence number of the first packet in the range.
     pub from: u64,
-    /// The packet after the last one.
+    /// The exclusive end of the range of sequence numbers.
     pub until: u64,
 }
 
-/// Names one founding of a group, so that two groups of one topic are never mixed up.
+/// Identifies one creation or forced recovery of a group, like a cluster id, so that two groups on
+/// the same topic are never confused.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Generation {
     /// 1 for a new group, one more for each recovery; 0 where there is no group yet.
     pub number: u16,
-    /// The sequencer that founded it. The name differs slightly if that may have founded others.
+    /// The leader (sequencer) that created this generation. Its id is altered slightly if it may
+    /// have created other groups before, to keep them distinct.
     pub founder: Life,
 }
 
@@ -74,7 +77,7 @@ pub struct Signature(pub [u8; SIGNATURE_BYTES]);
 pub const SIGNATURE_BYTES: usize = 32 + 64;
 
 impl Term {
-    /// The term after this one; the last one stays where it is.
+    /// The next term, saturating at `u64::MAX`.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
@@ -82,7 +85,7 @@ impl Term {
 }
 
 impl Index {
-    /// The index after this one; the last one stays where it is.
+    /// The next log index, saturating at `u64::MAX`.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
@@ -102,13 +105,13 @@ impl Index {
 }
 
 impl Packets {
-    /// Whether there is none.
+    /// Whether the range contains no packets.
     #[must_use]
     pub const fn is_empty(self) -> bool {
         self.from >= self.until
     }
 
-    /// Whether a packet is in both.
+    /// Whether this range and `other` have a packet in common.
     #[must_use]
     pub const fn overlaps(self, other: Self) -> bool {
         self.from < other.until && other.from < self.until
@@ -116,8 +119,8 @@ impl Packets {
 }
 
 impl Generation {
-    /// Whether this group dissolves where it meets the other: the one that was recovered less often
-    /// does, else the one whose founder started later.
+    /// Whether this group must dissolve on meeting the rival `other`. The one with fewer forced
+    /// recoveries yields; on a tie, the one whose founder started later.
     #[must_use]
     pub fn yields_to(self, other: Self) -> bool {
         let rank = |it: Self| (u16::MAX - it.number, it.founder.incarnation, it.founder.member);

@@ -25,27 +25,27 @@ use crate::ids::{Index, Life};
 use crate::outbox::Outbox;
 use crate::roster::Roster;
 
-/// Maximum number of records noted that are not on disk yet. Beyond it the last two count as one.
+/// Maximum number of unsynced log records that are tracked separately. Beyond it, the newest two
+/// are merged.
 const PENDING_MAX: usize = 1_024;
 
-/// The part of a member that its host keeps on disk.
+/// How much of a member's protocol state is persisted across restarts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Keep {
-    /// Nothing. A restarted member joins as a new one. The host must not let it found a group,
-    /// since its former incarnation may have founded one, or voted for another founder.
+    /// Persist nothing: a restarted member joins as a new one. It must not create a group, since
+    /// before the restart it may have created one or voted for another founder.
     #[default]
     Nothing,
-    /// The member's votes as a founder: some hundred bytes, written until it is in a group. A
-    /// founder that restarts earlier may found the group all the same; one that restarts later only
-    /// joins.
+    /// Persist only the votes cast while the group is being created, a few hundred bytes. A founder
+    /// that restarts before it is in a group may still create one; afterwards it can only join.
     Promises,
-    /// The log. A restarted member continues where it was, and the group survives the loss of all
-    /// members at once. The host also writes all packets to the file, each one before it reports
-    /// that the packet [arrived](crate::Input::Arrived).
+    /// Persist the whole log, so that a restarted member resumes and the group survives a crash of
+    /// all members. The caller also writes each packet to the file before reporting that it
+    /// [arrived](crate::Input::Arrived).
     Log,
 }
 
-/// Bytes for a member's file.
+/// An encoded record that the caller must append to the member's write-ahead log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     /// The record's number. Once this record and all before it are on disk, the host says so by
@@ -53,13 +53,13 @@ pub struct Record {
     pub number: u64,
     /// The bytes to append.
     pub bytes: Vec<u8>,
-    /// If there is one, this record begins a new file, which is worth nothing without the
-    /// application's state as of this entry: the state that the application has now.
+    /// If set, this record starts a new log file, which must also hold the application's snapshot
+    /// at this log index, that is, its current state.
     pub state: Option<Index>,
 }
 
-/// The file is damaged: it lacks records that were on disk. The member must not continue from it,
-/// since others rely on what it lacks: without the file, it may join as a new one.
+/// The error for a log file that has lost synced records. Other members rely on those, so this one
+/// must not resume from the file, but may discard it and join as a new member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Damaged;
 
@@ -71,11 +71,11 @@ impl core::fmt::Display for Damaged {
 
 impl core::error::Error for Damaged {}
 
-/// The content of a file about a member's former incarnation.
+/// The protocol state recovered from a member's write-ahead log after a restart.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Saved {
-    /// How many bytes of the file are whole records. The rest is what a crash left of the last
-    /// write: nobody relies on it.
+    /// The length in bytes of the file's valid records. Anything after that is a torn write that no
+    /// member relies on.
     pub intact: usize,
     pub(crate) records: u64,
     pub(crate) promise: HardState,
@@ -83,7 +83,8 @@ pub struct Saved {
     pub(crate) log: Option<SavedLog>,
 }
 
-/// The log of a former incarnation, which continues.
+/// The log recovered from disk, with the identity under which the member resumes and the membership
+/// at the log's start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SavedLog {
     pub(crate) life: Life,
@@ -93,13 +94,14 @@ pub(crate) struct SavedLog {
 }
 
 impl Saved {
-    /// The entry as of which the application's state is stored, if the member continues from there.
+    /// The log index of the stored snapshot from which the member resumes, or `None` if no log was
+    /// saved.
     #[must_use]
     pub fn state(&self) -> Option<Index> {
         self.log.as_ref().map(|log| log.start.at.index)
     }
 
-    /// The member's incarnation that continues, if it was in a group.
+    /// The id and incarnation under which the member resumes, or `None` if no log was saved.
     #[must_use]
     pub fn life(&self) -> Option<Life> {
         self.log.as_ref().map(|log| log.life)
@@ -134,7 +136,8 @@ impl Saved {
     }
 }
 
-/// Reads a member's file. An empty one is that of a new member.
+/// Replays the contents of a write-ahead log file to recover a member's state. An empty file yields
+/// the state of a new member.
 ///
 /// # Errors
 /// It is damaged, not only cut short by a crash.
@@ -153,19 +156,20 @@ pub fn read(file: &[u8]) -> Result<Saved, Damaged> {
     if is_damaged { Err(Damaged) } else { Ok(saved) }
 }
 
-/// A member's file, as far as the protocol knows it.
+/// Produces a member's write-ahead log records, and tracks which of them have reached the disk.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Journal {
     keep: Keep,
-    /// The number of the last record that the host was given.
+    /// The sequence number of the last record handed out to be written.
     given: u64,
-    /// The number of the last one that is on disk.
+    /// The sequence number of the last record confirmed to be on disk.
     stored: u64,
-    /// The number of the one with the last vote.
+    /// The sequence number of the record that holds the latest term and vote.
     promised: u64,
     /// The entry up to which the log is on disk with its packets.
     held: Index,
-    /// Records that are not on disk. Once one is, so is the log up to the entry beside it.
+    /// The records not yet on disk: each one's sequence number, and the log index that becomes
+    /// durable with it.
     pending: VecDeque<(u64, Index)>,
     /// Whether the file has the log's start, or says that the member was in a group.
     is_started: bool,
@@ -178,7 +182,7 @@ impl Journal {
         Self { keep, ..Self::default() }
     }
 
-    /// The journal of a file that was read.
+    /// Creates a journal that continues the log file from which `saved` was recovered.
     pub(crate) fn restored(keep: Keep, saved: &Saved) -> Self {
         let Saved { records, is_bound, log, .. } = saved;
         let (given, stored, is_started) = (*records, *records, log.is_some());
@@ -197,12 +201,13 @@ impl Journal {
         self.is_bound
     }
 
-    /// Lets the member found again: it was the last one of its group, and has left.
+    /// Allows this member to create a group again, because its previous group has ended, as when it
+    /// left as the last member.
     pub(crate) const fn unbind(&mut self) {
         self.is_bound = false;
     }
 
-    /// Has the next entries begin a new file.
+    /// Makes the next write of log entries start a new log file.
     pub(crate) const fn restart(&mut self) {
         self.is_started = false;
     }
@@ -213,7 +218,7 @@ impl Journal {
         out.records.push_back(Record { number: self.given, bytes, state });
     }
 
-    /// Writes the term and vote, unless nobody will ask for it after a restart.
+    /// Persists the current term and vote, if the `Keep` mode needs them after a restart.
     pub(crate) fn promise(&mut self, promise: HardState, out: &mut Outbox) {
         let is_kept = match self.keep {
             Keep::Nothing => false,
@@ -226,7 +231,8 @@ impl Journal {
         }
     }
 
-    /// Writes that the member is in a group.
+    /// Persists that this member has been in a group, so that it does not create another after a
+    /// restart.
     pub(crate) fn bind(&mut self, out: &mut Outbox) {
         if !self.is_started {
             self.is_started = true;
@@ -235,7 +241,8 @@ impl Journal {
         }
     }
 
-    /// Writes the start of the log.
+    /// Starts a new log file with a record of the member's identity, term, vote and group
+    /// membership.
     pub(crate) fn start(
         &mut self,
         (life, attempt): (Life, u32),
@@ -252,7 +259,7 @@ impl Journal {
         self.pending.clear();
     }
 
-    /// Writes entries, which replace all after the one before them.
+    /// Persists the entries of `slice`, which overwrite any stored entries after `slice.before`.
     pub(crate) fn entries(&mut self, slice: Slice, out: &mut Outbox) {
         let before = slice.before.index;
         self.write(&Note::Entries(slice), None, out);
@@ -260,8 +267,8 @@ impl Journal {
         self.pending.iter_mut().for_each(|(_, index)| *index = before.min(*index));
     }
 
-    /// Notes that the host has all packets of the log up to an entry. If no record is on its way to
-    /// the file behind them, this writes one.
+    /// Records that all packets of the entries up to `index` have arrived. They count as durable
+    /// once a later record is synced, so this writes one if none is queued.
     pub(crate) fn ready(&mut self, index: Index, out: &mut Outbox) {
         if self.keep != Keep::Log || !self.is_started {
             return;
@@ -297,12 +304,13 @@ impl Journal {
         }
     }
 
-    /// Whether the last vote survives a restart.
+    /// Whether the record with this member's latest vote has reached the disk.
     pub(crate) const fn has_promised(&self) -> bool {
         self.promised <= self.stored
     }
 
-    /// The last entry that survives a restart.
+    /// The highest log index that is durable enough to acknowledge. Unbounded if the log is not
+    /// persisted, once any required vote is on disk.
     pub(crate) fn held(&self) -> Index {
         match self.keep {
             Keep::Nothing => Index(u64::MAX),

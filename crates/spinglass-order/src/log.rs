@@ -8,34 +8,34 @@ use alloc::vec::Vec;
 use crate::entry::{Entry, Slice};
 use crate::ids::{Index, Reach};
 
-/// Consecutive entries, up to the last one that this member has.
+/// The part of the replicated log that this member holds in memory, with its commit index.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Log {
-    /// The entry before the first one held.
+    /// The term and index of the last compacted entry, which precedes `entries`.
     start: Reach,
     entries: VecDeque<Entry>,
     committed: Index,
 }
 
-/// How a slice fits to a log.
+/// The result of Raft's log-matching check of received entries against the local log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     /// The log lacks the entry before the slice, or has another one there.
     Apart,
-    /// Both agree up to the entry `keep`. The slice's entries from the position `new` on are not in
-    /// the log, or others are in their place.
+    /// The log and the slice agree up to index `keep`. The slice's entries from offset `new` on are
+    /// missing from the log or conflict with it.
     Joined { keep: Index, new: usize },
     /// The slice contradicts committed entries.
     Contradicts,
 }
 
 impl Log {
-    /// A log that holds nothing up to an entry, which is committed.
+    /// Creates an empty log that continues after the committed entry `start`.
     pub(crate) fn starting(start: Reach) -> Self {
         Self { start, entries: VecDeque::new(), committed: start.index }
     }
 
-    /// The entry before the first one held.
+    /// The index of the last compacted entry, just before the first one still held.
     pub(crate) const fn start(&self) -> Index {
         self.start.index
     }
@@ -45,7 +45,7 @@ impl Log {
         self.committed
     }
 
-    /// The last entry.
+    /// The term and index of the log's last entry, or of the last compacted one if none is held.
     pub(crate) fn last(&self) -> Reach {
         let index = self.start.index.plus(self.entries.len() as u64);
         Reach { epoch: self.entries.back().map_or(self.start.epoch, |entry| entry.epoch), index }
@@ -61,12 +61,13 @@ impl Log {
         self.last().index.since(self.committed)
     }
 
-    /// The entry at an index.
+    /// The entry at `index`, or `None` if it was compacted or lies beyond the log's end.
     pub(crate) fn get(&self, index: Index) -> Option<&Entry> {
         self.entries.get(index.since(self.start.index).checked_sub(1)?)
     }
 
-    /// Whether this log has an entry, and so all before it.
+    /// Whether the log has an entry with this term and index, which implies that all earlier
+    /// entries match too.
     pub(crate) fn has(&self, entry: Reach) -> bool {
         self.reach(entry.index) == Some(entry)
     }
@@ -85,7 +86,8 @@ impl Log {
         Some(Slice { before, entries: entries.take(max).cloned().collect() })
     }
 
-    /// Compares a slice with this log.
+    /// Checks whether received entries connect to this log, and finds the first one that is new or
+    /// conflicts.
     pub(crate) fn fit(&self, slice: &Slice) -> Fit {
         // Entries that are not held any more are committed, hence the same in both.
         let known = self.start.index.since(slice.before.index);
@@ -110,7 +112,7 @@ impl Log {
         Fit::Joined { keep, new: known + same }
     }
 
-    /// Drops all entries after `keep`, which must not be committed.
+    /// Drops all entries after `keep`. Panics if any of them is committed.
     pub(crate) fn truncate(&mut self, keep: Index) {
         assert!(keep >= self.committed, "a committed entry would be dropped");
         self.entries.truncate(keep.since(self.start.index));
@@ -120,7 +122,8 @@ impl Log {
         self.entries.push_back(entry);
     }
 
-    /// Notes that entries up to `index` are committed. Returns whether any of them was not before.
+    /// Advances the commit index to `index`, but not beyond the last entry. Returns whether it
+    /// advanced.
     pub(crate) fn commit(&mut self, index: Index) -> bool {
         let committed = index.min(self.last().index);
         let is_news = committed > self.committed;
@@ -128,7 +131,8 @@ impl Log {
         is_news
     }
 
-    /// Marks the entries after `index` as uncommitted again: most members that held them are lost.
+    /// Lowers the commit index to `index`, for a forced recovery after most of the members that
+    /// held the later entries were lost.
     pub(crate) fn uncommit(&mut self, index: Index) {
         self.committed = self.committed.min(index.max(self.start.index));
     }

@@ -14,12 +14,15 @@ use crate::protocol::Protocol;
 use crate::settings::Settings;
 use crate::timeouts::RoundTrips;
 
-/// Requests to join that all members together send in the time in which one repeats its own.
+/// The target number of join requests per retry interval from all waiting members together. Beyond
+/// it, each delays its next request.
 const JOINS_OF_ALL: u32 = 4;
-/// The most that others delay a member's request, in such times.
+/// The limit on how long other members' join requests can postpone this member's next one, in retry
+/// intervals.
 const JOIN_DELAY_MAX: u32 = 16;
 
-/// One member of an ordered group.
+/// One member of an ordered group: the consensus state machine with its timers. It does no I/O; the
+/// caller feeds it inputs and polls its outputs.
 ///
 /// After each call of a `handle` method, the host empties the `poll` methods, then calls
 /// [`handle_timeout`](Self::handle_timeout) once [`poll_timeout`](Self::poll_timeout) has passed.
@@ -50,12 +53,15 @@ pub struct Member {
     /// When each timer is due, in the order of [`Timer::ALL`].
     due: [Option<Duration>; Timer::ALL.len()],
     random: u64,
-    /// A timer that runs so much too late shows that the process was stopped.
+    /// If a timer fires later than this after its deadline, the process is assumed to have been
+    /// suspended.
     silence: Duration,
-    /// The requests of others that have delayed this member's next one.
+    /// The number of other members' join requests received since this member's last one, by which
+    /// it delays its next.
     joins_received: u32,
     backoff: Backoff,
-    /// The last offer of a snapshot that was refused, with its provider and its entry.
+    /// The last rejected snapshot offer, with its provider and log index. It is retried if the
+    /// matching `Welcome` arrives later.
     last_offer: Option<((Life, Index), Input)>,
 }
 
@@ -66,14 +72,14 @@ fn offer_of(input: &Input) -> Option<((Life, Index), Input)> {
 }
 
 impl Member {
-    /// A member that is in no group yet. Its delays are random, by `seed`.
+    /// Creates a member that is in no group yet. `seed` seeds the random jitter of its timers.
     #[must_use]
     pub fn new(own: Life, settings: Settings, seed: u64) -> Self {
         Self::restore(own, settings, seed, Saved::default())
     }
 
-    /// A member that continues from what its host stored for a former incarnation. If it is
-    /// [inside](Protocol::is_inside) its group, it needs [`Input::Resume`] next, else
+    /// Creates a member from the state saved before a restart. If it is still
+    /// [inside](Protocol::is_inside) its group, pass it [`Input::Resume`] next, otherwise
     /// [`Input::Join`].
     #[must_use]
     pub fn restore(own: Life, settings: Settings, seed: u64, saved: Saved) -> Self {
@@ -96,7 +102,8 @@ impl Member {
         Self { protocol: self.protocol.after(attempts), ..self }
     }
 
-    /// Handles an input.
+    /// Applies one input to the protocol at time `now`, and updates the timers. Collect the outputs
+    /// with the `poll_*` methods.
     ///
     /// # Errors
     /// The input is of no use.
@@ -120,23 +127,23 @@ impl Member {
         result
     }
 
-    /// The offer that belongs to a welcome, if it has come first. It is sent to all members, so it
-    /// takes another way, and it is not repeated for seconds.
+    /// If `input` is a `Welcome`, takes the matching snapshot offer that arrived before it. Offers
+    /// are multicast, so they can overtake it, and are not repeated for seconds.
     fn take_early_offer(&mut self, input: &Input) -> Option<Input> {
         let Input::Message { from, message, .. } = input else { return None };
         let Body::Welcome(roster) = &message.body else { return None };
         self.last_offer.take_if(|(it, _)| *it == (*from, roster.at.index)).map(|(_, offer)| offer)
     }
 
-    /// Founds the group at once, after [`Input::Join`] with one founder. This is for a host that
-    /// has made sure by other means that there is no group.
+    /// Creates the group at once, after an [`Input::Join`] as sole founder. The caller must know by
+    /// other means that no group exists yet.
     pub fn found_now(&mut self, now: Duration) {
         self.protocol.found_now(&mut self.out);
         self.set_timers(now);
     }
 
-    /// Lets a member that was dropped from its group found another one. This is for a host that has
-    /// found out by other means that the group has ended.
+    /// Allows a member that was removed from its group to create a new one. The caller must know by
+    /// other means that the old group has ended.
     pub fn allow_founding(&mut self) {
         self.protocol.allow_founding();
     }
@@ -148,9 +155,8 @@ impl Member {
         self.protocol.salvage();
     }
 
-    /// Notes whether a member, perhaps this one, has a disk. From the first call on, this member as
-    /// the sequencer also replaces working keepers: by members with a disk, and then by members in
-    /// failure domains that have fewer keepers.
+    /// Records whether a member, possibly this one, has a disk. Once called, this member as leader
+    /// also replaces healthy voters: to gain disks first, then to spread over failure domains.
     pub fn set_durable(&mut self, member: MemberId, is_durable: bool) {
         self.protocol.set_durable(member, is_durable);
     }
@@ -163,8 +169,8 @@ impl Member {
         self.set_timers(now);
     }
 
-    /// Lengthens the waits of the settings as far as these round trips need it, and further while
-    /// they expire without progress. Timers that run stay as they are.
+    /// Scales the configured timeouts up to cover the measured round trips, and further while they
+    /// expire without progress. Running timers are unaffected.
     pub fn set_round_trips(&mut self, round_trips: RoundTrips) {
         self.backoff.measured = round_trips;
         self.protocol.set_round_trips(self.backoff.round_trips());
@@ -177,9 +183,8 @@ impl Member {
         }
     }
 
-    /// Asks which members would answer an [`Input::Recall`], without changing anything. Each call
-    /// asks those that have not answered since the last new survey, and reports the others by
-    /// [`Notice::Survivors`].
+    /// A dry run of [`Input::Recall`]: probes the members that have not answered yet, and reports
+    /// those that have by [`Notice::Survivors`]. `is_new` discards earlier answers.
     ///
     /// # Errors
     /// This member would refuse a recall.
@@ -187,15 +192,15 @@ impl Member {
         self.protocol.survey(is_new, &mut self.out)
     }
 
-    /// Sets whether this member, as the sequencer, leaves a lost keeper of three in the view until
-    /// another member can replace it. The other two are both needed either way, but a keeper that
-    /// stays makes a quorum with either of them when it returns.
+    /// Sets whether, as leader, this member keeps a failed voter of three until it can be replaced.
+    /// The other two are needed either way, but a retained voter can form a quorum with either on
+    /// its return.
     pub const fn retain_keepers(&mut self, retains: bool) {
         self.protocol.retain_keepers(retains);
     }
 
-    /// Makes this member give up its paused group as soon as it receives a message from another
-    /// group's sequencer. This suits groups without a state.
+    /// Makes this member abandon its group, while that has no leader, on receiving a message from a
+    /// rival group's leader. Suits groups without application state.
     ///
     /// A paused group has no sequencer for the other group to yield to, so both would otherwise
     /// remain.
@@ -203,8 +208,8 @@ impl Member {
         self.protocol.yield_when_paused();
     }
 
-    /// Delays the next request to join for each one of another member. All members receive each, so
-    /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
+    /// Postpones this member's next join request as other members' requests arrive. They are
+    /// multicast, so hundreds of members retrying at full rate would crowd out the answers.
     fn give_way(&mut self, input: &Input) {
         match input {
             Input::Timer(Timer::Join) => self.joins_received = 0,
@@ -253,12 +258,14 @@ impl Member {
         self.out.notices.pop_front()
     }
 
-    /// The next record to keep on disk. All that one call leaves belong together.
+    /// Takes the next record to append to the write-ahead log. The records produced by one input
+    /// belong together.
     pub fn poll_record(&mut self) -> Option<Record> {
         self.out.records.pop_front()
     }
 
-    /// The next delivery for the application. It may leave messages to send.
+    /// Takes the next event to deliver to the application. This may queue outgoing messages, so
+    /// call `poll_message` afterwards.
     pub fn poll_delivery(&mut self, now: Duration) -> Option<Delivery> {
         let delivery = self.protocol.poll_delivery(&mut self.out);
         self.set_timers(now);
@@ -271,7 +278,7 @@ impl Member {
         self.due.iter().flatten().min().copied()
     }
 
-    /// The protocol's state.
+    /// The underlying state machine, for inspecting the member's role, view and log position.
     #[must_use]
     pub const fn protocol(&self) -> &Protocol {
         &self.protocol

@@ -29,12 +29,13 @@ use crate::entry::Slice;
 use crate::ids::{Generation, Incarnation, Index, Life, Reach, Term};
 use crate::roster::Roster;
 
-/// A message.
+/// A control message between the members of an ordered group, tagged with the group's generation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Message {
-    /// The sender's generation. Members of another one ignore most messages.
+    /// The generation of the sender's group, which acts as a cluster id. Members of another
+    /// generation ignore most messages.
     pub generation: Generation,
-    /// The message's content.
+    /// The kind of protocol message, with its fields.
     pub body: Body,
 }
 
@@ -43,87 +44,93 @@ pub struct Message {
 pub enum To {
     /// Every member of the topic.
     All,
-    /// One member.
+    /// Only the given incarnation of one member.
     One(Life),
 }
 
-/// The content of a message.
+/// The kinds of control message that the members of an ordered group exchange.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Body {
     /// The sender wants to join.
     Join(Join),
-    /// The sender's application needs a state to continue.
+    /// The sender requests a snapshot of the application's state, without which it cannot continue.
     NeedState,
     /// The receiver is not in the view: it must join again.
     LeftOut,
-    /// The sender leaves.
+    /// The sender asks to be removed from the group.
     Leave,
-    /// The sender was restarted, and continues as the member that it was.
+    /// The sender has restarted from its log, keeps its membership, and asks the leader to order
+    /// packets from its new stream.
     Resume {
-        /// The incarnation that its packets are of now.
+        /// The sender's new incarnation, which identifies its packet stream from now on.
         stream: Incarnation,
         /// The first packet of the new incarnation to be ordered.
         next: u64,
     },
     /// Entries of the log, from the sequencer.
     Append(Append),
-    /// The state as of an entry can be fetched from the sender.
+    /// Announces a snapshot of the application's state that can be fetched from the sender.
     Offer {
-        /// The entry.
+        /// The log index at which the snapshot was taken.
         at: Index,
-        /// The state.
+        /// The hash and size that identify the offered snapshot.
         state: StateName,
     },
-    /// The entries that the sender holds.
+    /// Acknowledges to the leader how much of the log the sender holds. Also serves as a follower's
+    /// heartbeat.
     Held(Held),
     /// A vote request: the sender wants to become the sequencer.
     Claim(VoteRequest),
     /// A vote for the receiver.
     Grant(Vote),
-    /// The sender lacks the entries after this one.
+    /// Requests the log entries after index `after`, which the sender is missing.
     Want {
-        /// The last entry that it has for certain.
+        /// The index of the last entry that the requester knows to be committed.
         after: Index,
     },
-    /// Entries of the log, from a keeper.
+    /// Log entries that a voting replica (keeper) sends to a member that is missing them.
     Segment(Segment),
-    /// The sender does not hold the entries wanted: the receiver needs the state.
+    /// The requested entries have been compacted at the sender, so the receiver needs a snapshot.
     Gone,
-    /// The group as of an entry, for a member that begins to follow there.
+    /// The group's membership at the log index from which a new member or learner starts to follow
+    /// the log.
     Welcome(Box<Roster>),
-    /// The sender is a learner, and asks for a welcome.
+    /// A learner (non-member replica) asks for a `Welcome` with the group's membership, so that it
+    /// can follow the log.
     Follow {
-        /// If set, the learner also needs a state, as of this entry or a later one.
+        /// If set, the learner also needs a snapshot taken at this log index or later.
         state_from: Option<Index>,
     },
 }
 
-/// A request to join.
+/// A member's request to join an ordered group, or to create it together with the other founders.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Join {
-    /// How many members may found the group, if the sender is one of them; else 0.
+    /// The number of members that together create the group, if the sender is one of them;
+    /// otherwise 0.
     pub founders: u8,
     /// The sender's failure domain: members with equal numbers may fail together.
     pub place: u32,
-    /// The first of its packets that is to be ordered.
+    /// The sequence number of the joiner's first packet to be included in the total order.
     pub next: u64,
-    /// Whether the member is a witness, which only keeps the log: for a group of two, which could
-    /// not continue without one of them.
+    /// Whether the member joins as a witness, which stores the log but runs no application. It lets
+    /// a group of two survive the loss of one.
     pub is_lent: bool,
     /// How often the member joined before, in this incarnation. The protocol fills this in.
     pub attempt: u32,
-    /// The incarnation that its packets are of. The protocol fills this in.
+    /// The incarnation that identifies the joiner's packet stream. The protocol fills this in.
     pub stream: Incarnation,
 }
 
-/// The sequencer's log message.
+/// The leader's replication message and heartbeat, like Raft's `AppendEntries`, but multicast to
+/// all members.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Append {
     /// The sequencer's term.
     pub epoch: Term,
     /// The commit index.
     pub settled: Index,
-    /// Entries of its log.
+    /// The entries to append, with the position that precedes them in the leader's log.
     pub slice: Slice,
 }
 
@@ -132,21 +139,22 @@ pub struct Append {
 pub struct Segment {
     /// The last entry that the keeper knows to be committed.
     pub settled: Index,
-    /// Entries of its log.
+    /// The missing entries, with the position that precedes them in the sender's log.
     pub slice: Slice,
 }
 
 /// An acknowledgement of the entries that a member holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Held {
-    /// The term whose sequencer it follows, or a later one in which it voted.
+    /// The sender's current term: that of the leader it follows, or a later one in which it has
+    /// voted.
     pub epoch: Term,
     /// How often the sender had joined before it joined this time.
     pub attempt: u32,
-    /// The last entry that the sender holds, with the state and all packets, as in its sequencer's
-    /// log. 0: it has no state yet, or follows no sequencer.
+    /// The highest index up to which the sender's log matches the leader's and it has all packets.
+    /// 0 if it still needs a snapshot or follows no leader.
     pub index: Index,
-    /// The last entry of that log that it knows to be committed.
+    /// The highest index of the leader's log that the sender knows to be committed.
     pub settled: Index,
 }
 
@@ -156,9 +164,10 @@ pub enum Intent {
     /// A pre-vote: ask whether others would vote for this member. Changes nothing.
     #[default]
     Ask,
-    /// Become the sequencer.
+    /// A binding election, in which the candidate asks to become the leader (sequencer).
     Lead,
-    /// Found a new generation with the members that are left, since most keepers are lost.
+    /// A forced recovery: start a new generation with the surviving members, because most voting
+    /// replicas are lost.
     Recover,
 }
 
@@ -167,31 +176,33 @@ pub enum Intent {
 pub struct VoteRequest {
     /// The term of the election.
     pub epoch: Term,
-    /// The candidate's view, whose keepers it asks.
+    /// The number of the candidate's membership view, whose voting replicas it asks.
     pub view: u64,
-    /// How far its log reaches.
+    /// The term and index of the last entry that the candidate holds with all its packets.
     pub last: Reach,
-    /// The purpose.
+    /// Whether this is a pre-vote, a binding election or a forced recovery.
     pub intent: Intent,
 }
 
-/// A vote for a candidate. It goes out in the candidate's generation.
+/// A vote or pre-vote for a candidate. Its message carries the candidate's group generation, not
+/// the voter's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Vote {
     /// The term of the election.
     pub epoch: Term,
-    /// The candidate's view.
+    /// The number of the candidate's membership view, copied from its request.
     pub view: u64,
-    /// The candidate.
+    /// The candidate that receives this vote.
     pub claimer: Life,
-    /// The vote request's purpose.
+    /// Whether this answers a pre-vote, a binding election or a forced recovery.
     pub intent: Intent,
 }
 
-/// Names the application's state as of an entry: an object that the host can fetch.
+/// Identifies a snapshot of the application's state by its hash and size, so that it can be fetched
+/// from other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StateName {
-    /// The root of its hash tree.
+    /// The root hash of the snapshot's Merkle tree.
     pub root: [u8; 16],
     /// The size of the state in bytes.
     pub bytes: u64,

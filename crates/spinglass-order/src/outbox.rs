@@ -8,32 +8,33 @@ use crate::ids::{Generation, Life};
 use crate::journal::Record;
 use crate::message::{Body, Message, To};
 
-/// A timer. If several are due, they run in this order.
+/// The timers of the ordering protocol. If several are due at once, they fire in declaration order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
     /// The sequencer was silent for too long.
     Trust,
     /// The sequencer made no progress for too long.
     Progress,
-    /// The next election.
+    /// Fires when this member should start or retry an election.
     Claim,
-    /// There was no sequencer for too long.
+    /// Fires when there has been no leader for so long that the member reports the group as paused.
     Pause,
     /// The sequencer may send the next log message.
     Pace,
     /// The sequencer's next heartbeat.
     Beat,
-    /// The sequencer's next check of the members.
+    /// Fires for the leader's periodic check for silent or lagging members.
     Sweep,
-    /// The sequencer's next view.
+    /// Fires when the leader should append the membership changes that it has batched.
     View,
-    /// A member's next heartbeat.
+    /// Fires when a follower should send its next heartbeat to the leader.
     Word,
     /// The next request to join or to leave.
     Join,
     /// The next request for missing entries.
     Want,
-    /// Packets of the next entry should be here by now.
+    /// Fires when the packets of the next log entry are overdue and should be fetched from other
+    /// members.
     Fetch,
 }
 
@@ -55,14 +56,14 @@ impl Timer {
     ];
 }
 
-/// A change of a timer.
+/// An instruction to schedule or cancel a timer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Set {
     /// The timer fires after `least` plus a random part of `spread`.
     After {
-        /// The certain part.
+        /// The minimum delay before the timer fires.
         least: Duration,
-        /// The longest random part.
+        /// The maximum random jitter added to `least`.
         spread: Duration,
     },
     /// The timer fires after this time, unless it is already due earlier.

@@ -18,7 +18,7 @@ use crate::settings::Settings;
 /// The fewest machines on which one can fail without taking a quorum with it.
 const SPREAD_MACHINES: usize = 3;
 
-/// The host's facts about a member that decide whether it votes.
+/// The properties of a member that determine whether it is chosen as a voting replica (keeper).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Profile {
@@ -32,12 +32,13 @@ pub struct Profile {
     pub is_fallback: bool,
     /// Whether the member must not get a vote.
     pub is_excluded: bool,
-    /// Whether, as a keeper, it is expected back after an absence. It then keeps its vote until
-    /// another member replaces it, and for [`Settings::absent_beats`] at least.
+    /// Whether this member, as a voter, is expected to return from an outage. If so, it keeps its
+    /// vote until it is replaced, and for at least [`Settings::absent_beats`] heartbeats.
     pub keeps_vote: bool,
 }
 
-/// How many keepers members with these profiles get, once all have caught up.
+/// The number of voting replicas (keepers) that a group with these member profiles should have once
+/// all members have caught up.
 #[must_use]
 pub fn keeper_count(profiles: impl Iterator<Item = Profile>, settings: &Settings) -> usize {
     let members = profiles.map(|it| Eligible { profile: Some(it), ..Eligible::default() });
@@ -48,8 +49,8 @@ pub fn keeper_count(profiles: impl Iterator<Item = Profile>, settings: &Settings
     size_for(pool.iter(), settings)
 }
 
-/// How many machines may fail, whichever they are, so that a quorum of working keepers remains.
-/// Each keeper is given by its machine, and by whether it works.
+/// How many machines can fail in the worst case while a quorum of healthy voters remains. Each item
+/// of `keepers` is a voter's machine id and whether it is healthy.
 #[must_use]
 pub fn tolerated_failures(keepers: impl Iterator<Item = (u64, bool)>) -> usize {
     let (mut count, mut machines) = (0, BTreeMap::<u64, usize>::new());
@@ -67,7 +68,8 @@ pub fn tolerated_failures(keepers: impl Iterator<Item = (u64, bool)>) -> usize {
     votes.iter().rev().take_while(leaves_quorum).count()
 }
 
-/// A member that may keep the log.
+/// A candidate for a place as voting replica (keeper), with the properties by which candidates are
+/// ranked.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Eligible {
     pub(crate) seat: Seat,
@@ -80,14 +82,16 @@ pub(crate) struct Eligible {
     pub(crate) is_behind: bool,
     /// Whether the member has no disk.
     pub(crate) is_volatile: bool,
-    /// Whether, as a working keeper, it gives way to a better placed member.
+    /// Whether this member, even as a healthy voter, may be replaced by one with a disk or in a
+    /// better failure domain.
     pub(crate) is_movable: bool,
-    /// Whether the member is a lost keeper that may return. It is chosen only for lack of another
-    /// member.
+    /// Whether the member is a failed voter that may return. It is chosen only if no other member
+    /// is available.
     pub(crate) is_lost: bool,
     /// Whether the member is a keeper that must not be replaced yet for its absence or its lag.
     pub(crate) is_excused: bool,
-    /// `None` in a group without profiles, where each member counts as a machine.
+    /// The member's placement profile. `None` in a group without profiles, where each member counts
+    /// as a separate machine.
     pub(crate) profile: Option<Profile>,
 }
 
@@ -101,7 +105,7 @@ impl Eligible {
     }
 }
 
-/// The keepers that a group should have.
+/// The set of voting replicas (keepers) that the placement rules want the group to have.
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(crate) keepers: Vec<Eligible>,
@@ -110,14 +114,16 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    /// The machines, and then the members, that may fail if all keepers work.
+    /// How many machine failures and how many member failures these voters tolerate if all are
+    /// healthy. `None` if there are no voters.
     fn resilience(&self) -> Option<(usize, usize)> {
         let machines = tolerated_failures(self.keepers.iter().map(|it| (it.machine(), true)));
         Some((machines, self.keepers.len().checked_sub(1)? / 2))
     }
 }
 
-/// Applies the rules of this module. `size` is the number of keepers that the group has now.
+/// Chooses the desired voters among `members` by this module's placement rules. `size` is the
+/// current number of voters.
 pub(crate) fn target(members: &[Eligible], size: usize, settings: &Settings) -> Target {
     let among = |pool: Vec<Eligible>, most: usize| {
         let live = size_for(pool.iter().filter(|it| !it.is_lost), settings);
@@ -137,7 +143,7 @@ pub(crate) fn target(members: &[Eligible], size: usize, settings: &Settings) -> 
     if mixed.resilience() > preferred.resilience() { mixed } else { preferred }
 }
 
-/// The members that the first rule lets vote.
+/// The members that may vote: never excluded ones, and fallback ones only if there are no others.
 pub(crate) fn allowed(members: &[Eligible]) -> Vec<Eligible> {
     let is_fallback = |it: &Eligible| it.profile.is_some_and(|profile| profile.is_fallback);
     let mut pool = members.to_vec();
@@ -156,15 +162,15 @@ fn is_spread(members: &[Eligible]) -> bool {
     machines(members.iter()) >= SPREAD_MACHINES
 }
 
-/// How many keepers these members should have.
+/// The desired number of voters for `members`, based on their machines if there are at least three,
+/// and otherwise on their count.
 fn size_for<'a>(members: impl Iterator<Item = &'a Eligible> + Clone, settings: &Settings) -> usize {
     let machines = machines(members.clone());
     settings.keepers_of(if machines >= SPREAD_MACHINES { machines } else { members.count() })
 }
 
-/// Chooses up to `wanted` keepers: present ones that do their work; then others, each of which
-/// fails together with as few of the chosen ones as possible; then what is left of the present
-/// ones.
+/// Chooses up to `wanted` voters: first healthy current ones, then other members that share the
+/// fewest failure domains with those chosen, then unhealthy current ones.
 ///
 /// A new one does not come to make their number even, unless to make it two: the group would
 /// tolerate no more losses.

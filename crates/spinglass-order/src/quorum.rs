@@ -9,7 +9,8 @@ pub(crate) const fn majority(count: usize) -> usize {
     count / 2 + 1
 }
 
-/// The last entry that a majority holds, given what each one holds; 0 if there is nobody.
+/// The highest log index that a majority has reached, given each voter's index. 0 if there are no
+/// voters.
 pub(crate) fn quorum_index(held: impl Iterator<Item = Index>) -> Index {
     let mut held: Vec<Index> = held.collect();
     held.sort_unstable_by(|a, b| b.cmp(a));

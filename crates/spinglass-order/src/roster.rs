@@ -11,61 +11,65 @@ use crate::ids::{Generation, Incarnation, Index, Life, Packets, Reach, Seat, Ter
 
 /// Maximum number of members. Joins beyond it wait.
 pub const MEMBERS_MAX: usize = 256;
-/// Maximum number of keepers, and of founders.
+/// Maximum number of voting replicas (keepers) in a group, and of members that create one together.
 pub const KEEPERS_MAX: usize = 7;
 
-/// Maximum number of former members noted. The oldest are forgotten: messages are not that late.
+/// Maximum number of former members remembered in order to reject their delayed messages. The
+/// oldest are forgotten, as no message is delayed that long.
 pub const FORMER_MAX: usize = 256;
 
-/// The group as of one entry of the log.
+/// The group's members, voters and per-sender packet positions that result from applying the log up
+/// to one entry.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Roster {
-    /// The entry.
+    /// The term and index of the last log entry applied to this roster.
     pub at: Reach,
-    /// The group's generation.
+    /// Identifies the creation or forced recovery from which the group stems, like a cluster id.
     pub generation: Generation,
     /// The view's number; 0 before the group is founded.
     pub view: u64,
-    /// The entry that began the view.
+    /// The index of the log entry that started the current view.
     pub since: Index,
-    /// The last term that was opened, and its sequencer.
+    /// The latest term that has an entry in the log, and that term's leader (sequencer).
     pub opened: (Term, Life),
     /// The next free member index.
     pub next_seat: Seat,
     /// The members, sorted by member index.
     pub members: Vec<Member>,
-    /// Members that left, the last one last, with the attempt by which they had joined. A late
-    /// message must not bring them back.
+    /// The members that have left, oldest first, each with its join attempt number, so that a
+    /// delayed request cannot readmit them.
     pub former: Vec<(Life, u32)>,
-    /// The keepers before this view. The sequencer that wrote it commits its entry only once most
-    /// of them hold it, too.
+    /// The voters of the previous view. The leader that appended the view change commits it only
+    /// once a majority of them holds it, too.
     pub outgoing: Vec<Life>,
 }
 
-/// A member of a view.
+/// One member of an ordered group's view: its identity, its role, and how far its packets are
+/// ordered.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
     /// The member's index in the group.
     pub seat: Seat,
-    /// The member.
+    /// The member's id, and the incarnation in which it joined.
     pub life: Life,
     /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
-    /// Whether the member is a keeper.
+    /// Whether the member is a voting replica (keeper).
     pub is_keeper: bool,
-    /// The first of its packets that is not ordered yet.
+    /// The sequence number of the member's first packet that the log has not ordered yet.
     pub next: u64,
     /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
     /// How often the member joined before, in this incarnation.
     pub attempt: u32,
-    /// The incarnation that its packets are of.
+    /// The incarnation that identifies the member's packet stream. It is later than that of `life`
+    /// if the member resumed after a restart.
     pub stream: Incarnation,
 }
 
 impl Member {
-    /// The sender of its packets: the same member, but after a restart perhaps in a later
-    /// incarnation.
+    /// The identity under which this member's packets are sent: its id with the incarnation of its
+    /// stream, which advances when it resumes after a restart.
     #[must_use]
     pub const fn sender(&self) -> Life {
         Life { member: self.life.member, incarnation: self.stream }
@@ -73,7 +77,8 @@ impl Member {
 }
 
 impl Roster {
-    /// Follows the next entry of the log.
+    /// Applies the next log entry, updating the leader, the membership or a sender's packet
+    /// position.
     pub(crate) fn apply(&mut self, entry: &Entry) {
         self.at = Reach { epoch: entry.epoch, index: self.at.index.next() };
         match &entry.kind {
@@ -125,18 +130,18 @@ impl Roster {
         }
     }
 
-    /// A member's entry.
+    /// Looks up the member with this id and incarnation.
     #[must_use]
     pub fn member(&self, life: Life) -> Option<&Member> {
         self.members.iter().find(|member| member.life == life)
     }
 
-    /// The member whose packets are of this incarnation.
+    /// Looks up the member whose current packet stream has the id and incarnation of `sender`.
     pub(crate) fn with_sender(&self, sender: Life) -> Option<&Member> {
         self.members.iter().find(|member| member.sender() == sender)
     }
 
-    /// Whether a member has been in the group by this attempt, and is out of it.
+    /// Whether the member has left the group after joining with this attempt number or a later one.
     pub(crate) fn is_former(&self, life: Life, attempt: u32) -> bool {
         self.former.iter().any(|(left, by)| *left == life && *by >= attempt)
     }
@@ -147,23 +152,25 @@ impl Roster {
         self.members.get(self.position_of(seat)?)
     }
 
-    /// Members are sorted by member index, since each new one gets a higher index.
+    /// The position in `members` of the member with index `seat`. Binary search works because each
+    /// new member gets a higher index.
     fn position_of(&self, seat: Seat) -> Option<usize> {
         self.members.binary_search_by_key(&seat, |member| member.seat).ok()
     }
 
-    /// The keepers, sorted by member index.
+    /// The voting replicas (keepers), sorted by member index.
     pub fn keepers(&self) -> impl Iterator<Item = &Member> + Clone {
         self.members.iter().filter(|member| member.is_keeper)
     }
 
-    /// Whether a member is a keeper.
+    /// Whether `life` is a voting replica (keeper) in this view.
     #[must_use]
     pub fn is_keeper(&self, life: Life) -> bool {
         self.member(life).is_some_and(|member| member.is_keeper)
     }
 
-    /// The packets that an entry orders or leaves out, with their sender, if it comes next.
+    /// The sender and the range of packets that `entry` orders or skips, assuming that it is the
+    /// next entry to be applied.
     pub(crate) fn packets(&self, entry: &Entry) -> Option<(Life, Packets)> {
         let (Kind::Run { seat, until } | Kind::Skip { seat, until }) = &entry.kind else {
             return None;

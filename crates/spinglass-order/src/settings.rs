@@ -6,32 +6,33 @@ use core::time::Duration;
 use crate::journal::Keep;
 use crate::roster::KEEPERS_MAX;
 
-/// Maximum number of entries that are not committed. A sequencer that reaches it waits: only a lost
-/// majority leads there, since a run takes all packets that wait.
+/// Maximum number of uncommitted entries, at which the leader stops ordering packets. Only a lost
+/// quorum gets there, since one entry covers all of a sender's waiting packets.
 pub const UNCOMMITTED_MAX: usize = 1_024;
 /// Maximum number of entries in a message. A member that lacks all uncommitted entries gets them at
 /// once.
 pub const SLICE_MAX: usize = 2 * UNCOMMITTED_MAX;
 
-/// Times and limits of a group.
+/// The timeouts, limits and persistence mode of an ordered group. All members should use the same
+/// values.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Settings {
-    /// The part of the member that the host keeps on disk, for a restart.
+    /// How much of the member's protocol state is persisted across restarts.
     ///
     /// Default: nothing.
     pub keep: Keep,
-    /// How many members hold the log, at most. An even number tolerates no more losses than the
-    /// odd one below it.
+    /// The maximum number of voting replicas (keepers). An even number tolerates no more failures
+    /// than the odd number below it.
     ///
     /// Default: 5, which tolerates two losses.
     pub keepers: usize,
-    /// How many committed entries a member holds at most. Beyond them it drops the oldest one; a
-    /// member that lacks those gets the state.
+    /// The maximum number of committed entries that a member retains. Older ones are compacted, and
+    /// a member that lacks them gets a snapshot.
     ///
     /// Default: 65,536.
     pub log_entries_max: usize,
-    /// The election timeout: the silence of a sequencer after which others replace it, while
-    /// something waits for it.
+    /// The election timeout while packets or entries are pending: how long the leader may be silent
+    /// before the others replace it.
     ///
     /// Default: 300 ms, a guess between a long pause of a scheduler and what users notice.
     pub silence: Duration,
@@ -40,8 +41,8 @@ pub struct Settings {
     ///
     /// Default: 4 s, four heartbeats.
     pub idle_silence: Duration,
-    /// The time without progress, while something waits, after which a sequencer that is reachable
-    /// is replaced all the same.
+    /// How long a reachable leader may make no progress on pending packets or entries before it is
+    /// replaced anyway.
     ///
     /// Default: 1 s, twice the 99th percentile of a packet's repair when a fifth is lost.
     pub patience: Duration,
@@ -58,13 +59,13 @@ pub struct Settings {
     ///
     /// Default: 1 s, in which most replacements are over.
     pub pause_after: Duration,
-    /// The time in which at most four log messages with news leave, and one under load. It is
-    /// multiplied in groups of more than 8 members, since each of these messages wakes them all,
-    /// and while many packets come: up to 8 times, or an eighth of `beat`.
+    /// The leader's pacing interval, in which it sends at most four `Append` messages, or one under
+    /// load. It grows in groups of more than 8, as each message wakes all members, and under load:
+    /// up to 8 times, or an eighth of `beat`.
     ///
     /// Default: 1 ms.
     pub log_gap: Duration,
-    /// The time between two heartbeats of a sequencer while something waits.
+    /// The leader's heartbeat interval while it has uncommitted entries.
     ///
     /// Default: 100 ms, a third of `silence`.
     pub beat: Duration,
@@ -72,7 +73,7 @@ pub struct Settings {
     ///
     /// Default: 1 s.
     pub idle_beat: Duration,
-    /// How many heartbeats a member may miss in a row before it is left out.
+    /// How many consecutive heartbeats a member may miss before it is removed from the group.
     ///
     /// Default: 10.
     pub absent_beats: u8,
@@ -80,11 +81,11 @@ pub struct Settings {
     ///
     /// Default: 250 ms.
     pub join_every: Duration,
-    /// The time for which changes of the view are collected.
+    /// How long the leader collects membership changes before appending them as one new view.
     ///
     /// Default: 100 ms.
     pub view_batch: Duration,
-    /// The time after which a member that needs the state asks for another provider.
+    /// How long a member waits for an expected snapshot offer before it asks another member.
     ///
     /// Default: 5 s.
     pub state_wait: Duration,
@@ -95,7 +96,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// For members a few milliseconds apart.
+    /// Returns settings for a local network, whose members are a few milliseconds apart.
     #[must_use]
     pub const fn lan() -> Self {
         Self {
@@ -119,7 +120,7 @@ impl Settings {
         }
     }
 
-    /// For members on several continents: round trips of some 300 ms.
+    /// Returns settings for members on several continents, with round trips of about 300 ms.
     #[must_use]
     pub const fn wan() -> Self {
         Self {

@@ -6,11 +6,11 @@ use alloc::vec::Vec;
 use crate::ids::{Life, Packets};
 use crate::roster::MEMBERS_MAX;
 
-/// Maximum number of streams: those of all members, and as many of members whose join has not
-/// arrived yet. When full, the latter are forgotten, until the host reports them again.
+/// Maximum number of tracked packet streams: one per member, and as many for senders whose join has
+/// not arrived. At the limit, non-members' streams are evicted until reported again.
 pub const STREAMS_MAX: usize = 2 * MEMBERS_MAX;
-/// Maximum number of gaps noted in a stream. Beyond it the last two become one with all between
-/// them: packets that are there are fetched again, or left out.
+/// Maximum number of gaps tracked per stream. Beyond it, the last two are merged, so the received
+/// packets between them are fetched again or skipped.
 pub const GAPS_MAX: usize = 16;
 
 /// The packets that have arrived, by sender.
@@ -21,17 +21,18 @@ pub(crate) struct Streams {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Stream {
-    /// Everything below this packet arrived, or is a gap.
+    /// Every packet below this sequence number has either arrived or is listed in `gaps`.
     until: u64,
-    /// Packets that the multicast gave up, in order.
+    /// The ranges of packets that the multicast layer could not recover, in ascending order.
     gaps: Vec<Packets>,
-    /// Later packets that the host got from elsewhere. At most [`GAPS_MAX`] ranges: others are
-    /// fetched again.
+    /// Ranges of packets beyond `until` that were fetched from other members. At most [`GAPS_MAX`]
+    /// are kept; others are fetched again.
     ahead: Vec<Packets>,
 }
 
 impl Stream {
-    /// Notes that everything below a packet arrived, or is a gap.
+    /// Records that every packet below `until` has arrived or is a known gap, and merges any
+    /// fetched ranges that this reaches.
     fn advance(&mut self, until: u64) {
         self.until = self.until.max(until);
         while let Some(position) = self.ahead.iter().position(|packets| packets.from <= self.until)
@@ -42,7 +43,7 @@ impl Stream {
         }
     }
 
-    /// Takes packets out of the gaps.
+    /// Removes `packets`, which are now available, from the recorded gaps.
     fn fill(&mut self, packets: Packets) {
         let rest = |gap: &Packets| {
             let before = Packets { from: gap.from, until: gap.until.min(packets.from) };
@@ -58,14 +59,16 @@ impl Stream {
     }
 }
 
-/// The next thing that a sequencer can write about a sender.
+/// The leader's next log entry for a sender: order its packets, or skip them, up to the given
+/// exclusive sequence number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
     Run(u64),
     Skip(u64),
 }
 
-/// Packets that are not here.
+/// A range of packets that this member lacks, and whether the multicast layer may still deliver
+/// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Missing {
     /// The multicast has given up on these packets.
@@ -75,7 +78,7 @@ pub(crate) enum Missing {
 }
 
 impl Streams {
-    /// Whether something can be noted of a sender.
+    /// Whether `sender`'s stream is already tracked, or there is room to track it.
     pub(crate) fn has_capacity(&self, sender: Life) -> bool {
         self.streams.len() < STREAMS_MAX || self.streams.contains_key(&sender)
     }
@@ -90,7 +93,7 @@ impl Streams {
         }
     }
 
-    /// Notes a gap. It follows all earlier ones.
+    /// Records a range of `sender`'s packets as lost. Ranges must be reported in ascending order.
     pub(crate) fn lost(&mut self, sender: Life, packets: Packets) {
         let Some(stream) = self.stream(sender) else { return };
         let packets = Packets { from: packets.from.max(stream.until), until: packets.until };
@@ -105,7 +108,8 @@ impl Streams {
         stream.advance(packets.until);
     }
 
-    /// Notes that the host got packets from elsewhere, which [`missing`](Self::missing) named.
+    /// Records that packets reported by [`missing`](Self::missing) have been fetched from another
+    /// member.
     pub(crate) fn fetched(&mut self, sender: Life, packets: Packets) {
         let Some(stream) = self.stream(sender) else { return };
         stream.fill(packets);
@@ -115,7 +119,7 @@ impl Streams {
         }
     }
 
-    /// The first of these packets that are not here, unless all are.
+    /// The first missing range within `sender`'s `packets`, or `None` if all have arrived.
     pub(crate) fn missing(&self, sender: Life, packets: Packets) -> Option<Missing> {
         let stream = self.streams.get(&sender);
         let mut gaps = stream.into_iter().flat_map(|stream| &stream.gaps);
@@ -137,7 +141,8 @@ impl Streams {
         self.streams.get(&sender).is_some_and(|stream| stream.until > next)
     }
 
-    /// Finds what a sequencer can write about a sender's packets from `next` on.
+    /// Decides whether the leader orders or skips `sender`'s packets from sequence number `next`
+    /// on, and how far. `None` if there are no new ones.
     pub(crate) fn next(&self, sender: Life, next: u64) -> Option<Next> {
         let stream = self.streams.get(&sender).filter(|stream| stream.until > next)?;
         match stream.gaps.iter().find(|gap| gap.until > next) {
@@ -154,7 +159,7 @@ impl Streams {
         }
     }
 
-    /// Forgets the streams of some senders.
+    /// Stops tracking the streams of the senders for which `is_gone` returns true.
     pub(crate) fn forget(&mut self, is_gone: impl Fn(Life) -> bool) {
         self.streams.retain(|life, _| !is_gone(*life));
     }

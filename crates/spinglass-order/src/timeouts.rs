@@ -4,23 +4,26 @@ use core::time::Duration;
 
 use crate::settings::Settings;
 
-/// The round trips by which a keeper may lag. Its replacement and its return take four commits.
+/// How many round trips a voter may lag before it is replaced. Replacing it and bringing it back
+/// would take four commits.
 const LAG_ROUND_TRIPS: u32 = 16;
 
-/// The times after which answers are overdue, as the host has measured them.
+/// The measured round-trip times to other members, after which a reply counts as overdue. The
+/// protocol's timeouts scale with them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct RoundTrips {
-    /// For the leader.
+    /// The round-trip time from this member to the leader.
     pub leader: Duration,
-    /// For the nearest keepers, other than the leader, that make a quorum.
+    /// The round-trip time to the nearest voters, other than the leader, that form a quorum.
     pub quorum: Duration,
-    /// For the farthest keeper.
+    /// The round-trip time to the most distant voting replica (keeper).
     pub farthest: Duration,
 }
 
 impl RoundTrips {
-    /// The times for the leader, for a quorum, and for the farthest keeper.
+    /// Creates the set of round-trip times to the leader, to a quorum and to the most distant
+    /// voter.
     #[must_use]
     pub const fn new(leader: Duration, quorum: Duration, farthest: Duration) -> Self {
         Self { leader, quorum, farthest }
@@ -33,8 +36,8 @@ impl RoundTrips {
     }
 }
 
-/// Each is the setting of its name, or as many round trips as it has to cover, whichever is longer.
-/// The repair of a lost message takes two round trips.
+/// The effective timeouts: each is the setting of the same name or the round trips that it must
+/// cover, whichever is longer. Repairing a lost message takes two round trips.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Timeouts {
     pub(crate) round_trips: RoundTrips,
@@ -45,7 +48,8 @@ pub(crate) struct Timeouts {
     pub(crate) claim_wait: Duration,
     /// The time between two checks of the members by the leader.
     pub(crate) sweep: Duration,
-    /// The sweeps in a row at which a keeper must lag before it is replaced.
+    /// The number of consecutive liveness checks at which a voter must be lagging before it is
+    /// replaced.
     pub(crate) lagging_sweeps: u8,
     pub(crate) join_every: Duration,
     pub(crate) state_wait: Duration,

@@ -195,7 +195,8 @@ proptest! {
     }
 }
 
-/// A grant must verify by what the warrant alone says of it.
+/// A vote's signature must be verifiable from the election certificate alone, without the original
+/// vote message.
 #[test]
 fn an_election_certificate_yields_the_text_and_signature_of_each_vote() {
     let life = |number| Life { member: MemberId([number; 16]), incarnation: Incarnation(1) };

@@ -110,7 +110,7 @@ fn run(seed: u64) {
     }
 }
 
-/// Draws a fault, or the end of one.
+/// Injects or heals one randomly chosen fault, and returns a description of it for the trace.
 fn disturb(world: &mut World) -> String {
     if world.settings.keep == Keep::Log && world.rng.percent(15) {
         cut_power(world);
@@ -141,8 +141,8 @@ fn disturb(world: &mut World) -> String {
     format!("fault {fault} at {node} for {time:?}; parts {parts:?}, mute {mute:?}")
 }
 
-/// Restarts all nodes at once, but for those that have nothing on disk yet. Often a member has just
-/// delivered something, which must survive.
+/// Simulates a power cut: crashes and restarts all nodes, except those with nothing on disk yet. It
+/// often strikes just after a delivery, which must survive.
 fn cut_power(world: &mut World) {
     let last = |world: &World| world.nodes.iter().map(|node| node.app.at).max();
     let before = last(world);

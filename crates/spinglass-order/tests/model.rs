@@ -20,17 +20,19 @@ use spinglass_order::{
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, Network, Out, model_timeout};
 use stateright::{Checker, Expectation, Model, UniformChooser};
 
-/// Timers that a model runs. The others repeat what these do, or speak of loss.
+/// The timers that the model checker fires. The others only duplicate their effects or deal with
+/// packet loss.
 const TIMERS: [Timer; 6] =
     [Timer::Trust, Timer::Claim, Timer::Beat, Timer::View, Timer::Word, Timer::Want];
 
-/// Something that a member may do at any time.
+/// A local event that the model checker may trigger at a member at any time.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Happening {
     Timer(Timer),
-    /// The node receives the first packets of the given member.
+    /// The node receives packets: holds the sender's index and the exclusive end of their sequence
+    /// numbers.
     Packets(u8, u64),
-    /// The failure detector gives up this member.
+    /// The failure detector declares the member with this index dead.
     Down(u8),
 }
 
@@ -42,16 +44,18 @@ struct Letter {
     message: Message,
 }
 
-/// A member in a model.
+/// One member's state in the model checker: its protocol state, its timer budget and its deliveries
+/// so far.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct State {
     protocol: Protocol,
-    /// How many more timers it runs.
+    /// How many more timers may fire at this member. The limit keeps the state space finite.
     timers_left: u8,
     history: Vec<Delivery>,
 }
 
-/// A member as the model begins.
+/// A member's initial state in the model checker, with the events that may happen to it and its
+/// timer budget.
 #[derive(Debug, Clone)]
 struct Start {
     protocol: Protocol,
@@ -68,7 +72,8 @@ fn settings() -> Settings {
 }
 
 impl State {
-    /// Handles an input, takes all deliveries, and passes on what the protocol wants.
+    /// Applies an input, records all deliveries, checks the invariants, and passes each message,
+    /// timer change and notice to `wants`.
     fn handle(&mut self, input: Input, mut wants: impl FnMut(Want)) {
         let mut out = Outbox::default();
         // Refusals are part of the protocol.
@@ -162,7 +167,8 @@ impl Actor for Start {
     }
 }
 
-/// Members that founded a group without any fault: `founders` of them, and others that joined.
+/// A group that is set up without faults, from founders and later joiners, as the starting state
+/// for model checking.
 struct Founding {
     states: Vec<State>,
     mail: VecDeque<(usize, Input)>,
@@ -227,7 +233,8 @@ impl Founding {
         }
     }
 
-    /// The model that begins here.
+    /// Builds the model to check from this group's state. Each member may fire `timers` timers, and
+    /// `happenings` lists further events by member.
     fn model(self, timers: u8, happenings: &[(usize, Happening)]) -> Group {
         let actors = self.states.into_iter().enumerate().map(|(place, state)| {
             let own = happenings.iter().filter(|(at, _)| *at == place);
@@ -258,14 +265,15 @@ const SLOW_CHANGE: &str = "half of the keepers at least stay from view to view";
 const SUCCESSION: &str = "a second sequencer that orders something";
 const CHANGE: &str = "another view";
 
-/// Whether a run got as far as it should. The checker can't always retrace a path to such a moment,
-/// as it would for a property.
+/// Set when any explored state reaches the situation under test. It is a flag, not a property,
+/// because the checker cannot always reconstruct a path to that state.
 static SEEN: AtomicBool = AtomicBool::new(false);
 
 /// The part of a delivery that is the same for all: packets, or a view's number and members.
 type Essence = (Option<(Life, Packets)>, u64, Vec<(Seat, bool)>);
 
-/// Where a delivery stands, and its essence.
+/// A delivery's log index and the content on which all members must agree. `None` for a snapshot
+/// request.
 fn essence(delivery: &Delivery) -> Option<(Index, Essence)> {
     match delivery {
         Delivery::Run { at, sender, packets } => {
@@ -320,7 +328,8 @@ fn has_successor(moment: &Moment) -> bool {
     })
 }
 
-/// Explores states near the start one by one, and deeper ones along random paths.
+/// Checks the model's safety properties: breadth-first near the initial state, then along deeper
+/// random paths.
 fn check(model: Group) {
     let states = std::env::var("ORDER_STATES").ok().and_then(|it| it.parse().ok());
     let states = states.unwrap_or(20_000);
@@ -335,7 +344,8 @@ fn check(model: Group) {
     deep.assert_properties();
 }
 
-/// Three keepers, of which any may claim; a packet that each of them gets at some time.
+/// Models three voters, any of which may start an election, and one packet that reaches each at an
+/// arbitrary time.
 #[test]
 fn successive_sequencers_never_fork_the_log() {
     let packets = [0, 1, 2].map(|place| (place, Happening::Packets(1, 1)));
@@ -347,7 +357,7 @@ fn successive_sequencers_never_fork_the_log() {
     assert!(SEEN.load(Ordering::Relaxed), "no run has {SUCCESSION}");
 }
 
-/// A keeper is given up while others may claim.
+/// Models a voter being declared dead while the other members may start elections.
 #[test]
 fn removing_a_keeper_during_elections_is_safe() {
     check_change(Founding::new(4, 3));

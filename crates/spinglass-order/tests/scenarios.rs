@@ -13,7 +13,8 @@ use crate::world::World;
 
 const MS: Duration = Duration::from_millis(1);
 
-/// A group whose members publish now and then.
+/// Starts a simulated group of `nodes` members, and runs it until it has formed and they publish at
+/// random times.
 fn group(nodes: usize, founders: u8) -> World {
     let mut world = World::new(1, nodes, founders, Settings::lan());
     world.run(4_000 * MS);
@@ -35,7 +36,8 @@ fn settle(world: &mut World) {
     world.check_whole();
 }
 
-/// The time until all live nodes have delivered a packet that one publishes now.
+/// Publishes a packet from `sender`, and returns the simulated time until all live nodes have
+/// delivered it.
 fn time_to_order(world: &mut World, sender: usize) -> Duration {
     world.chatter = 0;
     let start = world.now;
@@ -71,7 +73,8 @@ fn a_message_is_ordered_within_15_ms_in_a_healthy_group() {
     assert!(time < 15 * MS, "{time:?}");
 }
 
-/// To order each packet by itself would cost all members more than the packets do.
+/// Packets must be batched, because one log entry per packet would cost the members more than the
+/// packets themselves.
 #[test]
 fn packets_that_come_in_a_pause_share_an_entry() {
     let mut world = group(5, 3);
@@ -86,7 +89,8 @@ fn packets_that_come_in_a_pause_share_an_entry() {
     assert!((1..40).contains(&(last(&world) - before)), "{}", last(&world) - before);
 }
 
-/// Answers to such requests would take the sender's pace from its new messages.
+/// Fetching packets that are only slightly late would use up the send rate that their sender needs
+/// for new messages.
 #[test]
 fn a_member_does_not_fetch_packets_that_each_come_a_little_after_their_entry() {
     let mut world = group(5, 3);
@@ -125,7 +129,8 @@ fn a_mute_sequencer_is_replaced_and_returns() {
     assert_eq!(world.nodes[mute].outs, 0, "slowness is no reason to leave a member out");
 }
 
-/// A keeper with an entry of an epoch in between could still replace it: Raft, figure 8.
+/// An entry of an earlier term is not safe just because a majority holds it: a voter with an entry
+/// of an intermediate term could still overwrite it (Raft, figure 8).
 #[test]
 fn an_entry_of_an_earlier_term_commits_only_with_one_of_the_current_term() {
     let mut world = group(3, 3);
@@ -275,7 +280,8 @@ fn survivors_of_a_lost_quorum_recover_the_group_in_a_new_generation() {
     settle(&mut world);
 }
 
-/// A group of two can't change its keepers by majority once one is lost: a person decides.
+/// A group of two has no quorum to change its voters once one member is lost, so an administrator
+/// must force a recovery.
 #[test]
 fn the_survivor_of_a_pair_recovers_the_group_without_loss() {
     let mut world = group(2, 2);
@@ -334,7 +340,7 @@ fn a_pair_with_a_witness_survives_the_loss_of_one_member() {
     settle(&mut world);
 }
 
-/// The nodes that keep the log, as the sequencer sees it.
+/// The indices of the nodes that are voting replicas (keepers) in the leader's latest view.
 fn keepers(world: &World) -> Vec<usize> {
     let roster = world.nodes[sequencer(world)].member.protocol().latest();
     (0..world.nodes.len()).filter(|node| roster.is_keeper(world.nodes[*node].life)).collect()
@@ -403,7 +409,8 @@ fn a_group_with_logs_survives_a_power_cut() {
     settle(&mut world);
 }
 
-/// Restarts at any time, which would let them found two groups if they forgot what they promised.
+/// The founders restart at random times, which could create two groups if they did not persist
+/// their votes.
 #[test]
 fn founders_that_restart_found_one_group() {
     for seed in 0..40 {
@@ -423,7 +430,8 @@ fn founders_that_restart_found_one_group() {
     }
 }
 
-/// The founders have stored nothing that shows whether the others are still there.
+/// After a restart without a log, a founder cannot know whether the old group is still running, so
+/// it must not create a new one.
 #[test]
 fn founders_that_all_lost_their_state_do_not_found_a_second_group() {
     let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
@@ -470,7 +478,7 @@ fn no_group_is_founded_if_the_founder_count_is_wrong() {
     assert!(world.nodes[0].notices.contains(&Notice::OtherFounders { theirs }));
 }
 
-/// A member without a part in it tries much, with its own valid signatures.
+/// A non-voting member sends forged appends, vote requests and votes under its own valid identity.
 #[test]
 fn an_insider_is_refused() {
     let mut world = group(4, 3);
@@ -567,7 +575,8 @@ fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
     })
 }
 
-/// If the keeper returned to the earlier term, both leaders could commit with its acknowledgments.
+/// If the voter went back to the earlier term after voting, both the old and the new leader could
+/// commit with its acknowledgments.
 #[test]
 fn a_vote_binds_a_keeper_that_missed_its_promotion() {
     fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {

@@ -21,7 +21,8 @@ struct Group {
 }
 
 impl Group {
-    /// Four keepers, whose leader `A` alone has the entry that makes `VOTER` the fifth.
+    /// Creates a group of four voting replicas (keepers) in which only the leader `A` has the log
+    /// entry that promotes `VOTER` to be the fifth.
     fn promoting() -> Self {
         let mut world = World::new(1, 5, 3, Settings::lan());
         let roster = (0..200_000).find_map(|_| {
@@ -69,7 +70,8 @@ impl Group {
         others.iter().for_each(|other| self.deliver(*other, from));
     }
 
-    /// Runs a pre-vote and a vote. The result is not announced.
+    /// Makes `candidate` the leader through a pre-vote and a vote among `voters`, without
+    /// announcing the result.
     fn elect(&mut self, candidate: usize, voters: [usize; 2]) {
         voters.into_iter().chain([candidate]).for_each(|node| self.fire(node, Timer::Trust));
         self.fire(candidate, Timer::Claim);
@@ -161,8 +163,8 @@ fn a_member_that_returned_to_an_earlier_term_does_not_vote_twice() {
     }
 }
 
-/// Without a leader, no log message makes it ask again. But the keeper that has the packets votes
-/// only for a member that has them too.
+/// Without a leader, no log message prompts the candidate to fetch missing packets again. But the
+/// voting replica that has those packets votes only for a candidate that has them too.
 #[test]
 fn a_candidate_asks_again_for_packets_that_it_could_not_fetch() {
     let mut group = Group::promoting();

@@ -15,7 +15,7 @@ use crate::error::{Failure, Result};
 use crate::runtime::{Runtime, Tied};
 use crate::wakeups::Wakeups;
 
-/// A result that is not a Python object yet.
+/// The result of an operation, as a Rust value that can later be converted to a Python object.
 pub(crate) trait Output: Send + 'static {
     fn into_python(self: Box<Self>, py: Python<'_>) -> PyResult<Py<PyAny>>;
 }

@@ -53,7 +53,7 @@ impl From<Failure> for PyErr {
     }
 }
 
-/// Chooses the class for each variant of an error. The message is the error's own.
+/// Maps each variant of a Rust error to a Python exception class, keeping the error's message.
 macro_rules! classify {
     ($($error:ty { $($variant:pat => $class:ty,)* })*) => {$(
         impl From<$error> for Failure {

@@ -10,7 +10,8 @@ use crate::call::Call;
 use crate::error::Result;
 use crate::runtime::{Runtime, Tied};
 
-/// `Guard::lost` borrows the guard, which another thread may release. So waiters check instead.
+/// How often waiters poll for the loss of a lock. They can't await `Guard::lost`, which borrows the
+/// guard, because another thread may release the guard.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 #[pyclass(frozen, module = "spinglass._native")]

@@ -16,7 +16,7 @@ use crate::store::Store;
 use crate::topic::Topic;
 use crate::value::{Field, Fields, Seconds};
 
-/// Id, address and region.
+/// A member's id, address and region, as passed to Python.
 pub(crate) type MemberFields = (String, String, String);
 
 pub(crate) fn member_fields(member: Member) -> MemberFields {
@@ -30,7 +30,8 @@ pub(crate) struct Node {
     id: String,
     store_options: StoreOptions,
     is_server: bool,
-    /// A node that is no server takes part in the store only from its first use on.
+    /// Whether the node's store has been started. A node that is not a store server starts it on
+    /// first use.
     uses_store: AtomicBool,
 }
 
@@ -49,7 +50,8 @@ impl Node {
     }
 }
 
-/// Makes a store with these options the one that the node keeps.
+/// Starts the node's store with these options, so that later calls of `node.store()` return that
+/// store.
 fn start_store(node: &spinglass::Node, options: StoreOptions) {
     let _started = spinglass::Store::with_options(node, options);
     drop(node.store());

@@ -14,12 +14,14 @@ use crate::node::Node;
 use crate::runtime::Runtime;
 use crate::value::Seconds;
 
-/// The address at which programs without seeds meet.
+/// The default seed address, on loopback, through which programs that name no seeds find each
+/// other.
 const LOCAL_SEED: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), PORT);
 /// How long a node that may be the first one waits for others.
 const FIRST_NODE_WAIT: Duration = Duration::from_secs(1);
 
-/// The arguments are those of `spinglass.open`.
+/// Returns a call that starts a node and joins its fleet. The arguments are those of
+/// `spinglass.open` in Python.
 #[pyfunction]
 pub(crate) fn open(
     seeds: Option<Vec<String>>,
@@ -110,8 +112,8 @@ fn address(text: &str, default_port: u16) -> Result<SocketAddr> {
     parsed.map_err(|_| Failure::invalid(format!("invalid address {text:?}: {advice}")))
 }
 
-/// The address of a seed that is this machine, or else any address. `None`, for the library's
-/// default, if all seeds are on loopback.
+/// Chooses the bind address: that of a seed on this machine, or else the wildcard address. Returns
+/// `None`, for the library's default, if all seeds are on loopback.
 fn default_bind(seeds: &[Seed]) -> Option<SocketAddr> {
     let mut bind = None;
     for seed in seeds {
@@ -133,7 +135,8 @@ fn wildcard(family: SocketAddr) -> SocketAddr {
     }
 }
 
-/// Whether the route to an address starts at that address. This sends nothing.
+/// Whether an address belongs to this machine, judged by the source address of the route to it.
+/// This sends nothing.
 fn is_this_machine(address: SocketAddr) -> bool {
     let source = UdpSocket::bind(wildcard(address)).and_then(|socket| {
         socket.connect(address)?;

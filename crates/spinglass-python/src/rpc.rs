@@ -31,7 +31,8 @@ pub(crate) fn replies_fields(all: Replies) -> impl Output {
 #[pyclass(frozen, module = "spinglass._native")]
 pub(crate) struct Worker {
     jobs: SharedSource<Arc<Mutex<rpc::Worker>>>,
-    /// Reaches the worker while a reader waits for a job.
+    /// A second handle to the worker, so that it can be drained while a reader of `jobs` is
+    /// waiting.
     control: Tied<Weak<Mutex<rpc::Worker>>>,
 }
 

@@ -9,7 +9,8 @@ use tokio::sync::{oneshot, watch};
 use crate::call::{Call, Output};
 use crate::error::{Closed, Failure, Result};
 
-/// Locks a mutex. A panic under it has become an exception, and must not cause more.
+/// Locks a mutex, ignoring poisoning: the panic has already become a Python exception, and must not
+/// cause more.
 pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -42,7 +43,8 @@ impl CloseFlag {
     }
 }
 
-/// The thread that runs one node. It ends with this value, or at [`stop`](Self::stop).
+/// The thread and tokio runtime that run one node. The thread ends when this value is dropped, or
+/// at [`stop`](Self::stop).
 pub(crate) struct Runtime {
     handle: Handle,
     process: u32,
@@ -94,7 +96,7 @@ impl Runtime {
         Tied { runtime: Arc::clone(self), value: Mutex::new(Some(value)) }
     }
 
-    /// A call that fails when the node is closed.
+    /// Wraps `work` in a `Call` that Python can poll, and that fails once the node is closed.
     pub(crate) fn call<T: Output>(
         self: &Arc<Self>,
         work: impl Future<Output = Result<T>> + Send + 'static,
@@ -110,13 +112,15 @@ pub(crate) struct Tied<T> {
 }
 
 impl<T> Tied<T> {
-    /// Uses the value's slot, even if the node is closed. `action` must create no Python object.
+    /// Runs `action` on the optional value inside the runtime's context, even if the node is
+    /// closed. `action` must create no Python object.
     pub(crate) fn with_slot<R>(&self, action: impl FnOnce(&mut Option<T>) -> R) -> Result<R> {
         let _context = self.runtime.enter()?;
         Ok(action(&mut locked(&self.value)))
     }
 
-    /// Uses the value, unless it or its node is closed.
+    /// Runs `action` on the wrapped value. Fails if the value has been dropped or its node is
+    /// closed.
     pub(crate) fn with<R>(&self, action: impl FnOnce(&mut T) -> R) -> Result<R> {
         self.with_slot(|slot| match slot {
             _ if self.runtime.closed.is_set() => Err(Failure::closed("the node")),
@@ -125,7 +129,7 @@ impl<T> Tied<T> {
         })?
     }
 
-    /// A call that works on a clone of the value.
+    /// Creates a `Call`, for Python to poll, that runs `work` on a clone of the wrapped value.
     pub(crate) fn call<R, F>(&self, work: impl FnOnce(T) -> F) -> Result<Call>
     where
         T: Clone,

@@ -14,7 +14,7 @@ use crate::runtime::Tied;
 use crate::stream::{Source, Stream};
 use crate::value::{Payload, Seconds};
 
-/// Value and revision.
+/// A store entry's value and revision, as passed to Python.
 type EntryFields = (Payload, u64);
 
 fn fields(entry: Entry) -> EntryFields {
@@ -22,7 +22,8 @@ fn fields(entry: Entry) -> EntryFields {
 }
 
 impl Source for Watch {
-    /// The revision, whether it is a snapshot, and the keys.
+    /// A watch event as passed to Python: the revision, whether the event is a snapshot, and each
+    /// key with its entry (`None` if deleted).
     type Event = (u64, bool, Vec<(String, Option<EntryFields>)>);
 
     async fn read(&mut self) -> Result<Self::Event> {

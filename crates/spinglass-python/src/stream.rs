@@ -9,7 +9,7 @@ use crate::call::{Call, Output};
 use crate::error::Result;
 use crate::runtime::{CloseFlag, Runtime, Tied};
 
-/// A source whose readers take turns.
+/// An event source that several Python threads or tasks share, and read one at a time.
 pub(crate) struct SharedSource<T>(Tied<(Arc<Mutex<T>>, CloseFlag)>);
 
 impl<T: Send + 'static> SharedSource<T> {
@@ -17,7 +17,7 @@ impl<T: Send + 'static> SharedSource<T> {
         Self(runtime.tie((Arc::new(Mutex::new(source)), CloseFlag::default())))
     }
 
-    /// A call that reads when its turn has come.
+    /// Creates a `Call` that waits for exclusive access to the event source and then runs `read`.
     pub(crate) fn read<R: Output, F: Future<Output = Result<R>> + Send>(
         &self,
         read: impl FnOnce(OwnedMutexGuard<T>) -> F + Send + 'static,
@@ -39,7 +39,7 @@ impl<T: Send + 'static> SharedSource<T> {
     }
 }
 
-/// A watch of the library.
+/// A source of events, such as a watch of items or store keys, that Python can read as a `Stream`.
 pub(crate) trait Source: Send + 'static {
     type Event: Output;
 

@@ -14,7 +14,8 @@ use crate::runtime::Runtime;
 use crate::stream::SharedSource;
 use crate::value::{Fields, Payload};
 
-/// Payload, headers, topic, sender, and the losses before it.
+/// A message as passed to Python: payload, headers, topic, sender, and the number of messages and
+/// packets lost since the previous message.
 type MessageFields = (Payload, Fields, String, String, u64);
 
 /// The name of an event's class in `_records.py`, and its fields.
@@ -32,9 +33,10 @@ struct Reader {
     node: Weak<Node>,
     /// The topic, unless the subscription is for a pattern.
     topic: Option<String>,
-    /// Losses since the last message.
+    /// The number of messages and packets lost since the last delivered message.
     missed: u64,
-    /// The names of the last stream, which the next message is likely to share.
+    /// The cached topic and sender names of the last stream read, which the next message is likely
+    /// to share.
     last: Option<(StreamId, (String, String))>,
 }
 
@@ -123,7 +125,8 @@ impl Subscription {
 
 #[pymethods]
 impl Subscription {
-    /// A message that has arrived already. This is much cheaper than a call.
+    /// Returns a message that has already arrived, if any, without waiting. This is much cheaper
+    /// than creating a `Call`.
     fn try_message(&self) -> Result<Option<MessageFields>> {
         let mut context = Context::from_waker(Waker::noop());
         let message = self.0.try_read(|reader| match pin!(reader.message()).poll(&mut context) {

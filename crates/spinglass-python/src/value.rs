@@ -18,7 +18,7 @@ use crate::error::{Failure, Result};
 
 /// The deepest nesting of lists that the wire format has.
 const LIST_DEPTH_MAX: usize = 4;
-/// Longer times could overflow a clock.
+/// The cap on duration arguments, in seconds. Longer durations could overflow a clock.
 const SECONDS_MAX: f64 = 1e9;
 
 /// A payload that converts to Python `bytes`.
@@ -62,7 +62,7 @@ impl FromPyObject<'_, '_> for Field {
     }
 }
 
-/// A message, from the pair of payload and headers.
+/// A message to send, extracted from a Python tuple of payload and headers.
 pub(crate) struct Content(pub(crate) Draft);
 
 impl FromPyObject<'_, '_> for Content {

@@ -14,7 +14,8 @@ use crate::runtime::locked;
 struct Shared {
     reader: UnixStream,
     writer: UnixStream,
-    /// At most one entry per call.
+    /// The tokens of the calls that have been woken and are ready to be polled, at most one per
+    /// call.
     tokens: Mutex<BTreeSet<usize>>,
 }
 

@@ -39,9 +39,10 @@ const INCOMING_BYTES_MAX: usize = 4 << 20;
 const PING_TIME: Duration = Duration::from_secs(15);
 /// The first delay before a lost connection is restored. It doubles with each failure.
 const AGAIN_MIN: Duration = Duration::from_millis(200);
-/// The longest delay: it spares a restarted relay a storm, and members are back within a minute.
+/// The longest delay before reconnecting: long enough to spare a restarted relay a reconnect storm,
+/// and short enough that members are back within a minute.
 const AGAIN_MAX: Duration = Duration::from_secs(30);
-/// A connection that lasted this long resets the delay.
+/// A connection that lasted this long resets the reconnect backoff to its minimum.
 const STEADY_TIME: Duration = Duration::from_secs(30);
 
 /// How to reach a relay.
@@ -53,20 +54,22 @@ pub struct Way {
     pub tls: ClientTls,
     /// The HTTP proxy to connect through, if any.
     pub proxy: Option<Proxy>,
-    /// The member's credentials.
+    /// The keys and certificates with which the member authenticates to the relay.
     pub credentials: Credentials,
 }
 
 /// A tunnel's counters, which only grow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct TunnelStats {
-    /// Connections that a relay let in.
+    /// The number of connections that the relay admitted.
     pub connections: u64,
-    /// Attempts that failed.
+    /// The number of failed attempts to connect to the relay.
     pub failures: u64,
-    /// Runs of datagrams dropped on the way out, for lack of a connection.
+    /// Outgoing batches of datagrams that were dropped because there was no connection to the
+    /// relay.
     pub dropped_out: u64,
-    /// Runs of datagrams dropped on the way in, as the member's loop was too slow.
+    /// Incoming batches of datagrams that were dropped because the member's event loop read them
+    /// too slowly.
     pub dropped_in: u64,
 }
 
@@ -103,7 +106,7 @@ impl fmt::Debug for Shared {
 
 type ClientSocket = WebSocketStream<TlsStream<TcpStream>>;
 
-/// A connection that a relay has let in.
+/// A member's connection to a relay, after successful authentication.
 #[derive(Debug)]
 pub struct Connection {
     socket: ClientSocket,
@@ -172,8 +175,8 @@ impl Tunnel {
         }
     }
 
-    /// Sends a run of datagrams to each of these addresses. `Break` if the queue is full: wait with
-    /// [`poll_room`](Self::poll_room). Without a connection the run is dropped.
+    /// Queues a batch of datagrams for each of these addresses. Returns `Break` if the queue is
+    /// full: wait with [`poll_room`](Self::poll_room). Without a connection the batch is dropped.
     pub fn send(&self, to: &[SocketAddr], segment_bytes: usize, bytes: &[u8]) -> ControlFlow<()> {
         if self.address().is_none() {
             self.0.dropped_out.fetch_add(1, Ordering::Relaxed);
@@ -186,7 +189,8 @@ impl Tunnel {
         }
     }
 
-    /// Ready when something has arrived, or the address has changed.
+    /// Returns `Ready` when datagrams have arrived from the relay, or the member's relayed address
+    /// has changed.
     pub fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<()> {
         let mut state = self.state();
         if state.changed {
@@ -197,20 +201,20 @@ impl Tunnel {
         self.0.incoming.poll_filled(cx)
     }
 
-    /// Ready when there is room to send.
+    /// Returns `Ready` when the outgoing queue has capacity for more datagrams.
     pub fn poll_room(&self, cx: &mut Context<'_>) -> Poll<()> {
         self.0.outgoing.poll_room(cx)
     }
 
-    /// The next run of datagrams that has arrived.
+    /// Removes and returns the next batch of datagrams received from the relay, if there is one.
     #[must_use]
     pub fn receive(&self) -> Option<Incoming> {
         // The queue holds valid messages only.
         self.0.incoming.pop().and_then(|message| Incoming::parse(message).ok())
     }
 
-    /// Keeps the tunnel connected for ever: by `first`, if there is one, then by new connections.
-    /// Run it beside the member's loop, and drop it with the loop.
+    /// Keeps the tunnel connected for ever: uses `first`, if given, and reconnects after each loss.
+    /// Run it alongside the member's event loop, and drop it with that loop.
     pub async fn run(self, mut way: Way, first: Option<Connection>) {
         let mut next = first;
         let (mut again, mut port) = (AGAIN_MIN, 0);

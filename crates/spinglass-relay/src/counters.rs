@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counts that several tasks add to.
+/// A relay's connection and traffic counters, as atomics that its tasks share.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     pub(crate) connections: AtomicU64,
@@ -24,27 +24,31 @@ pub(crate) struct Tally {
 pub struct Counters {
     /// TCP connections accepted.
     pub connections: u64,
-    /// Connections closed at once, because there were too many strangers.
+    /// Connections closed at once, because too many unauthenticated connections were open.
     pub turned_away: u64,
-    /// Connections that failed or timed out before their proof, in TLS or in the WebSocket.
+    /// Connections that failed or timed out in the TLS or WebSocket handshake, before the client
+    /// sent its proof of membership.
     pub failed: u64,
-    /// Connections refused because of their proof, the rules, or a lack of room.
+    /// Connections refused because authentication failed, the access rules deny the member, or the
+    /// relay is full.
     pub refused: u64,
     /// Connections of members that were let in.
     pub admitted: u64,
-    /// Connections of members that have ended.
+    /// Connections that the relay admitted and that have since closed.
     pub ended: u64,
-    /// Datagrams sent for members.
+    /// Datagrams that the relay sent over UDP on behalf of its members.
     pub datagrams_out: u64,
     /// Bytes of the datagrams sent for members.
     pub bytes_out: u64,
-    /// Datagrams brought to members.
+    /// Datagrams that the relay received over UDP and forwarded to its members.
     pub datagrams_in: u64,
     /// Bytes of the datagrams forwarded to members.
     pub bytes_in: u64,
-    /// Datagrams not sent, because relays send nothing to such addresses.
+    /// Datagrams dropped because their destination is forbidden, such as a multicast or broadcast
+    /// address.
     pub barred: u64,
-    /// Datagrams dropped, either way, because they lack the form of this system's datagrams.
+    /// Datagrams dropped, in either direction, because they do not have the format of Spinglass
+    /// datagrams.
     pub foreign: u64,
 }
 

@@ -90,7 +90,8 @@ mod tests {
         assert_eq!(order(&format!("{four} [::1]:1")), "1.0.0.1:1 [::1]:1 1.0.0.2:1");
     }
 
-    /// A listener with a full queue doesn't answer, like a host that is down.
+    /// The unresponsive address is a listener with a full backlog, which ignores connection
+    /// attempts like a host that is down.
     #[tokio::test]
     async fn an_unresponsive_address_does_not_block_dialing_the_next_one() {
         let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None);

@@ -19,7 +19,7 @@ pub enum RelayError {
         /// A description of the problem.
         what: String,
     },
-    /// The system trusts no root.
+    /// The operating system has no trusted root certificates.
     #[error("this system has no trusted roots: give the root of the relay's certificate in a file")]
     NoRoots,
     /// TLS can't be set up.
@@ -49,7 +49,7 @@ pub enum RelayError {
     Refused {
         /// The relay's URL.
         url: RelayUrl,
-        /// The relay's reason.
+        /// The reason that the relay gave for refusing the member.
         refusal: Refusal,
     },
     /// The relay can't listen on its address.
@@ -60,7 +60,8 @@ pub enum RelayError {
         /// The system's error.
         source: io::Error,
     },
-    /// The relay has no specific address for its members.
+    /// The relay has only a wildcard address, and so no public address at which its members can be
+    /// reached.
     #[error("{0} stands for all addresses: say with --public at which one members are reached")]
     NoPublicAddress(SocketAddr),
 }

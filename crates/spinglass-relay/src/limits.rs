@@ -10,12 +10,13 @@ use std::time::{Duration, Instant};
 const MEMBERS_MAX: usize = 1024;
 /// Bytes of datagrams per second, each way and for one member, by default: 128 Mbit/s.
 const BYTES_PER_SECOND: u64 = 16 << 20;
-/// The most connections at once without a valid proof yet.
+/// The maximum number of concurrent connections that have not authenticated yet.
 const STRANGERS_MAX: usize = 128;
 /// The limit on unauthenticated connections per host: enough for several members behind one NAT
 /// that start together.
 const STRANGERS_PER_HOST_MAX: usize = 16;
-/// Time limit for a connection's TLS handshake and proof: some round trips of a bad network.
+/// Time limit for a connection's TLS handshake and authentication. It allows for several round
+/// trips on a bad network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 /// A connection without any message for this time is closed. Members ping four times as often.
 pub(crate) const IDLE_TIME: Duration = Duration::from_secs(60);
@@ -30,13 +31,14 @@ pub(crate) const WRITE_BUFFER_BYTES_MAX: usize = 256 << 10;
 pub(crate) const RECEIVE_BUFFER_BYTES: usize = 1 << 20;
 /// The part of an IPv6 address that names the network (RFC 4291, section 2.5.4).
 const NETWORK_BITS: u128 = !0 << 64;
-/// A burst has at most this fraction of a second's bytes: a quarter.
+/// Divides the rate limit in bytes per second to give the burst size, which is thus a quarter of a
+/// second's worth.
 const BURST_SHARE: u64 = 4;
 
-/// A relay's limits.
+/// A relay's limits on the number of members and on each member's bandwidth.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// Members at once. Default: 1,024.
+    /// The maximum number of members that the relay serves at once. Default: 1,024.
     pub members_max: usize,
     /// Bytes of datagrams per second, each way, for one member. Beyond them, the relay delays the
     /// member's datagrams, and drops the newest ones that others send to it. Default: 16 MiB.
@@ -49,7 +51,7 @@ impl Default for Limits {
     }
 }
 
-/// Limits a rate to some bytes per second, with bursts of a quarter of a second's bytes.
+/// A token bucket that limits bytes per second, and allows bursts of a quarter of a second's worth.
 #[derive(Debug)]
 pub(crate) struct Pace {
     per_second: u64,
@@ -83,13 +85,13 @@ fn burst(per_second: u64) -> i64 {
     i64::try_from((per_second / BURST_SHARE).max(1)).unwrap_or(i64::MAX)
 }
 
-/// Counts the connections without a valid proof yet, by host.
+/// Counts and limits the unauthenticated connections, per host and in total.
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
     hosts: Mutex<BTreeMap<IpAddr, usize>>,
 }
 
-/// A stranger's connection permit; released when it is dropped.
+/// A permit for one unauthenticated connection, released when it is dropped.
 #[derive(Debug)]
 pub(crate) struct Permit {
     gate: Arc<Gate>,
@@ -97,8 +99,8 @@ pub(crate) struct Permit {
 }
 
 impl Gate {
-    /// A permit for a stranger from this host, if one is free. An IPv6 network counts as one host,
-    /// since a host can use any address in it.
+    /// Acquires a permit for an unauthenticated connection from this host, if one is free. An IPv6
+    /// network counts as one host, since a host can use any address in it.
     pub(crate) fn enter(self: &Arc<Self>, host: IpAddr) -> Option<Permit> {
         let host = match host.to_canonical() {
             IpAddr::V4(ip) => IpAddr::V4(ip),

@@ -23,11 +23,12 @@ use spinglass_core::wire::{Malformed, Put, Reader};
 
 /// The version of the relay protocol that this build speaks.
 pub const VERSION: u8 = 1;
-/// The most bytes of datagrams in one message: one run of segments.
+/// The maximum total size, in bytes, of the batch of datagrams in one relay message.
 pub const RUN_BYTES_MAX: usize = 1 << 16;
 /// The most bytes of an address on the wire.
 const ADDRESS_BYTES_MAX: usize = 19;
-/// The length of the longest message: a run and its destinations.
+/// The maximum size of a relay message, in bytes: a full batch of datagrams plus its destination
+/// addresses.
 pub const MESSAGE_BYTES_MAX: usize = RUN_BYTES_MAX + DESTINATIONS_MAX * ADDRESS_BYTES_MAX + 4;
 
 const CHALLENGE: u8 = 1;
@@ -52,7 +53,8 @@ pub struct Proof {
     pub port: u16,
     /// The member's public key.
     pub public_key: PublicKey,
-    /// The signature by the member's key.
+    /// The member's signature over a secret of the TLS connection, which proves that it owns
+    /// `public_key`.
     pub signature: Signature,
     /// The epoch of a relay key, and the proof that the member knows that key.
     pub mac: Option<(Epoch, Mac)>,
@@ -63,7 +65,7 @@ pub struct Proof {
 /// A relay's reason to refuse a member, as sent to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The peer speaks another version of the relay protocol, or does not speak them at all.
+    /// The peer speaks another version of the relay protocol, or a different protocol altogether.
     #[error("it does not speak this version")]
     Version,
     /// The member proved neither that it has the group's key, nor who it is.
@@ -86,7 +88,7 @@ impl Refusal {
 /// A message from the relay to a member, other than datagrams.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FromRelay {
-    /// Asks for a proof.
+    /// Asks the member to prove that it may use the relay.
     Challenge {
         /// The relay's protocol version.
         version: u8,
@@ -95,34 +97,34 @@ pub enum FromRelay {
     },
     /// Lets the member in. Others reach it at this address.
     Welcome(SocketAddr),
-    /// Refuses the member.
+    /// Denies the member access to the relay, for the given reason.
     Refusal(Refusal),
 }
 
-/// A run of datagrams that arrived for a member.
+/// A batch of datagrams from one source address, which the relay forwards to a member.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Incoming {
     /// The source address of the datagrams.
     pub from: SocketAddr,
-    /// Bytes of each; the last may be shorter. At least 1.
+    /// The size of each datagram in bytes, at least 1. The last datagram may be shorter.
     pub segment_bytes: usize,
     /// The datagrams, one after the other.
     pub bytes: BytesMut,
 }
 
-/// A run of datagrams that a member sends.
+/// A batch of datagrams that a member asks the relay to send.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Outgoing<'a> {
     /// The destinations of all datagrams.
     pub to: Vec<SocketAddr>,
-    /// Bytes of each; the last may be shorter. At least 1.
+    /// The size of each datagram in bytes, at least 1. The last datagram may be shorter.
     pub segment_bytes: usize,
     /// The datagrams, one after the other.
     pub bytes: &'a [u8],
 }
 
 impl Proof {
-    /// Encodes the message.
+    /// Encodes the proof as the payload of a binary WebSocket message.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let mut message = Vec::with_capacity(256);
@@ -143,7 +145,7 @@ impl Proof {
         message.into()
     }
 
-    /// Reads the message.
+    /// Parses a member's proof from the payload of a binary WebSocket message.
     ///
     /// # Errors
     /// The message is no proof.
@@ -174,7 +176,7 @@ impl Proof {
 }
 
 impl FromRelay {
-    /// Encodes the message.
+    /// Encodes this handshake message as the payload of a binary WebSocket message.
     #[must_use]
     pub fn encode(&self) -> Bytes {
         let mut message = Vec::with_capacity(34);
@@ -195,7 +197,8 @@ impl FromRelay {
         message.into()
     }
 
-    /// Reads the message. In a challenge of another version, it ignores everything after the nonce.
+    /// Parses a handshake message from the relay. In a challenge of another protocol version,
+    /// everything after the nonce is ignored.
     ///
     /// # Errors
     /// The message is none of these.
@@ -220,8 +223,8 @@ impl FromRelay {
     }
 }
 
-/// The message with a run of datagrams for at most [`DESTINATIONS_MAX`] addresses; further ones are
-/// left out.
+/// Encodes a message that asks the relay to send a batch of datagrams to the addresses in `to`.
+/// Addresses beyond [`DESTINATIONS_MAX`] are left out.
 #[must_use]
 pub fn outgoing(to: &[SocketAddr], segment_bytes: usize, bytes: &[u8]) -> Bytes {
     let count = to.len().min(DESTINATIONS_MAX);
@@ -235,7 +238,7 @@ pub fn outgoing(to: &[SocketAddr], segment_bytes: usize, bytes: &[u8]) -> Bytes 
 }
 
 impl<'a> Outgoing<'a> {
-    /// Reads the message.
+    /// Parses a member's message into a batch of datagrams and their destinations.
     ///
     /// # Errors
     /// The message is malformed, or has no destinations or no datagrams.
@@ -263,7 +266,8 @@ impl<'a> Outgoing<'a> {
     }
 }
 
-/// The head of a message with datagrams from an address. The caller appends the datagrams.
+/// Encodes the header of a relay message that carries datagrams received from `from`. The caller
+/// appends the datagrams.
 #[must_use]
 pub fn incoming(from: SocketAddr, segment_bytes: usize) -> Vec<u8> {
     let mut message = Vec::with_capacity(segment_bytes + ADDRESS_BYTES_MAX + 3);
@@ -287,7 +291,7 @@ impl Incoming {
         Ok((from, segment_bytes, message.len() - reader.rest().len()))
     }
 
-    /// Reads the message.
+    /// Parses a relay's message into a batch of datagrams and their source address.
     ///
     /// # Errors
     /// The message is malformed, or has no datagrams.

@@ -23,7 +23,7 @@ const TRIES_MAX: usize = 32;
 /// The lowest port that a member may request: lower ones belong to services.
 const REQUESTED_PORT_MIN: u16 = 1024;
 
-/// All ports of a relay.
+/// Allocates a relay's UDP ports to members, one port each.
 #[derive(Debug)]
 pub(crate) struct Ports {
     bind: IpAddr,
@@ -44,12 +44,13 @@ struct Given {
 struct Entry {
     socket: Arc<UdpSocket>,
     address: SocketAddr,
-    /// The number of the connection that uses the port, and the notice that another one takes it
-    /// over; or the time since which no connection uses the port.
+    /// `Ok` while a connection uses the port: its number, and the signal that ends it on a
+    /// takeover. `Err` otherwise: the time since which the port has been unused.
     held: Result<(u64, Arc<Notify>), Instant>,
 }
 
-/// A member's port for the time of one connection.
+/// A connection's hold on a member's UDP port at the relay. Dropping it leaves the port reserved
+/// for a while.
 #[derive(Debug)]
 pub(crate) struct Port {
     given: Arc<Mutex<Given>>,
@@ -105,7 +106,8 @@ impl Ports {
         Some(Port { given: Arc::clone(&self.given), member, number, address, socket, taken })
     }
 
-    /// Makes room for one more: the member that has been disconnected longest loses its port.
+    /// If the port limit is reached, frees the port of the member that has been disconnected
+    /// longest. Returns `None` if all ports are in use.
     fn make_room(&self, given: &mut Given) -> Option<()> {
         if given.by_member.len() < self.ports_max {
             return Some(());
@@ -142,7 +144,7 @@ impl Ports {
         UdpSocket::from_std(socket.into())
     }
 
-    /// Frees the ports that were reserved for long enough.
+    /// Frees the ports of members that have been disconnected for at least `PORT_KEPT_TIME`.
     pub(crate) fn sweep(&self) {
         let kept = |entry: &Entry| entry.held.as_ref().err().copied();
         lock(&self.given)

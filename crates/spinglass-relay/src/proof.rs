@@ -17,7 +17,7 @@ use crate::message::{Proof, Refusal};
 
 /// The start of each signed message, which binds signatures and MACs to this use.
 const DOMAIN: &[u8] = b"spinglass relay proof v1";
-/// The name by which rules refer to relays.
+/// The name by which access rules refer to relays, as in `door relay`.
 const DOOR: &str = "relay";
 
 /// A member's credentials for relays.
@@ -36,10 +36,10 @@ pub struct Credentials {
 pub enum Guard {
     /// Lets in members that prove that they know one of these keys.
     Keys(RelayKeys),
-    /// Lets in members with a certificate, if the rules allow them `door relay`; without rules, all
-    /// of them.
+    /// Admits members with a valid certificate, if the access rules grant them `door relay` or
+    /// there are no rules.
     Certified {
-        /// Verifies the certificates.
+        /// Verifies members' certificate chains against the trusted roots.
         verifier: Verifier,
         /// The fleet's access rules, if it has any.
         policy: Option<Policy>,

@@ -19,7 +19,7 @@ struct State {
     bytes: usize,
     /// The task that waits for a message.
     consumer: Option<Waker>,
-    /// The task that waits for room.
+    /// The waker of the producer task, while it waits for free capacity in the queue.
     giver: Option<Waker>,
 }
 
@@ -77,7 +77,7 @@ impl Queue {
         Poll::Pending
     }
 
-    /// Ready when at least half of the room is free.
+    /// Returns `Ready` when at least half of the queue's capacity is free.
     pub(crate) fn poll_room(&self, cx: &mut Context<'_>) -> Poll<()> {
         let mut state = self.lock();
         if state.bytes <= self.bytes_max / 2 {

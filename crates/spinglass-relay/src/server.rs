@@ -35,7 +35,7 @@ use crate::web_socket;
 
 /// The longest pause of `accept` after a shortage of files or memory.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
-/// The warning about such a shortage, logged once.
+/// The warning that is logged once when `accept` fails for lack of file descriptors or memory.
 const SHORTAGE: &str = "new connections wait until others end: allow the relay more open files \
                         (`ulimit -n`, or LimitNOFILE= in its unit)";
 
@@ -50,11 +50,11 @@ pub struct Settings {
     pub ports: Option<RangeInclusive<u16>>,
     /// The relay's certificate, and its rule for letting members in.
     pub door: Door,
-    /// The limits for members.
+    /// The limits on the number of members and on each member's bandwidth.
     pub limits: Limits,
 }
 
-/// The settings that may change while a relay runs.
+/// A relay's TLS certificate and admission policy, which can be replaced while it runs.
 #[derive(Debug)]
 pub struct Door {
     /// The relay's certificate and key.
@@ -75,7 +75,7 @@ impl Doorkeeper {
     }
 }
 
-/// A relay that listens.
+/// A relay server that is bound to its TCP address. Call `run` to serve members.
 #[derive(Debug)]
 pub struct Relay {
     listener: TcpListener,
@@ -98,7 +98,7 @@ pub(crate) struct Shared {
 pub struct Watch(Arc<Tally>);
 
 impl Watch {
-    /// Everything counted so far.
+    /// Returns the current values of the relay's connection and traffic counters.
     #[must_use]
     pub fn counters(&self) -> Counters {
         self.0.read()
@@ -108,7 +108,8 @@ impl Watch {
 pub(crate) type ServerSocket = WebSocketStream<TlsStream<TcpStream>>;
 
 impl Relay {
-    /// Begins to listen.
+    /// Binds the relay's TCP listener. Returns the relay, and a handle for changing its admission
+    /// policy.
     ///
     /// # Errors
     /// The relay can't listen on this address, or has no specific address for its members.
@@ -239,7 +240,8 @@ async fn serve(stream: TcpStream, shared: Arc<Shared>, permit: Permit) {
 
 type Admitted = (ServerSocket, Port, Standing);
 
-/// The proof by which a member was let in, and its validity.
+/// The proof with which a member authenticated, and its expiry. Kept to check the member again when
+/// the admission policy changes.
 #[derive(Debug)]
 pub(crate) struct Standing {
     /// Reports changes of the admission policy.

@@ -30,7 +30,7 @@ const SESSION_TIME_MAX: Duration = Duration::from_secs(30 * 86_400);
 pub(crate) enum End {
     /// The member or the network closed the connection.
     Gone,
-    /// Nothing came for too long, or nothing could be written.
+    /// The connection timed out: the member sent nothing for too long, or a write to it stalled.
     Silent,
     /// The member sent a malformed message.
     Misbehaved,
@@ -44,7 +44,8 @@ pub(crate) enum End {
     Broken,
 }
 
-/// Serves a member until something ends it.
+/// Forwards an admitted member's datagrams in both directions until the connection ends, and
+/// returns the reason.
 pub(crate) async fn run(
     socket: ServerSocket,
     port: &Port,
@@ -92,7 +93,8 @@ async fn outgoing(
     }
 }
 
-/// Sends a run to all of its addresses. Returns the number of bytes.
+/// Sends a batch of datagrams to each of its permitted destinations. Returns the number of bytes to
+/// charge to the member's rate limit.
 async fn send(run: &Outgoing<'_>, socket: &UdpSocket, shared: &Shared) -> usize {
     let tally = &shared.tally;
     let mut sent = 0;
@@ -195,8 +197,8 @@ fn gather(socket: &UdpSocket, buffer: &mut [u8], shared: &Shared) -> (Vec<Vec<u8
     (runs, total)
 }
 
-/// Whether these bytes have the form of a sealed datagram, or of one that members exchange before
-/// they have a key. Relays carry nothing else.
+/// Whether these bytes look like an encrypted Spinglass datagram, or like one that members exchange
+/// before they have a key. Relays carry nothing else.
 fn is_sealed(datagram: &[u8]) -> bool {
     let has_header = datagram.len() >= OVERHEAD_BYTES && Header::parse(datagram).is_ok();
     has_header || Strange::parse(datagram).is_ok()

@@ -22,12 +22,13 @@ const EXPORTER_LABEL: &[u8] = b"EXPORTER-spinglass-relay-v1";
 /// The protocol inside TLS: WebSockets begin as HTTP/1.1.
 const ALPN: &[u8] = b"http/1.1";
 
-/// A relay's side of TLS.
+/// A relay's TLS server configuration, with its certificate and key.
 #[derive(Debug, Clone)]
 pub struct ServerTls(pub(crate) Arc<ServerConfig>);
 
 impl ServerTls {
-    /// An acceptor with the same certificate for another protocol, by its name in ALPN.
+    /// Creates a TLS acceptor that uses the relay's certificate for another protocol, whose ALPN
+    /// name is `protocol`.
     #[must_use]
     pub fn acceptor(&self, protocol: &[u8]) -> TlsAcceptor {
         let mut config = ServerConfig::clone(&self.0);
@@ -57,7 +58,8 @@ impl ServerTls {
         Self::with_clients(certificate, key, Self::client_verifier(certifiers)?)
     }
 
-    /// The check of clients that [`load_asking`](Self::load_asking) uses.
+    /// Builds the verifier of client certificates that [`load_asking`](Self::load_asking) uses,
+    /// from a PEM file of trusted issuers.
     ///
     /// # Errors
     /// The file can't be read, or has no valid certificate.
@@ -92,7 +94,8 @@ impl ServerTls {
     }
 }
 
-/// A member's side of TLS.
+/// A member's TLS client configuration for connecting to relays, with the root certificates that it
+/// trusts.
 #[derive(Debug, Clone)]
 pub struct ClientTls(pub(crate) Arc<ClientConfig>);
 

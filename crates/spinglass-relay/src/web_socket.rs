@@ -13,7 +13,7 @@ use crate::url::RelayUrl;
 
 /// The subprotocol's name. A server that does not accept it is not a relay.
 const SUBPROTOCOL: HeaderValue = HeaderValue::from_static("spinglass-relay-1");
-/// Bytes gathered before they are written.
+/// The number of bytes that a WebSocket buffers before it writes them to the connection.
 const GATHERED_BYTES: usize = 64 << 10;
 
 fn config() -> WebSocketConfig {
@@ -45,7 +45,7 @@ where
     accept_hdr_async_with_config(stream, choose, Some(config())).await.ok()
 }
 
-/// The member's side of the handshake.
+/// Performs the client's side of the WebSocket handshake with a relay.
 ///
 /// # Errors
 /// A text that says why the server is not a relay.

@@ -28,7 +28,7 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 use tokio_tungstenite::{WebSocketStream, client_async};
 
-/// A test that takes longer has failed.
+/// The timeout for each wait in these tests, after which the test fails.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
@@ -89,7 +89,8 @@ impl Running {
         self.folder.join("tls.crt")
     }
 
-    /// The settings of a member with this key, in the group with that one.
+    /// Returns the settings for connecting to this relay, with a signing key derived from `member`
+    /// and a group key derived from `group`.
     fn way(&self, member: u8, group: u8) -> Way {
         let keys = GroupKeys::from_key([group; 32]).relay_keys();
         let key = SigningKey::from_seed([member; 32]);
@@ -103,7 +104,7 @@ impl Running {
         connect(&self.way(member, 1), 0).await.expect("relay should admit the member")
     }
 
-    /// A TLS connection that carries nothing yet.
+    /// Opens a TLS connection to the relay, without starting the WebSocket handshake.
     async fn tls(&self) -> TlsStream<TcpStream> {
         let mut roots = RootCertStore::empty();
         let pem = fs::read(self.certificate()).expect("file is readable");
@@ -124,7 +125,7 @@ impl Running {
             .expect("TLS should connect")
     }
 
-    /// A WebSocket whose challenge is still to be read.
+    /// Opens a WebSocket to the relay, and leaves the relay's authentication challenge unread.
     async fn web_socket(&self) -> WebSocketStream<TlsStream<TcpStream>> {
         let mut request =
             format!("wss://{}/", self.address).into_client_request().expect("URL is valid");
@@ -143,7 +144,8 @@ impl Running {
     }
 }
 
-/// Something with the form of a sealed datagram, with a number in it.
+/// Builds `length` bytes that a relay accepts as an encrypted datagram, with `number` in the last
+/// four.
 fn datagram(number: u32, length: usize) -> Vec<u8> {
     let mut bytes = vec![0xab; length];
     bytes[0] = 1;

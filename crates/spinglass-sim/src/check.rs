@@ -28,14 +28,18 @@ use spinglass_core::{
 use crate::crypto::mix;
 use crate::world::{Observer, World};
 
-/// Bytes of the shortest message: member, incarnation and index.
+/// The minimum size of a test payload, in bytes: it holds the publisher, its incarnation and the
+/// message's index.
 pub const PAYLOAD_BYTES_MIN: usize = 20;
-/// Newest packet numbers of a digest's entry that are checked.
+/// How many of the newest packets that a digest entry offers are checked against the sender's
+/// state.
 const ENTRY_LOOK_BACK: u64 = 64;
-/// Violations kept; the first is the most informative.
+/// The maximum number of invariant violations recorded. The earliest are kept, since the first is
+/// the most informative.
 pub(crate) const VIOLATIONS_MAX: usize = 16;
 
-/// A message's headers: every other message has one.
+/// Returns the headers of the test message with this index: an `index` header if the index is odd,
+/// and none otherwise.
 fn headers(index: u64) -> Row {
     let number = if index % 2 == 1 { i64::try_from(index).ok() } else { None };
     Name::new("index").into_iter().zip(number.map(Value::Int)).collect()
@@ -72,7 +76,7 @@ pub struct Violation {
     pub invariant: &'static str,
     /// The member that violated it.
     pub member: usize,
-    /// Nanoseconds of virtual time.
+    /// The virtual time of the violation, in nanoseconds.
     pub at: u64,
     /// Description of the violation.
     pub what: String,
@@ -85,7 +89,8 @@ impl fmt::Display for Violation {
     }
 }
 
-/// Checks the events and datagrams of a run.
+/// Checks the events and datagrams of a simulation run against the multicast invariants, such as
+/// integrity, order and traffic bounds.
 #[derive(Debug, Default)]
 pub struct Checker {
     /// Number of published messages, by (member, incarnation).
@@ -100,7 +105,8 @@ pub struct Checker {
     pub gaps: u64,
     contents: BTreeMap<(StreamId, u64), u64>,
     repairs: BTreeMap<usize, Served>,
-    /// Whether to parse frames: only simulated seals leave them readable.
+    /// Whether to parse the frames of sent datagrams. This needs simulated cryptography, which
+    /// leaves them unencrypted.
     inspect: bool,
     /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
     pub tampered: BTreeSet<usize>,
@@ -137,7 +143,7 @@ impl Checker {
         Self { inspect, ..Self::default() }
     }
 
-    /// The violations found.
+    /// Returns the invariant violations found so far, earliest first.
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         &self.violations
@@ -151,7 +157,7 @@ impl Checker {
         Draft { headers: headers(index), payload: payload(member, life, index, bytes) }
     }
 
-    /// Takes back a message that the core refused.
+    /// Undoes the count of the last `publish`, because the protocol core refused that message.
     pub fn refuse(&mut self, member: usize, life: u64) {
         if let Some(count) = self.published.get_mut(&(member, life)) {
             *count -= 1;
@@ -170,7 +176,7 @@ impl Checker {
         }
     }
 
-    /// Records that something required did not happen.
+    /// Records a liveness violation at the current virtual time, described by `what`.
     pub fn violate_liveness(&mut self, world: &World, what: String) {
         self.violate("liveness", 0, world.now().monotonic, what);
     }
@@ -220,7 +226,8 @@ impl Checker {
         }
     }
 
-    /// Checks a datagram's packets: contents by number, repairs by receiver and round.
+    /// Checks a sent datagram: no packet number has two contents, repairs are neither repeated nor
+    /// over budget within a round, and no missing packet is offered.
     fn check_node(
         &mut self,
         (at, member): (Instant, usize),

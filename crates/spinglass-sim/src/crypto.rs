@@ -18,7 +18,8 @@ use spinglass_core::{MemberId, Prng};
 
 use crate::papers;
 
-/// Secrets and counters that all members of a world share.
+/// The secret and the nonce reuse counter of the simulated cryptography, shared by all members of a
+/// simulation.
 #[derive(Debug, Clone, Default)]
 pub struct Oracle {
     secret: u64,
@@ -27,7 +28,8 @@ pub struct Oracle {
 }
 
 impl Oracle {
-    /// Makes a world's oracle.
+    /// Creates the shared state of one simulation's cryptography. Members' keys are derived from
+    /// `secret`.
     #[must_use]
     pub fn new(secret: u64) -> Self {
         Self { secret, reused: Arc::default() }
@@ -56,19 +58,22 @@ pub struct SimCrypto {
     /// their content.
     tamper_ppm: u32,
     trust: Option<Box<Trust>>,
-    /// `None` until keys change, an offer is made, or a member is revoked.
+    /// The member's state of group key rotation and revocation. `None` until a key changes, a key
+    /// exchange is offered, or a member is revoked.
     epochs: Option<Box<Epochs>>,
     rng: Prng,
 }
 
-/// A member's knowledge of the epochs' keys.
+/// A member's simulated group keys by key generation (epoch), with its pending key exchange and
+/// known revocations.
 #[derive(Debug, Default)]
 struct Epochs {
-    /// Keys drawn since the world began; the first epoch's follows from the world's secret.
+    /// The group keys generated since the simulation began, by epoch. The first epoch's key is
+    /// derived from the simulation's secret instead.
     drawn: BTreeMap<Epoch, u64>,
     /// Epochs whose keys were forgotten.
     forgotten: BTreeSet<Epoch>,
-    /// The private half of the last offer.
+    /// The private key of the member's last key exchange offer.
     exchange: Option<u64>,
     /// Revoked members, by the hash of their own certificate.
     revoked: BTreeSet<Hash>,
@@ -79,7 +84,7 @@ struct Epochs {
 pub enum Trust {
     /// Certificates issued by the authority with this number.
     Authority(u64),
-    /// All. The member lies, and this is its own chain.
+    /// Accepts every certificate. Used by a lying member, whose own certificate chain this holds.
     Everybody(Chain),
 }
 
@@ -100,7 +105,8 @@ impl SimCrypto {
         Self { oracle, own, sealed, tamper_ppm, trust, epochs: None, rng }
     }
 
-    /// Gives the member its own key for the first epoch, drawn anew in each incarnation.
+    /// Gives the member a random group key of its own for the first epoch, instead of the shared
+    /// one. The key differs in each incarnation.
     #[must_use]
     pub fn keyless(mut self, life: u64) -> Self {
         let key = mix(self.rng.next_u64(), &life.to_le_bytes());
@@ -108,13 +114,14 @@ impl SimCrypto {
         self
     }
 
-    /// Puts the member into certified mode.
+    /// Makes the member verify other members' certificates, accepting those that `trust` allows.
     #[must_use]
     pub fn trusting(self, trust: Trust) -> Self {
         Self { trust: Some(Box::new(trust)), ..self }
     }
 
-    /// Without a drawn key, all members know the first epoch's, so that a group can start.
+    /// Returns the group key of an epoch, if known. Unless it was replaced or forgotten, all
+    /// members know the first epoch's key, so that a group can start.
     fn epoch_key(&self, epoch: Epoch) -> Option<u64> {
         let drawn = self.epochs.as_ref().and_then(|epochs| epochs.drawn.get(&epoch).copied());
         let is_forgotten =
@@ -171,7 +178,7 @@ pub fn mix(seed: u64, bytes: &[u8]) -> u64 {
     hash ^ hash >> 32
 }
 
-/// The public half of a simulated offer.
+/// Derives the public key of a simulated key exchange offer from its private key.
 fn public_half(private: u64) -> [u8; 32] {
     let mut public = [0; 32];
     public
@@ -300,7 +307,8 @@ impl Crypto for SimCrypto {
         self.epochs().forgotten.insert(epoch);
     }
 
-    /// A list consists of its issuer's number, the revoked hashes and a checksum.
+    /// Verifies and applies a simulated revocation list, which consists of its issuer's number, the
+    /// revoked hashes and a checksum.
     fn add_revocations(&mut self, list: &[u8], _certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
         let revoked = papers::revoked(&self.oracle, list)?;
         self.epochs().revoked.extend(revoked);

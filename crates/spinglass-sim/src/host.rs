@@ -6,13 +6,14 @@ use std::ops::ControlFlow;
 use spinglass_core::query::{Answer, QuestionId};
 use spinglass_core::{Destinations, Event, Host, Sighting, Stats, Transmit};
 
-/// Most datagrams that a member sends in one offloaded call.
+/// The maximum number of datagrams that a member sends in one call with segmentation offload.
 const SEGMENTS_MAX: usize = 64;
 
 /// The port at which all members receive, except those behind a firewall.
 pub(crate) const PORT: u16 = 7710;
 
-/// Outputs of one member, and buffers for reuse.
+/// A simulated member's host: collects the datagrams, events and answers that its protocol core
+/// emits, and keeps buffers for reuse.
 #[derive(Debug, Default)]
 pub(crate) struct Outside {
     pub(crate) sent: Vec<(Transmit, Vec<u8>)>,
@@ -23,14 +24,14 @@ pub(crate) struct Outside {
     pub(crate) segments: Vec<u8>,
     /// Whether the member's socket is full now.
     pub(crate) refuses: bool,
-    /// All sends, since this was last set to zero.
+    /// The send calls and bytes accumulated since this field was last reset.
     pub(crate) work: Work,
 }
 
-/// The work of sending.
+/// The cost of a member's sends, counted in calls and bytes.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Work {
-    /// Calls: one for each run of datagrams and destination.
+    /// The number of send calls: one for each batch of datagrams and destination.
     pub(crate) calls: u64,
     /// Bytes, counted once per destination.
     pub(crate) bytes: u64,

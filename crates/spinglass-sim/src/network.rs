@@ -18,33 +18,35 @@ pub struct Network {
     pub delay_min: Duration,
     /// The longest one-way delay. Delays are drawn evenly between the two, so datagrams overtake.
     pub delay_max: Duration,
-    /// Datagrams lost, independently at each receiver.
+    /// The probability, in parts per million, that a datagram is lost, independently at each
+    /// receiver.
     pub loss_ppm: u32,
     /// Bursts of loss, separate for each path.
     pub burst: Option<Burst>,
-    /// Datagrams that arrive twice.
+    /// The probability, in parts per million, that a datagram arrives twice.
     pub duplicate_ppm: u32,
     /// Datagrams that arrive damaged: bits flipped, cut short, or spliced with another.
     pub corrupt_ppm: u32,
-    /// Datagrams at whose arrival an earlier one, between any two members, arrives again.
+    /// The probability, in parts per million, that a datagram's arrival triggers the replay of an
+    /// earlier datagram between any two members.
     pub replay_ppm: u32,
-    /// Each member's part of the network; different parts do not reach each other. If empty, there
-    /// is one part.
+    /// The network partition that each member is in. Different partitions can't reach each other.
+    /// Empty means that the network is not partitioned.
     pub parts: Vec<u8>,
-    /// Members that lose more than others.
+    /// Additional datagram loss for individual members, by member index.
     pub lossy: BTreeMap<usize, Lossy>,
     /// Paths, as (from, to), that carry nothing in this direction.
     pub blocked: BTreeSet<(usize, usize)>,
-    /// The links between members; `None`: all paths have the delays above. With links, datagrams
-    /// are delayed and lost as the links say, and neither duplicated, damaged nor replayed.
+    /// A graph of links that determines delay and loss, and disables duplication, damage and
+    /// replay. With `None`, all paths use `delay_min` and `delay_max`.
     pub topology: Option<Arc<Topology>>,
     /// Members behind a NAT or a firewall.
     pub doors: BTreeMap<usize, Door>,
-    /// Members whose own links carry little.
+    /// Bandwidth limits on individual members' access links, by member index.
     pub thin: BTreeMap<usize, Thin>,
 }
 
-/// A member's own link. All that it sends and receives goes through it.
+/// A member's bandwidth-limited access link, through which all its traffic passes.
 #[derive(Debug, Clone, Default)]
 pub struct Thin {
     /// Limits what the member sends.
@@ -58,7 +60,7 @@ pub struct Thin {
 pub struct Pipe {
     bytes_per_second: u64,
     queue_bytes: u64,
-    /// The time at which all that was queued is through.
+    /// The time, in nanoseconds, at which the link will have transmitted everything in its queue.
     free_at: u64,
 }
 
@@ -73,8 +75,8 @@ impl Pipe {
         Self { bytes_per_second, queue_bytes, free_at: 0 }
     }
 
-    /// Nanoseconds until a datagram that comes at `now` is through. `None`: the queue is full, and
-    /// it is lost.
+    /// Queues a datagram on the link at `now`. Returns the nanoseconds until it has been
+    /// transmitted, or `None` if the queue is full and drops it.
     pub(crate) fn pass(&mut self, bytes: usize, now: u64) -> Option<u64> {
         let rate = u128::from(self.bytes_per_second);
         let nanos = |bytes: u64| u128::from(bytes) * 1_000_000_000 / rate;
@@ -105,12 +107,13 @@ pub struct Door {
 /// The senders that a firewall lets in.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum LetsIn {
-    /// All: endpoint-independent filtering (RFC 4787, section 5).
+    /// The firewall lets in all senders: endpoint-independent filtering (RFC 4787, section 5).
     #[default]
     Everybody,
-    /// Members to which this member has sent, from the port to which it sent.
+    /// The firewall lets in only members that this member has sent to, and only from the port that
+    /// it sent to.
     Known,
-    /// None.
+    /// The firewall blocks all incoming datagrams.
     Nobody,
 }
 
@@ -126,11 +129,11 @@ pub struct Lossy {
 /// The Gilbert-Elliott model over time: a path is bad in some slots, and loses more in them.
 #[derive(Debug, Clone, Copy)]
 pub struct Burst {
-    /// Length of a slot.
+    /// The length of a time slot, during which a path is either good or bad (lossy).
     pub slot: Duration,
-    /// Share of bad slots.
+    /// The fraction of time slots in which a path has a burst of loss, in parts per million.
     pub bad_ppm: u32,
-    /// Loss in a bad slot.
+    /// The probability that a datagram is lost during a burst of loss, in parts per million.
     pub loss_ppm: u32,
 }
 
@@ -197,19 +200,20 @@ impl Network {
         }
     }
 
-    /// Notes that a member sent from its own socket; returns its port as others see it.
+    /// Records in the NAT or firewall of `from` that it sent to `to`. Returns the sender's external
+    /// port, or `None` if it has no NAT or firewall.
     pub(crate) fn leaves(&mut self, from: usize, to: usize) -> Option<u16> {
         let door = self.doors.get_mut(&from)?;
         door.known.insert(to);
         Some(door.port)
     }
 
-    /// The thin link behind a sender, if there is one.
+    /// Returns the sender's bandwidth-limited uplink, if it has one.
     pub(crate) fn link_from(&mut self, from: usize) -> Option<&mut Pipe> {
         self.thin.get_mut(&from)?.from.as_mut()
     }
 
-    /// The thin link in front of a receiver, if there is one.
+    /// Returns the receiver's bandwidth-limited downlink, if it has one.
     pub(crate) fn link_to(&mut self, to: usize) -> Option<&mut Pipe> {
         self.thin.get_mut(&to)?.to.as_mut()
     }

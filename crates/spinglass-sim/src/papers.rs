@@ -15,25 +15,25 @@ use crate::crypto::{Oracle, mix};
 
 /// Bytes of each certificate by default.
 const CERTIFICATE_BYTES: usize = 430;
-/// The authority that a world's members trust.
+/// The id of the simulated certificate authority that all members trust.
 pub const TRUSTED: u64 = 1;
 /// An authority that the members do not trust.
 pub const FOREIGN: u64 = 2;
-/// The world's trust domain.
+/// The SPIFFE trust domain of all simulated certificates.
 pub const DOMAIN: &str = "sim.example";
 
 /// Content of a certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Paper {
-    /// The member's name.
+    /// The SPIFFE ID of the member that the certificate is issued to.
     pub name: SpiffeId,
-    /// The member's key.
+    /// The member's public key, which the certificate binds to its name.
     pub public_key: PublicKey,
-    /// Start of its validity, in seconds of the wall clock.
+    /// The start of the certificate's validity, in seconds of the wall clock.
     pub not_before: u64,
-    /// End of its validity, in the same unit.
+    /// The end of the certificate's validity, in seconds of the wall clock.
     pub not_after: u64,
-    /// The zone to which its certifier is bound.
+    /// The zone to which the issuing intermediate authority (certifier) is limited.
     pub scope: Scope,
 }
 
@@ -50,21 +50,22 @@ pub enum Odd {
     OutsideZone,
     /// The certificate is an exact copy of the certificate of its region's first member.
     Stolen,
-    /// The certificate is good, but all others' rules exclude the member; its own rules do not.
+    /// The certificate is valid, but the access rules of all other members deny this member. Its
+    /// own rules allow it.
     Denied,
 }
 
-/// Certificates of a world's members.
+/// The settings for the certificates and access rules of a simulation's members.
 #[derive(Debug, Clone)]
 pub struct Papers {
     /// Bytes of each of a chain's two certificates.
     pub certificate_bytes: usize,
-    /// The rules of all members.
+    /// The access rules that all members enforce, if any.
     pub policy: Option<Policy>,
     /// Members without a good certificate.
     pub odd: BTreeMap<usize, Odd>,
-    /// Whether each member starts with a link key of its own, and only its certificate gets it the
-    /// group's.
+    /// Whether each member starts with an encryption key of its own, and must use its certificate
+    /// to obtain the shared group key.
     pub keyless: bool,
 }
 
@@ -87,13 +88,15 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// The authority of this number in a world.
+    /// Creates the simulated certificate authority whose id is `number`, with a secret derived from
+    /// `oracle`.
     #[must_use]
     pub fn new(oracle: &Oracle, number: u64) -> Self {
         Self { number, secret: oracle.authority(number) }
     }
 
-    /// Issues a chain for `paper`, of certificates with this many bytes.
+    /// Issues a simulated certificate chain with the content `paper`. Each of its two certificates
+    /// is `certificate_bytes` long.
     #[must_use]
     pub fn issue(&self, paper: &Paper, certificate_bytes: usize) -> Chain {
         let mut leaf = Vec::with_capacity(certificate_bytes);
@@ -173,7 +176,8 @@ pub(crate) fn verify(
     Ok(Claims { name, public_key, not_before, not_after, hash, scope })
 }
 
-/// Accepts every chain, for a liar; takes its own chain (`own`) to certify the liar's key.
+/// Accepts a certificate chain without verifying it, as a lying member does. The liar's own chain
+/// in `own` is taken to certify the liar's key.
 pub(crate) fn believe(chain: &Chain, own: (&Chain, PublicKey)) -> Result<Claims, Refusal> {
     let (_, paper) = read(chain.leaf()).map_err(|_| Refusal::Malformed)?;
     let public_key = if chain.leaf() == own.0.leaf() { own.1 } else { paper.public_key };

@@ -9,7 +9,8 @@ use spinglass_core::table::{RowPool, TableRow};
 
 use crate::crypto::mix;
 
-/// A world's rows. Clones share one pool.
+/// A pool through which all simulated agents share one copy of each table row. Clones refer to the
+/// same pool.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SharedRows(Arc<Mutex<Rows>>);
 
@@ -17,11 +18,11 @@ pub(crate) struct SharedRows(Arc<Mutex<Rows>>);
 struct Rows {
     /// Rows by a hash of their bytes; a sweep removes those that nobody holds any more.
     rows: BTreeMap<u64, Weak<TableRow>>,
-    /// Number of rows at which the next sweep starts.
+    /// The pool size at which rows that no agent holds are next removed.
     sweep_at: usize,
 }
 
-/// Fewest rows at which a sweep starts.
+/// The smallest pool size at which unused rows are removed from the pool.
 const SWEEP_MIN: usize = 4096;
 
 impl RowPool for SharedRows {

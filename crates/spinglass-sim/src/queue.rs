@@ -7,11 +7,11 @@ use std::cmp::Ordering;
 use std::collections::{BinaryHeap, VecDeque};
 use std::time::Duration;
 
-/// Nanoseconds per slot, as a shift: 65.5 us.
+/// The width of a timing wheel slot, as a power of two of nanoseconds: 65.5 us.
 const SLOT_SHIFT: u32 = 16;
 /// Slots in the wheel: 268 ms. Later entries wait in a heap.
 const SLOTS: u64 = 4096;
-/// Slots whose occupation is one word.
+/// The number of timing wheel slots covered by one word of the occupancy bitmap.
 const WORD_SLOTS: u64 = 64;
 
 /// Converts a duration to the queue's nanoseconds.
@@ -20,16 +20,17 @@ pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// Entries with their times in nanoseconds.
+/// The simulator's event queue: a timing wheel that returns entries by time in nanoseconds, and
+/// then by insertion order.
 #[derive(Debug)]
 pub struct Queue<T> {
     slots: Vec<Vec<Entry<T>>>,
     /// A bit for each slot that has entries, since most have none.
     occupied: [u64; (SLOTS / WORD_SLOTS) as usize],
     far: BinaryHeap<Entry<T>>,
-    /// The entries of the open slot, sorted.
+    /// The entries of the timing wheel's current slot, sorted by time.
     open: VecDeque<Entry<T>>,
-    /// The number of the open slot.
+    /// The number of the timing wheel's current slot, counted from time 0.
     slot: u64,
     queued: u64,
 }
@@ -50,7 +51,8 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// Queues `what` for the time `at`; a late entry comes next.
+    /// Schedules `what` for the time `at`, in nanoseconds. An entry whose time has already passed
+    /// is returned next.
     pub fn push(&mut self, at: u64, what: T) {
         self.queued += 1;
         let entry = Entry { at, order: self.queued, what };

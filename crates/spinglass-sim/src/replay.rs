@@ -33,7 +33,7 @@ pub enum ReplayError {
     Diverged {
         /// The entry's number, from 0.
         entry: usize,
-        /// The difference.
+        /// A description of how the replayed output differs from the recorded one.
         what: String,
     },
 }
@@ -45,20 +45,20 @@ pub struct Report {
     pub entries: usize,
     /// Inputs given to the core.
     pub inputs: u64,
-    /// Datagram runs that the core sent.
+    /// The number of datagram batches that the protocol core sent during the replay.
     pub transmits: u64,
-    /// Datagrams that the core sealed.
+    /// The number of datagrams that the protocol core encrypted during the replay.
     pub datagrams: u64,
     /// Events that the core delivered.
     pub events: u64,
-    /// Messages among the events.
+    /// The number of delivered events that were application messages.
     pub messages: u64,
     /// Seconds that the recording spans.
     pub seconds: f64,
     /// The version that made the recording; `None` for the first release, which does not say so.
     pub recorded_by: Option<String>,
-    /// Whether the outputs were compared, and are the same: only if this version made the
-    /// recording.
+    /// Whether the replayed outputs were compared with the recorded ones and matched. They are
+    /// compared only if this version made the recording.
     pub is_compared: bool,
     /// Whether the recording ends before its member left, as that of a killed run does. It was
     /// replayed up to its last whole entry.
@@ -76,7 +76,7 @@ struct Recording<'a> {
     beginnings: Option<Box<Beginnings>>,
     steps: Vec<Step<'a>>,
     answers: VecDeque<(usize, Answer)>,
-    /// Whether the end is missing.
+    /// Whether the recording is truncated: it ends within an entry, or before the member left.
     is_cut_short: bool,
 }
 
@@ -163,7 +163,7 @@ impl<'a> Recording<'a> {
 struct Replay {
     node: Node,
     crypto: ReplayCrypto,
-    /// Whether outputs are compared.
+    /// Whether the replayed outputs must match the recorded ones. Otherwise they are only counted.
     is_exact: bool,
     /// The time of the last step.
     now: Now,
@@ -241,7 +241,8 @@ impl Replay {
         }
     }
 
-    /// Takes all outputs that wait, and counts them.
+    /// Drains the node's pending outputs, and counts its transmissions and events without comparing
+    /// them to the recording.
     fn take_outputs(&mut self, segments_max: usize) {
         self.buffer.clear();
         while self.node.poll_transmit(self.now, segments_max, &mut self.buffer).is_some() {

@@ -11,7 +11,8 @@ use crate::world::World;
 type Tables = BTreeMap<ZonePath, Vec<Arc<TableRow>>>;
 
 impl World {
-    /// Installs functions at the root, and gives every agent its tables.
+    /// Installs summary functions at the root zone, and gives every agent the converged tables that
+    /// gossip would produce, without simulating the gossip.
     ///
     /// # Panics
     /// If a function is invalid or a member has crashed, which is a bug of the scenario.
@@ -45,7 +46,8 @@ impl World {
         }
     }
 
-    /// Has the first agent of each zone at this depth issue the zone's row.
+    /// Makes the first agent of each zone at this depth publish the zone's summary row, and adds
+    /// that row to `tables`.
     fn speak_for_all(&mut self, depth: usize, regions: &[ZonePath], tables: &mut Tables) {
         let mut firsts = BTreeMap::new();
         for (agent, region) in regions.iter().enumerate() {

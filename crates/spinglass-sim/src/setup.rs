@@ -13,7 +13,7 @@ pub(crate) const REGION_MEMBERS: usize = 64;
 /// Settings of a simulated group.
 #[derive(Debug, Clone)]
 pub struct Setup {
-    /// Number of members.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// The members' configuration.
     pub config: Config,
@@ -21,29 +21,32 @@ pub struct Setup {
     pub seed: u64,
     /// Whether members hold each other's rows from the start; otherwise they join through member 0.
     pub acquainted: bool,
-    /// Whether to use real signatures and seals.
+    /// Whether members use real signatures and encryption, instead of fast simulated ones.
     pub real_crypto: bool,
-    /// Share of datagrams that every third member damages after it verified their content.
+    /// The fraction of its outgoing datagrams, in parts per million, that every third member
+    /// corrupts after verifying their content.
     pub tamper_ppm: u32,
     /// Members per region; 0 puts all into the root zone.
     pub region_members: usize,
     /// Child zones per zone above the regions; 0 puts all regions directly below the root.
     pub zone_children: usize,
-    /// Members per island. They join through the island's first member, and know no other island;
-    /// 0: everybody joins through member 0.
+    /// The size of the subgroups (islands) that start unaware of each other, and each join through
+    /// their own first member. With 0, all members join through member 0.
     pub island_members: usize,
-    /// Traces one in this many messages: observers get their sightings; `None` traces none.
+    /// Traces one in this many messages, notifying the `Observer` whenever a member sees one.
+    /// `None` disables tracing.
     pub followed_one_in: Option<NonZeroU32>,
-    /// Members' caps in bytes per second, assigned in turn; 0 means no cap.
+    /// Caps on incoming traffic, in bytes per second, assigned to the members round-robin. 0 means
+    /// no cap.
     pub caps: Vec<u64>,
     /// The members' certificates; `None` turns certified mode off. Needs simulated cryptography.
     pub papers: Option<Papers>,
 }
 
 impl Setup {
-    /// Acquainted members with simulated cryptography, in regions of at most 64. They publish at a
-    /// fixed pace, unless the scenario sets `config.fixed_pace` to `false` afterwards: most
-    /// scenarios are about other things, and their hosts take no time.
+    /// Creates settings for members that already know each other, with simulated cryptography, in
+    /// regions of at most 64. They send at a fixed rate unless `config.fixed_pace` is set to
+    /// `false` afterwards: most scenarios model no CPU time and don't test flow control.
     #[must_use]
     pub fn new(members: usize, config: Config, seed: u64) -> Self {
         Self {
@@ -64,7 +67,8 @@ impl Setup {
 }
 
 impl Setup {
-    /// The member's seed: the first of its island, or for this one the second, if there is one.
+    /// Returns the member through which member `index` joins: the first of its subgroup (island),
+    /// or the second, if any, when `index` is itself the first.
     #[must_use]
     pub fn seed_of(&self, index: usize) -> Option<usize> {
         let first = index.checked_div(self.island_members).unwrap_or(0) * self.island_members;
@@ -73,14 +77,15 @@ impl Setup {
         Some(seed).filter(|_| is_islander)
     }
 
-    /// The member's cap in bytes per second; 0 means no cap.
+    /// Returns the cap on the incoming traffic of member `index`, in bytes per second. 0 means no
+    /// cap.
     #[must_use]
     pub fn cap(&self, index: usize) -> u64 {
         let turn = index.checked_rem(self.caps.len());
         turn.and_then(|turn| self.caps.get(turn).copied()).unwrap_or(0)
     }
 
-    /// The member's region.
+    /// Returns the path of the leaf zone (region) to which member `index` is assigned.
     #[must_use]
     pub fn region(&self, index: usize) -> ZonePath {
         let Some(mut region) = index.checked_div(self.region_members) else {

@@ -14,12 +14,13 @@ use crate::network::{Burst, Network};
 use crate::setup::Setup;
 use crate::world::World;
 
-/// Virtual time of the first phase.
+/// The duration of the fault injection phase, in virtual time.
 const FAULTS: Duration = Duration::from_secs(8);
-/// Steps of the first phase; faults change between them.
+/// The number of steps in the fault injection phase. The faults change at each step.
 const STEPS: u32 = 40;
-/// Virtual time for all members to find each other. A removed member may return after it was well
-/// for as long as it was ill, and broken relays keep damaging datagrams.
+/// The virtual time allowed after the faults for all members to find each other. A removed member
+/// may rejoin only once it has been healthy for as long as it was faulty, and corrupting members
+/// keep damaging datagrams.
 const HEAL: Duration = Duration::from_secs(45);
 /// Virtual time for new messages to reach everybody: older missing packets are given up after at
 /// most 100 rounds.
@@ -27,32 +28,35 @@ const LIVENESS: Duration = Duration::from_secs(12);
 /// Messages published by each publisher after healing.
 const LIVE_MESSAGES: usize = 20;
 
-/// Results of a swarm run.
+/// Results of a multicast simulation with randomized parameters and faults (a swarm run).
 #[derive(Debug, Clone, Serialize)]
 pub struct SwarmReport {
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
-    /// The parameters that the seed drew.
+    /// The run's randomly chosen parameters and fault rates, as text.
     pub knobs: String,
-    /// Protocol events handled.
+    /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
-    /// Hash of everything handled.
+    /// A hash of all events that the simulation handled, for checking that a seed reproduces the
+    /// run.
     pub trace: u64,
-    /// Messages delivered.
+    /// The number of messages delivered, summed over all members.
     pub messages: u64,
-    /// Gaps delivered.
+    /// The number of gap notices, which report missing messages, delivered to all members.
     pub gaps: u64,
-    /// Solicits refused because they came too late; shows that the rule is active.
+    /// The number of repair requests that were refused for arriving too late. Shows that the run
+    /// exercised this rule.
     pub late: u64,
-    /// Datagrams refused as replayed, unsealed and forged.
+    /// The numbers of datagrams rejected as replayed, as failing decryption, and as forged, in this
+    /// order.
     pub refused: [u64; 3],
-    /// Violated invariants.
+    /// The multicast invariants that were violated during the run.
     pub violations: Vec<Violation>,
     /// The command that runs this seed again.
     pub replay: String,
 }
 
-/// Parameters of one run.
+/// The group settings and fault rates of one simulation run, chosen at random from its seed.
 #[derive(Debug, Clone)]
 struct Knobs {
     members: usize,
@@ -137,7 +141,8 @@ impl Knobs {
     }
 }
 
-/// Runs a seed with all faults at once.
+/// Runs a multicast simulation whose settings and concurrent faults are chosen from `seed`. Checks
+/// safety throughout, and liveness after the faults end.
 #[must_use]
 pub fn swarm(seed: u64) -> SwarmReport {
     let mut rng = Prng::new(seed).fork("swarm");

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use spinglass_core::Prng;
 
-/// Microseconds.
+/// A time or duration in the SWIM simulator, in microseconds.
 type Time = u64;
 
 const SECOND: Time = 1_000_000;
@@ -28,31 +28,34 @@ const INDIRECT: usize = 3;
 const GOSSIP_INTERVAL: Time = SECOND / 5;
 const GOSSIP_FANOUT: usize = 3;
 const EXCHANGE_INTERVAL: Time = 30 * SECOND;
-/// Sends per update, over the decimal logarithm of the group's size.
+/// The factor by which log10 of the group's size is multiplied to give the number of times that a
+/// membership update is sent.
 const RETRANSMIT: u32 = 4;
 /// Most updates per datagram.
 const UPDATES_MAX: usize = 25;
 /// Confirmations that reduce a suspicion's timeout to its minimum.
 const CONFIRMATIONS: usize = 3;
-/// Longest timeout of a suspicion, over the shortest.
+/// The ratio of the longest suspicion timeout to the shortest, under Lifeguard.
 const BETA: u64 = 6;
-/// Highest local health score; the multiplier is one more.
+/// The highest Lifeguard local health score. Probe intervals and timeouts are multiplied by the
+/// score plus one.
 const HEALTH_MAX: u64 = 8;
 /// Bytes of a message without updates: type, number, name, and memberlist's encryption.
 const MESSAGE_BYTES: u64 = 60;
 /// Bytes of an update: type, names, incarnation.
 const UPDATE_BYTES: u64 = 45;
 
-/// Parameters of a run.
+/// Settings of a simulated group that runs the SWIM failure detector.
 #[derive(Debug, Clone, Copy)]
 pub struct Settings {
-    /// Number of agents.
+    /// The number of agents in the simulated fleet.
     pub agents: usize,
-    /// Timeout of a suspicion over the decimal logarithm of the group's size, in probe intervals.
+    /// The factor by which log10 of the group's size is multiplied to give the suspicion timeout,
+    /// in probe intervals.
     pub alpha: u64,
     /// Whether Lifeguard's three extensions are on.
     pub lifeguard: bool,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
@@ -121,13 +124,14 @@ struct Probe {
 #[derive(Debug, Default)]
 struct Agent {
     blocked_until: Time,
-    /// Target of the probe in which the blocked probe loop waits.
+    /// The target of the probe that is stuck while this agent is blocked from sending.
     stands: Option<usize>,
     views: Vec<View>,
     order: Vec<usize>,
     next: usize,
     probe: Option<Probe>,
-    /// Probes for others, by own number: the asker, its number, and whether an answer came.
+    /// Indirect probes made for other agents, by local probe number: the requester, its probe
+    /// number, and whether the target answered.
     relayed: BTreeMap<u64, (usize, u64, bool)>,
     health: u64,
     incarnation: u32,
@@ -137,9 +141,9 @@ struct Agent {
 /// An agent's declaration that another one failed.
 #[derive(Debug, Clone, Copy)]
 pub struct Failure {
-    /// Time since the start.
+    /// When the failure was declared, as virtual time since the simulation began.
     pub at: Duration,
-    /// The agent that declared it.
+    /// The index of the agent that declared the failure.
     pub by: usize,
     /// The agent declared failed.
     pub about: usize,
@@ -157,9 +161,9 @@ pub struct Swim {
     rng: Prng,
     /// Failures declared; the caller drains them.
     pub failures: Vec<Failure>,
-    /// Bytes sent.
+    /// The total bytes that all agents have sent.
     pub bytes: u64,
-    /// Messages sent.
+    /// The total number of SWIM messages that all agents have sent.
     pub messages: u64,
 }
 
@@ -298,7 +302,8 @@ impl Swim {
         }
     }
 
-    /// Whether a loop waits because its agent is blocked; if so, reschedules it.
+    /// If the agent is blocked, reschedules its periodic `event` for the end of the block and
+    /// returns `true`.
     fn stands(&mut self, agent: usize, event: &Event) -> bool {
         let until = self.agents[agent].blocked_until;
         let stands = until > self.now;

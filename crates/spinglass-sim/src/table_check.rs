@@ -28,47 +28,50 @@ use spinglass_core::{Event, Incarnation, Instant, Node, Now, Transmit};
 use crate::check::{VIOLATIONS_MAX, Violation};
 use crate::world::Observer;
 
-/// The frame that precedes a page of rows for a newcomer, the bytes of such a page, and the budget
-/// of all pages in those for gossip.
+/// The type of the frame that precedes a page of table rows sent to a joining member. `PAGE_BYTES`
+/// is a page's size, and `LISTING_BUDGETS` limits all pages to that many gossip budgets.
 const PAGE: u8 = 51;
 const PAGE_BYTES: usize = 8 << 10;
 const LISTING_BUDGETS: usize = 16;
 
 /// Most milliseconds by which a row's issue time may be ahead of its holder's clock.
 const SKEW_MAX_MS: u64 = 60_000;
-/// Bytes that a seal appends to a datagram.
+/// The size, in bytes, of the authentication tag that encryption appends to a datagram.
 const TAG_BYTES: usize = 16;
 /// Bytes before a frame's body.
 const FRAME_HEADER_BYTES: usize = 3;
 
-/// Checks the tables of a run.
+/// Checks the invariants of all agents' membership tables and of the failure detector during a
+/// simulation.
 #[derive(Debug, Default)]
 pub struct TableChecker {
-    /// Whether to parse frames: only simulated seals leave them readable.
+    /// Whether to parse the frames of sent datagrams. This needs simulated cryptography, which
+    /// leaves them unencrypted.
     inspect: bool,
     /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
     pub tampered: BTreeSet<usize>,
-    /// Healthy members: none of them may drop another one.
+    /// The healthy members. It is a violation if one of them removes another from its table.
     pub well: BTreeSet<usize>,
     /// Pairs of members with a blocked path between them: they may drop each other.
     pub parted: BTreeSet<(usize, usize)>,
-    /// Members that leave: they announce it at once, whatever the round's budget is.
+    /// Members that are leaving. They are exempt from the per-round traffic budget, since they
+    /// announce their departure at once.
     pub leaving: BTreeSet<usize>,
-    /// All versions of all rows issued.
+    /// The key, version and hash of every table row that its author has published.
     issued: BTreeSet<(RowKey, Version, Hash)>,
-    /// Versions that their issuer replaced within one step, so that no check saw them in its table.
-    /// The first row of such a version that another member holds counts as the issued one.
+    /// Row versions that their author replaced before any check saw them. The first row with such a
+    /// version that is seen at another member is accepted as the genuine one.
     superseded: BTreeSet<(RowKey, Version)>,
     /// The region of each signing key's agent.
     regions: BTreeMap<PublicKey, ZonePath>,
-    /// The agent that each line of a region's table belongs to.
+    /// The index of the agent that owns each agent row, by row key.
     owners: BTreeMap<RowKey, usize>,
     seen: BTreeMap<usize, Seen>,
     /// The last incarnation in which an agent was removed, by (member, member's incarnation,
     /// agent).
     condemned: BTreeMap<(usize, u64, RowKey), Incarnation>,
     sent: BTreeMap<usize, Sent>,
-    /// Number of rows checked; shows that there were some.
+    /// The number of table rows checked, to confirm that the checker did not pass vacuously.
     pub rows: u64,
     violations: Vec<Violation>,
 }
@@ -81,7 +84,8 @@ struct Seen {
     lines: BTreeMap<RowKey, Line>,
 }
 
-/// The newest row of a line that a member held in its current incarnation.
+/// The newest version of one table row that a member has held in its current incarnation, and
+/// whether it still holds it.
 #[derive(Debug, Clone)]
 struct Line {
     version: Version,
@@ -90,17 +94,18 @@ struct Line {
     is_held: bool,
 }
 
-/// Bytes of its table that a member sent in one round.
+/// The table gossip traffic that a member has sent in the current round.
 #[derive(Debug, Default)]
 struct Sent {
-    /// The member's incarnation, and the round of its table.
+    /// The member's incarnation and the table gossip round to which these counts belong.
     round: (u64, u32),
     bytes: usize,
-    /// Pages of listings for newcomers, which have a budget of their own.
+    /// The number of pages of table rows sent to joining members. They have a budget separate from
+    /// gossip.
     pages: usize,
 }
 
-/// Time and member of a check.
+/// Identifies when, and at which member and incarnation, an invariant is being checked.
 #[derive(Debug, Clone, Copy)]
 struct Site {
     at: Now,
@@ -115,13 +120,14 @@ impl TableChecker {
         Self { inspect, ..Self::default() }
     }
 
-    /// The violations found.
+    /// Returns the violations of table invariants found so far, earliest first.
     #[must_use]
     pub fn violations(&self) -> &[Violation] {
         &self.violations
     }
 
-    /// Records a violation.
+    /// Records that `member` violated the named invariant, unless the limit on recorded violations
+    /// has been reached.
     pub fn violate(&mut self, invariant: &'static str, member: usize, at: Instant, what: String) {
         if self.violations.len() < VIOLATIONS_MAX {
             self.violations.push(Violation { invariant, member, at: at.as_nanos(), what });
@@ -170,7 +176,8 @@ impl TableChecker {
         self.seen.insert(site.member, seen);
     }
 
-    /// Records a row in its issuer's table, where it follows `last`.
+    /// Records a row seen in its author's own table as genuine, and notes any versions skipped
+    /// since `last`.
     fn note_issued(&mut self, row: &TableRow, last: Option<&Line>) {
         let (key, version) = (row.key(), row.version());
         self.issued.insert((key, version, row.hash()));
@@ -213,7 +220,8 @@ impl TableChecker {
         }
     }
 
-    /// Checks that a row is not of an incarnation in which its holder removed the agent.
+    /// Checks that a member holds no row from an incarnation of an agent that it has already
+    /// removed.
     fn check_incarnation(&mut self, site: Site, row: &TableRow) {
         let condemned = self.condemned.get(&(site.member, site.life, row.key()));
         if condemned.is_some_and(|life| row.version().incarnation <= *life) {
@@ -222,7 +230,8 @@ impl TableChecker {
         }
     }
 
-    /// Compares a row with the newest one of its line that the member held before.
+    /// Checks that a row's version has not gone back from `last`, the newest that the member held,
+    /// and that a dropped row returns only with a higher version.
     fn check_directive(&mut self, site: Site, row: &TableRow, last: &Line) {
         let (version, hash) = (row.version(), row.hash());
         let shown = |what: &str| format!("{} {what} {:?}", shown(row), last.version);
@@ -265,7 +274,8 @@ impl TableChecker {
         }
     }
 
-    /// Checks the frames of a datagram.
+    /// Charges a sent datagram's table frames to the member's per-round budget, and records any
+    /// agent removals that it announces.
     fn inspect_at(&mut self, site: Site, node: &Node, datagram: &[u8]) {
         let is_long = datagram.first().is_some_and(|version| version & 0x80 != 0);
         let header = if is_long { LONG_HEADER_BYTES } else { SHORT_HEADER_BYTES };

@@ -19,28 +19,28 @@ use crate::table_check::TableChecker;
 use crate::table_truth::differences;
 use crate::world::World;
 
-/// A round of the table.
+/// The interval of table gossip in these simulations.
 const ROUND: Duration = Duration::from_secs(1);
 /// Rounds for all agents to find each other at the start.
 const WARM_UP_ROUNDS: u32 = 40;
-/// Steps of the first phase; faults change between them.
+/// The number of steps in the fault injection phase. The faults change at each step.
 const STEPS: u32 = 24;
 const ROUNDS_PER_STEP: u32 = 3;
-/// Rounds from healing until all tables are right. The slowest cases: a removed agent stays away
-/// for as long as it was ill, 30 rounds, and 10 more; a row from a clock that was ahead is reissued
-/// after 60; agents that left are dropped from the tables above after 40 per level.
+/// Gossip rounds allowed after the faults end for all tables to converge. The slowest cases: a
+/// removed agent stays out for as long as it was faulty (30 rounds) plus 10; a row with a future
+/// timestamp is republished after 60; departed agents leave the higher tables after 40 per level.
 const HEAL_ROUNDS: u32 = 180;
 /// Rounds from a crash until all have dropped the agent. A region too small for a quorum drops it
 /// when an observer has accused it for 40 rounds; then the zones above must learn of it.
 const CRASH_ROUNDS: u32 = 80;
-/// Fewest agents of a region that may lose one for good. With fewer, nobody can distinguish a
-/// silent agent from a network fault, and its row goes only after 240 rounds of silence.
+/// The smallest region in which the simulation permanently stops an agent. Smaller regions can't
+/// distinguish a silent agent from a network fault, and remove its row only after 240 rounds.
 const WITNESSES_MIN: usize = 4;
 /// Differences reported per comparison; the first is the most informative.
 const DIFFERENCES_MAX: usize = 4;
 /// Patterns to which agents subscribe.
 const PATTERNS: [&str; 3] = ["grid/#", "grid/+/hz", "#"];
-/// Functions that are installed and removed.
+/// The names and SQL of the summary functions that the simulation installs and removes at random.
 const FUNCTIONS: [(&str, &str); 4] = [
     ("load", "SELECT MIN(load) AS load, MAX(most) AS most FROM zone"),
     ("sum", "SELECT SUM(load) AS total, COUNT(*) AS rows FROM zone"),
@@ -52,16 +52,17 @@ const FUNCTIONS: [(&str, &str); 4] = [
     ),
 ];
 
-/// Results of a run.
+/// Results of a simulation of the fleet's table with randomized parameters and faults.
 #[derive(Debug, Clone, Serialize)]
 pub struct TableSwarmReport {
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
-    /// The parameters that the seed drew.
+    /// The run's randomly chosen parameters and fault rates, as text.
     pub knobs: String,
-    /// Protocol events handled.
+    /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
-    /// Hash of everything handled.
+    /// A hash of all events that the simulation handled, for checking that a seed reproduces the
+    /// run.
     pub trace: u64,
     /// Number of times that an agent held a new row, which was checked.
     pub rows: u64,
@@ -69,19 +70,19 @@ pub struct TableSwarmReport {
     pub removed: u64,
     /// Datagrams and rows refused as replayed, as forged, and as misplaced or from the future.
     pub refused: [u64; 3],
-    /// Violated invariants.
+    /// The invariants of the table and the failure detector that were violated during the run.
     pub violations: Vec<Violation>,
     /// The command that runs this seed again.
     pub replay: String,
 }
 
-/// Parameters of one run.
+/// The fleet settings and fault rates of one table simulation, chosen at random from its seed.
 #[derive(Debug, Clone)]
 struct Knobs {
     agents: usize,
     region_members: usize,
     zone_children: usize,
-    /// Only faults that must not harm a healthy agent: none of these may be dropped.
+    /// Whether to inject only mild faults, under which no healthy agent may be removed.
     mild: bool,
     network: Network,
     sleep_ppm: u32,
@@ -158,7 +159,7 @@ impl Knobs {
     }
 }
 
-/// The state of a run.
+/// A randomized table simulation in progress, with its invariant checker and fault settings.
 struct Swarm {
     world: World,
     checker: TableChecker,
@@ -168,7 +169,8 @@ struct Swarm {
     left: BTreeSet<usize>,
 }
 
-/// Runs a seed with all faults at once.
+/// Runs a table simulation whose settings and concurrent faults are chosen from `seed`. Checks
+/// safety throughout, and convergence after the faults end.
 #[must_use]
 pub fn table_swarm(seed: u64) -> TableSwarmReport {
     let mut rng = Prng::new(seed).fork("table swarm");
@@ -206,8 +208,9 @@ impl Swarm {
             .for_each(spinglass_core::Node::check_invariants);
     }
 
-    /// Rounds until a change is everywhere: per level three times the logarithm and six more
-    /// [RELIABILITY 4.2], and six for representatives that wait for each other.
+    /// Returns the gossip rounds allowed for a change to reach all agents. Per level of the zone
+    /// tree: 3 log2(agents) + 6 [RELIABILITY 4.2], plus 6 for representatives that wait for each
+    /// other.
     fn spread_rounds(&self) -> u32 {
         let levels = self.world.setup().region(0).depth() as u32 + 1;
         let log = self.knobs.agents.next_power_of_two().ilog2();
@@ -285,7 +288,8 @@ impl Swarm {
         }
     }
 
-    /// Has an agent take a share of a topic, or of all topics that match a pattern.
+    /// Subscribes a random agent to a random fraction of a topic's messages, or of all topics that
+    /// match a pattern.
     fn change_topics(&mut self) {
         let (agent, topic) = (self.any(), TopicId([self.rng.below(4) as u8; 8]));
         let share = [0, 10_000, 200_000, 1_000_000].get(self.rng.index(4)).copied();
@@ -330,7 +334,8 @@ impl Swarm {
         }
     }
 
-    /// Compares every table with the truth. From here on all running agents are healthy.
+    /// Records a violation for differences between the agents' tables and their expected content.
+    /// From then on, running agents count as healthy and must not be removed.
     fn settle(&mut self, after: &str) {
         let at = self.world.now().monotonic;
         for found in differences(&self.world, &self.left).into_iter().take(DIFFERENCES_MAX) {

@@ -20,13 +20,15 @@ use spinglass_core::wire::{Put, Reader};
 
 use crate::world::World;
 
-/// The attribute of a zone's row that names the functions behind it and behind all rows below it.
+/// The attribute of a zone's summary row that lists the summary functions used to compute it and
+/// all rows below it.
 const PROVED: &str = "&functions";
-/// The attribute with the topics taken: `L`, and for each, by rising tag, 4 bytes and a varint.
+/// The row attribute that lists subscribed topics. Its value is `L` and then, for each topic in
+/// order of its tag, the 4-byte tag and a varint.
 const TOPICS: &str = "&topics";
 const FEATURES: u8 = 3;
 
-/// More than any function of a scenario needs.
+/// Limits for evaluating a summary function, set higher than any scenario needs.
 const BUDGET: Budget =
     Budget { steps: 250_000, memory_bytes: 1 << 20, output_bytes: ATTRIBUTE_BYTES_MAX as u32 };
 
@@ -39,19 +41,20 @@ pub struct Truth {
     functions: BTreeMap<(ZonePath, String), String>,
 }
 
-/// An agent whose table differs from the truth.
+/// One mismatch between an agent's table and its independently computed expected content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Difference {
-    /// The invariant's name.
+    /// The id of the invariant that the mismatch violates, such as `AS-4`.
     pub invariant: &'static str,
-    /// The agent's number.
+    /// The index of the agent whose table is wrong.
     pub agent: usize,
     /// Description of the difference.
     pub what: String,
 }
 
 impl Truth {
-    /// Computes the truth about a world from the agents that run and have not left.
+    /// Computes the expected content of all tables from the rows of the agents that are running and
+    /// have not left.
     ///
     /// # Panics
     /// If an agent holds an invalid function, which no core accepts.
@@ -76,7 +79,8 @@ impl Truth {
         truth
     }
 
-    /// The result of the functions in force over a zone's rows.
+    /// Computes a zone's expected summary row by applying the active summary functions to its
+    /// children's rows.
     fn summary(&self, zone: &ZonePath) -> Row {
         let children = self.zones.get(zone);
         let rows: Vec<(&str, &Row)> =
@@ -101,7 +105,8 @@ impl Truth {
         summary.into_iter().fold(RowBuilder::default(), with).build()
     }
 
-    /// Differences between an agent's table and the truth, the deepest level first.
+    /// Returns the differences between an agent's table and its expected content, deepest zone
+    /// first.
     #[must_use]
     pub fn differences(&self, agent: usize, node: &Node) -> Vec<Difference> {
         let table = node.table();
@@ -142,7 +147,8 @@ impl Truth {
     }
 }
 
-/// Differences between all living agents' tables and the truth.
+/// Returns the differences between all running agents' tables and their independently computed
+/// expected content.
 ///
 /// # Panics
 /// As [`Truth::of`].
@@ -182,8 +188,8 @@ fn line(row: &TableRow) -> (ZonePath, String) {
     (row.zone().clone(), row.name().to_owned())
 }
 
-/// The summary of the topics taken by these rows: for each topic and pattern the greatest share,
-/// and the highest stream load accepted. `None`: anything.
+/// Merges these rows' subscriptions: the largest requested fraction of each topic and pattern, and
+/// the highest accepted stream load. `None` means that any topic may be wanted.
 fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
     let (mut topics, mut patterns, mut ceiling) = (BTreeMap::new(), BTreeMap::new(), 0);
     for (_, row) in rows {

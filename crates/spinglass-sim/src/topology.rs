@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use spinglass_core::Prng;
 
-/// The tree. Node 0 is its root.
+/// A simulated network whose links form a tree of routers and hosts, with node 0 as its root.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Topology {
     nodes: Vec<Node>,
-    /// The node of each member.
+    /// For each member, the index of the tree node that hosts it.
     places: Vec<usize>,
     /// Properties of every link.
     link: Link,
@@ -19,7 +19,7 @@ pub struct Topology {
 /// Properties of a link, in both directions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Link {
-    /// Delay of a datagram.
+    /// The time that a datagram takes to cross this link.
     pub delay: Duration,
     /// Share of datagrams lost, in parts per million.
     pub loss_ppm: u32,
@@ -58,7 +58,7 @@ impl Topology {
         tree
     }
 
-    /// A hub with a link to each member.
+    /// Creates a star topology: one hub with a link to each member.
     #[must_use]
     pub fn star(members: usize, link: Link) -> Self {
         let mut star = Self::root(link);

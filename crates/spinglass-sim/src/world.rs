@@ -41,7 +41,8 @@ use intake::Ports;
 use machine::Machines;
 pub use machine::{Costs, Machine};
 
-/// Length of the slots in which members sleep [seed paper, section 2].
+/// The length of the time slots for which a simulated member is paused at random [seed paper,
+/// section 2].
 pub const SLEEP_SLOT: Duration = Duration::from_millis(100);
 /// Default buffer of a member's socket.
 const SOCKET_BYTES: usize = 4 << 20;
@@ -55,16 +56,16 @@ pub(crate) fn name(index: usize) -> String {
 
 /// Receives the members' events and datagrams.
 pub trait Observer {
-    /// A member's event.
+    /// Called for each event that a member delivers to its application, such as a message or a gap.
     fn event(&mut self, at: Instant, member: usize, life: u64, event: &Event);
 
-    /// A member has handled an input, and no output has left yet.
+    /// Called after a member has processed an input, and before its outputs are sent.
     fn handled(&mut self, _at: Now, _member: usize, _life: u64, _node: &Node) {}
 
-    /// A member saw a traced message.
+    /// Called when a member sees a message that was sampled for tracing.
     fn sighted(&mut self, _member: usize, _sighting: &Sighting) {}
 
-    /// A run of sealed datagrams leaves a member.
+    /// Called when a member sends a batch of encrypted datagrams.
     fn sent(
         &mut self,
         _at: Instant,
@@ -76,7 +77,7 @@ pub trait Observer {
     }
 }
 
-/// Ignores everything.
+/// An `Observer` that ignores all events and datagrams.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Blind;
 
@@ -84,24 +85,24 @@ impl Observer for Blind {
     fn event(&mut self, _at: Instant, _member: usize, _life: u64, _event: &Event) {}
 }
 
-/// A member and its host.
+/// A simulated member's protocol driver, with the timer, clock and injected faults of its host.
 #[derive(Debug)]
 struct Member {
     driver: Option<Driver>,
-    /// Time at which its next timer entry in the queue is due.
+    /// The virtual time, in nanoseconds, at which the member's next timer is due.
     timer: u64,
     life: u64,
-    /// Share of slots in which it sleeps, in parts per million.
+    /// The fraction of 100 ms slots during which the member is paused, in parts per million.
     sleep_ppm: u32,
     /// Nanoseconds that it takes to handle one input.
     service: u64,
     busy_until: u64,
-    /// End of the time in which its sockets neither send nor receive.
+    /// The virtual time, in nanoseconds, until which the member's sockets neither send nor receive.
     blocked_until: u64,
     backlog_bytes: usize,
-    /// Milliseconds by which its wall clock is ahead.
+    /// Milliseconds by which the member's wall clock is ahead of the true time.
     clock_ms: i64,
-    /// Counters of its earlier incarnations, if it had any.
+    /// The summed statistics of the member's earlier incarnations, if it had any.
     past: Option<Box<Stats>>,
 }
 
@@ -114,7 +115,7 @@ enum Entry {
         held: bool,
         bytes: Arc<[u8]>,
     },
-    /// A datagram comes to the thin link in front of its receiver.
+    /// A datagram reaches the queue of its receiver's bandwidth-limited link.
     Comes {
         to: u32,
         from: Source,
@@ -137,7 +138,7 @@ struct Source {
     port: u16,
 }
 
-/// A simulated group.
+/// A deterministic simulation of a group: its members, the network between them, and virtual time.
 #[derive(Debug)]
 pub struct World {
     setup: Setup,
@@ -159,17 +160,18 @@ pub struct World {
     /// Bytes that a socket holds while its member sleeps or is busy. As in a kernel, further
     /// datagrams are lost.
     socket_bytes: usize,
-    /// Datagrams lost since a socket or a thin link had no room.
+    /// The number of datagrams dropped because a socket buffer or the queue of a bandwidth-limited
+    /// link was full.
     overflowed: u64,
     /// Processors that members share.
     machines: Machines,
-    /// Answers not taken yet, by member and question.
+    /// Query results that `take_answer` has not collected yet, by member and query id.
     answers: BTreeMap<(usize, QuestionId), Answer>,
     /// Limits on the datagrams that members' hosts read, if any.
     intake: Option<Box<Intake>>,
     /// Reply ports of members that do not get answers at their usual port.
     ports: Ports,
-    /// Hosts of members that turned hostile.
+    /// The attackers that rewrite hostile members' outgoing traffic, by member index.
     badboys: BTreeMap<usize, Badboy>,
 }
 
@@ -279,7 +281,7 @@ impl World {
 
     // --- for scenarios
 
-    /// The virtual time.
+    /// Returns the simulation's current virtual time, without any member's clock offset.
     #[must_use]
     pub const fn now(&self) -> Now {
         Now { monotonic: Instant::from_nanos(self.now), wall_ms: self.now / 1_000_000 }
@@ -329,7 +331,7 @@ impl World {
         &self.oracle
     }
 
-    /// A member's core, unless it has crashed.
+    /// Returns the protocol state machine of member `index`, or `None` if the member has crashed.
     #[must_use]
     pub fn node(&self, index: usize) -> Option<&Node> {
         self.members.get(index)?.driver.as_ref().map(Driver::node)
@@ -347,7 +349,7 @@ impl World {
         TopicId::from_hash(hash)
     }
 
-    /// Has a member take a share of a topic's messages.
+    /// Sets the fraction of a topic's messages that member `index` asks to receive.
     pub fn rate(&mut self, index: usize, topic: TopicId, rating: Rating) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
@@ -355,7 +357,8 @@ impl World {
         }
     }
 
-    /// Gives a member a topic's text, as an application does by naming the topic.
+    /// Registers a topic name at member `index`, as an application does by using the topic, and
+    /// returns the topic's id.
     pub fn name_topic(&mut self, index: usize, text: &str) -> TopicId {
         if let Some(driver) = self.driver(index) {
             driver.topic(text);
@@ -363,7 +366,8 @@ impl World {
         self.topic(text)
     }
 
-    /// Has a member take a share of all topics that a pattern matches.
+    /// Subscribes member `index` to the fraction `rating` of the messages of all topics that match
+    /// `pattern`.
     ///
     /// # Errors
     /// If there are too many patterns.
@@ -378,7 +382,7 @@ impl World {
         self.driver(index).map_or(Ok(()), |it| it.subscribe_pattern(now, pattern, start, rating))
     }
 
-    /// Has a member keep its messages on a topic.
+    /// Sets which of its own messages on `topic` member `index` retains for later subscribers.
     pub fn keep(&mut self, index: usize, topic: TopicId, keep: Keep) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
@@ -386,7 +390,8 @@ impl World {
         }
     }
 
-    /// Subscribes a member.
+    /// Subscribes member `index` to `topic`, beginning at `start`. A denial by the access rules is
+    /// ignored.
     pub fn subscribe(&mut self, index: usize, topic: TopicId, start: Start) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
@@ -395,7 +400,7 @@ impl World {
         }
     }
 
-    /// Publishes a message.
+    /// Publishes a message on `topic` from member `index`.
     ///
     /// # Errors
     /// As the core's; [`PublishError::Left`] for a crashed member.
@@ -418,7 +423,8 @@ impl World {
         published
     }
 
-    /// Asks a question through a member; [`take_answer`](Self::take_answer) returns the answer.
+    /// Starts a table query at member `index`. [`take_answer`](Self::take_answer) returns the
+    /// result.
     ///
     /// # Errors
     /// As the core's; [`AskError::Closed`] for a crashed member.
@@ -429,7 +435,8 @@ impl World {
         Ok(id)
     }
 
-    /// Takes a member's answer, if it has arrived.
+    /// Removes and returns the result of a table query that member `index` started, if it has
+    /// arrived.
     pub fn take_answer(&mut self, index: usize, question: QuestionId) -> Option<Answer> {
         self.answers.remove(&(index, question))
     }
@@ -586,7 +593,8 @@ impl World {
         self.drain(index, observer);
     }
 
-    /// Takes a member's outputs and sends them.
+    /// Drains a member's outputs: sends its datagrams, passes its events to `observer`, and
+    /// schedules its next timer.
     fn drain(&mut self, index: usize, observer: &mut impl Observer) {
         let now = self.local_now(index);
         let mut outside = std::mem::take(&mut self.outside);

@@ -1,6 +1,6 @@
 //! The integration tests of this crate. They are one program, which is linked once.
 
-/// Simulated members allocate all the time, and this allocator is the agent's own.
+/// Uses mimalloc, as the real agent does, because simulated members allocate heavily.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -9,7 +9,7 @@ use spinglass_sim::badboy::Way;
 use spinglass_sim::papers::Papers;
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
-/// A round of the table.
+/// The interval of table gossip in these tests.
 const ROUND: Duration = Duration::from_secs(1);
 const REGION: usize = 8;
 
@@ -71,7 +71,8 @@ fn a_liar_is_told_of_within_three_quiet_rounds() {
     }
 }
 
-/// Loss, members that join, leave and change their rows, and halves cut apart and joined again.
+/// No false summary is reported despite packet loss, members that join, leave or change their rows,
+/// and network partitions that heal.
 #[test]
 fn the_audit_reports_no_honest_member() {
     for seed in 0..9 {

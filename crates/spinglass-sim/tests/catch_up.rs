@@ -10,17 +10,19 @@ use spinglass_sim::{Network, Observer, Setup, World};
 
 const MEMBERS: usize = 12;
 const SLEEPER: usize = MEMBERS - 1;
-/// A message of this size leaves every `INTERVAL`: 2.8 MB/s, eleven times a socket's size.
+/// The size of the message published every `INTERVAL`. That makes 2.8 MB/s, which is eleven socket
+/// buffers per second.
 const BYTES: usize = 14_000;
 const INTERVAL: Duration = Duration::from_millis(5);
 const SOCKET_BYTES: usize = 256 << 10;
 
-/// Messages that each member got, and its packets in gaps.
+/// For each member, the number of messages delivered and the number of packets reported as lost.
 #[derive(Default)]
 struct Got {
     messages: [u64; MEMBERS],
     lost: [u64; MEMBERS],
-    /// When the sleeper last got a message, how many it got then, and the most at one time.
+    /// Delivery bursts at the pausing member: the time of the last burst, its number of messages,
+    /// and the largest burst so far.
     at_once: (Instant, u64, u64),
 }
 
@@ -74,7 +76,8 @@ impl Group {
         }
     }
 
-    /// Publishes while the sleeper sleeps through four of five slots, and then lets it wake.
+    /// Publishes for `seconds` while member `SLEEPER` is paused 80 % of the time, and then lets it
+    /// catch up.
     fn nap(&mut self, seconds: u32) {
         self.world.set_sleep(SLEEPER, 800_000);
         self.send(seconds);
@@ -106,8 +109,8 @@ fn a_lowered_buffer_limit_holds_while_a_member_is_paused() {
     assert!(group.got.lost[SLEEPER] > 0, "the rest is a gap");
 }
 
-/// After a long sleep the oldest packets are gone, and all newer ones wait until they are given up.
-/// The sleep is longer than the path's queue could cover.
+/// After a long pause, the oldest missed packets can't be repaired, and all newer ones wait until
+/// those are declared lost. The pause is longer than the path's queue can cover.
 #[test]
 fn a_backlog_is_delivered_in_parts() {
     let mut group = Group::new(1, 32 << 20);
@@ -138,8 +141,9 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
     assert_eq!((got.messages[0], got.lost[0]), (own, 0));
 }
 
-/// Six members get 70 MB/s, and one of them stands still for 0.4 s. Returns its packets in gaps,
-/// the most repairs that another one sent in a round, and those that it refused for its budget.
+/// Streams 70 MB/s to six members while one stalls for 0.4 s. Returns the stalled member's lost
+/// packets, a healthy member's most repairs in one round, and the repairs that it refused as over
+/// budget.
 fn stand_still(repair_bytes_per_round: usize) -> (u64, u64, u64) {
     let mut config = Config::lan();
     config.link.datagram_bytes = 60_000;

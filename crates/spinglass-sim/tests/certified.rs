@@ -18,7 +18,8 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
 const AGENTS: usize = 18;
 
-/// Regions of six, two regions per zone.
+/// Creates a simulated fleet with certificates, in regions of six agents and two regions per zone.
+/// `odd` lists the members with defective certificates.
 fn world(seed: u64, loss_ppm: u32, odd: &[(usize, Odd)], policy: Option<Policy>) -> World {
     let mut setup = Setup::new(AGENTS, Config::lan(), seed);
     setup.acquainted = false;
@@ -272,7 +273,8 @@ fn a_pattern_brings_no_topic_that_the_rules_deny() {
     }
 }
 
-/// The agents whose rows `asker` is shown of another region, and whether the answer is complete.
+/// Makes `asker` query the region of agent `of`. Returns the names of the agents in the result, and
+/// whether it is complete.
 fn shown(world: &mut World, asker: usize, of: usize) -> (Vec<String>, bool) {
     let zone = world.setup().region(of);
     let question = Question { zone, sql: None, within: Duration::from_secs(8) };

@@ -40,7 +40,8 @@ fn missing(world: &World) -> usize {
     held.map(|held| world.len() - held).sum()
 }
 
-/// Clock offsets in milliseconds, of which a minority is wrong by as much as real clocks are.
+/// Generates the agents' clock offsets, in milliseconds. A random minority is off by a minute or
+/// more, as real clocks can be.
 fn minority_wrong(agents: usize, rng: &mut Prng) -> Vec<i64> {
     let wrong = rng.index(agents.div_ceil(2));
     let far = [5 * MINUTE_MS, -5 * MINUTE_MS, 61 * MINUTE_MS, -1_000_000 * MINUTE_MS, MINUTE_MS];

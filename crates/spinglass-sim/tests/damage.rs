@@ -12,7 +12,7 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 const MEMBERS: usize = 64;
 const MESSAGES: u64 = 100;
 
-/// Messages that were published, and damaged ones.
+/// Counts the delivered messages that were intact (`good`) and corrupted (`bad`).
 #[derive(Default)]
 struct Heard {
     good: u64,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use spinglass_core::Config;
 use spinglass_sim::{Blind, Lossy, Network, Setup, World};
 
-/// One region, whose agents all hold its whole table.
+/// Creates a simulated fleet with a single region, in which every agent knows all others.
 fn region(agents: usize, seed: u64, network: Network) -> World {
     let mut config = Config::lan();
     config.multicast.round = Duration::from_secs(60);
@@ -78,7 +78,8 @@ fn uniform_packet_loss_removes_no_member() {
     }
 }
 
-/// Services leave out machines that are removed, or silent. `DETECTOR_SECONDS=3600` runs an hour.
+/// Service discovery omits machines that are removed or marked silent, so packet loss must cause
+/// neither. Set `DETECTOR_SECONDS=3600` to simulate an hour.
 #[test]
 fn packet_loss_marks_no_member_as_silent() {
     let mut world = region(64, 1, Network { loss_ppm: 50_000, ..Network::default() });

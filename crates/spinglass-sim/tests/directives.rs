@@ -124,7 +124,7 @@ fn the_key_rotates_while_traffic_flows() {
     }
 }
 
-/// Whether another member holds a row that this one issued.
+/// Whether any other member still holds a table row published by `agent`.
 fn is_held(world: &World, agent: usize) -> bool {
     let id = world.node(agent).unwrap().id();
     let others = (0..AGENTS).filter(|other| *other != agent);
@@ -229,8 +229,8 @@ fn one_governs() -> Policy {
         .unwrap()
 }
 
-/// Everything is allowed, except that agent 4 may not publish news, and agent 0 may neither issue
-/// rules nor rotate. Long rules do not fit into a directive.
+/// Returns access rules that deny only that agent 4 publishes news, and that agent 0 changes rules
+/// or rotates keys. With `are_long`, they are padded to be too large for one directive.
 fn against_four(are_long: bool) -> Policy {
     let four = "spiffe://sim.example/*/*/n0000004";
     let zero = "spiffe://sim.example/*/*/n0000000";
@@ -245,7 +245,7 @@ fn against_four(are_long: bool) -> Policy {
     Policy::new(rules).unwrap()
 }
 
-/// Subscribes all members to news, and gives them the topic's text.
+/// Registers the topic name `news` at all members and subscribes them to it.
 fn news(world: &mut World) -> TopicId {
     let topic = world.topic("news");
     for agent in 0..AGENTS {

@@ -23,7 +23,7 @@ struct Heard {
     payloads: BTreeMap<(usize, u64, StreamId, u64), Bytes>,
     twice: usize,
     told: Vec<(usize, MemberId, Offence)>,
-    /// Messages of members that were already reported to the receiver as liars.
+    /// The number of messages delivered from a sender that the receiver had already quarantined.
     late: usize,
 }
 

@@ -11,7 +11,7 @@ const MEMBERS: usize = 25;
 const SPEED: f64 = 0.05;
 const TICK: Duration = Duration::from_millis(1);
 
-/// The messages of each member, and its gaps.
+/// For each member, the numbers of messages and of gap notices delivered.
 #[derive(Default)]
 struct Received([(u64, u64); MEMBERS]);
 
@@ -30,19 +30,19 @@ struct Group {
     sent: u64,
 }
 
-/// The counts of a period, at the members that are healthy.
+/// Throughput, lag and repairs at the healthy subscribers during one period of publishing.
 #[derive(Debug)]
 struct Period {
     messages: u64,
-    /// The most messages by which one of them was behind.
+    /// The largest number of messages by which a healthy subscriber lagged behind the publisher.
     lag: u64,
-    /// Repairs and duplicates, on average.
+    /// The mean number of repairs and duplicate packets that a healthy subscriber received.
     repairs: u64,
 }
 
 impl Group {
-    /// Each receiver has a slow processor of its own. If not all subscribe, they take turns at
-    /// forwarding.
+    /// Creates a group in which each receiver has its own slow CPU. If only some members subscribe,
+    /// the forwarding role rotates among them.
     fn new(seed: u64, subscribers: usize) -> Self {
         let mut setup = Setup::new(MEMBERS, Config::lan(), seed);
         setup.config.fixed_pace = false;
@@ -103,8 +103,9 @@ fn sleep(world: &mut World, member: usize) {
     world.set_sleep(member, 800_000);
 }
 
-/// Disturbs the `count` members that have forwarded most. The first period after that still needs
-/// repairs, of what they had not forwarded.
+/// Applies `disturb` to the `count` busiest forwarders, and asserts that throughput recovers. The
+/// first period afterwards is not checked, since it repairs the packets that they failed to
+/// forward.
 fn assert_steady(subscribers: usize, count: usize, disturb: fn(&mut World, usize)) {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, subscribers);
@@ -190,7 +191,8 @@ fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
     }
 }
 
-/// The subscriber's parent drops more packets in a row than a stream can track as missing.
+/// The member that forwards to the subscriber drops more consecutive packets than the subscriber
+/// can track as missing.
 #[test]
 fn a_subscriber_behind_a_far_too_narrow_link_gets_what_the_link_carries() {
     let mut setup = Setup::new(2, Config::lan(), 0);
@@ -214,8 +216,8 @@ fn a_subscriber_behind_a_far_too_narrow_link_gets_what_the_link_carries() {
     assert!(after.gaps > 0 && delivered > carried / 3, "{delivered} of {carried} bytes");
 }
 
-/// One member forwards to half of the subscribers. Its link has half of what its copies need, or
-/// two thirds of what it should receive.
+/// One member forwards to half of the subscribers. Either its uplink has half the bandwidth that
+/// forwarding needs, or its downlink has two thirds of the stream's rate.
 #[test]
 fn a_steady_stream_is_routed_around_a_forwarder_with_a_narrow_link() {
     const PER_SECOND: u64 = 1_500;

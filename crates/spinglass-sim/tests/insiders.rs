@@ -12,9 +12,10 @@ fn runs(members: usize, seed: u64, percents: [usize; 3]) -> [Report; 3] {
     })
 }
 
-/// G7 at a small size: with 20 % hostile members every honest message reaches every honest member,
-/// in at most three times the time; with 30 % no forgery is accepted; and equivocators are found.
-/// `cargo xtask bars security.insiders` has the aim for the time, in a larger group.
+/// Checks reliability goal G7 in a small group. With 20 % hostile members, all honest messages
+/// reach all honest members, with at most three times the latency. With 30 %, no forgery is
+/// accepted. Equivocators are detected. `cargo xtask bars security.insiders` checks the latency
+/// target in a larger group.
 #[test]
 fn insiders_neither_forge_nor_cut_anybody_off() {
     seeds::each(1..3, |seed| {

@@ -8,7 +8,8 @@ use spinglass_sim::{Blind, Network, Setup, World};
 
 const AGENTS: usize = 256;
 const ROUND: Duration = Duration::from_secs(1);
-/// All agents start at once with the same seed, whose budget limits the joins: 10 s at seed 1.
+/// The time limit for all agents to join. They start at once and join through one seed member,
+/// whose traffic budget is the bottleneck: it takes 10 s with random seed 1.
 const SECONDS_MAX: u64 = 20;
 
 #[test]

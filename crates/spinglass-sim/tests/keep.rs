@@ -14,8 +14,8 @@ use spinglass_sim::{Network, Observer, Setup, World};
 const MEMBERS: usize = 48;
 const SENDER: usize = MEMBERS - 1;
 
-/// Numbers of the messages that each member got, and of the retained ones among them; and its
-/// packets lost in gaps.
+/// For each member: the sequence numbers of the messages delivered, those of the retained messages
+/// among them, and the count of packets reported as lost.
 struct Got {
     numbers: Vec<Vec<u32>>,
     kept: Vec<Vec<u32>>,
@@ -198,7 +198,8 @@ fn retained_messages_are_delivered_again_on_a_repeated_request() {
     }
 }
 
-/// A member that ended its subscription, and subscribes anew as live, gets no retained ones.
+/// A member that unsubscribes and then subscribes again with `Start::Live` gets no retained
+/// messages.
 #[test]
 fn a_new_subscription_after_unsubscribing_uses_its_own_start_position() {
     let mut fleet = Fleet::new(Config::lan(), 0, 1);
@@ -271,8 +272,8 @@ fn quiet_topics_fill_no_more_than_half_of_the_buffers() {
     assert_eq!(*numbers, (760..800).collect::<Vec<u32>>());
 }
 
-/// With heavy loss, the end of a stream is announced again: if only a few members take the stream,
-/// one may have missed all first announcements.
+/// Under heavy loss, a stream's last packet is announced repeatedly: if the stream has few
+/// subscribers, one may have missed all the early announcements.
 #[test]
 fn a_subscriber_that_missed_the_first_announcements_gets_the_last_message() {
     for seed in 0..10 {
@@ -320,7 +321,8 @@ impl Fleet {
     }
 }
 
-/// One digest lists 18 streams, or fewer in small datagrams.
+/// A gossip digest lists only 18 streams, or fewer in small datagrams, so these topics need more
+/// than one digest.
 #[test]
 fn a_later_subscriber_gets_the_retained_messages_of_hundreds_of_topics() {
     let cases = [(1, 19, 0, 1200), (2, 300, 0, 1200), (3, 100, 100_000, 1200), (4, 17, 0, 600)];
@@ -385,7 +387,8 @@ fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
     fleet
 }
 
-/// A restarted sender is ignored until the others have accepted its new incarnation.
+/// A stream's first messages can be lost in practice, because members ignore a restarted sender
+/// until they have accepted its new incarnation.
 #[test]
 fn the_lost_start_of_a_stream_is_fetched() {
     for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {

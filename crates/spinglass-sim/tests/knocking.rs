@@ -75,7 +75,8 @@ fn member(index: u8, issuer: &Authority, trusted: &Authority, key: [u8; 32]) -> 
     Driver::new(node.expect("the certificate is accepted"))
 }
 
-/// Gives a member a datagram; returns its answers to strangers.
+/// Delivers a datagram to `member`, and returns the join handshake datagrams that it sends in
+/// reply.
 fn give(member: &mut Driver, from: SocketAddr, bytes: &[u8], ms: u64) -> Vec<Vec<u8>> {
     let (mut bytes, mut outside) = (bytes.to_vec(), Outside::default());
     member.handle_datagrams(now(ms), &mut [Datagram { from, bytes: &mut bytes }]);
@@ -87,7 +88,8 @@ fn strange(outside: Outside) -> Vec<Vec<u8>> {
     outside.0.into_iter().filter(|bytes| Strange::parse(bytes).is_ok()).collect()
 }
 
-/// Datagrams that a stranger sends on its own in the next second.
+/// Runs a joining node for one second from `ms`, and returns the join handshake datagrams that it
+/// sends unprompted.
 fn says(stranger: &mut Driver, ms: u64) -> Vec<Vec<u8>> {
     let mut outside = Outside::default();
     for ms in (ms..ms + 1000).step_by(50) {
@@ -97,7 +99,8 @@ fn says(stranger: &mut Driver, ms: u64) -> Vec<Vec<u8>> {
     strange(outside)
 }
 
-/// The keys of a founder and a stranger, ordered so that the stranger's is the lower one.
+/// Returns the initial group keys of an existing member and a joining node, ordered so that the
+/// joiner's key has the lower hash.
 fn keys() -> [[u8; 32]; 2] {
     let hash =
         |key: &[u8; 32]| spinglass_crypto::hash(spinglass_core::crypto::Domain::EpochKey, key);
@@ -106,7 +109,8 @@ fn keys() -> [[u8; 32]; 2] {
     keys
 }
 
-/// A member, a stranger, and the stranger's petition to the member.
+/// Runs a join handshake up to the joiner's request for the group key (petition). Returns the
+/// existing member, the joiner and that request.
 fn petition(issuer: &Authority, trusted: &Authority) -> (Driver, Driver, Vec<u8>) {
     let [high, low] = keys();
     let mut first = member(1, trusted, trusted, high);

@@ -10,7 +10,7 @@ use spinglass_sim::{Blind, Network, Observer, Pipe, Setup, Thin, World};
 
 const MEMBERS: usize = 6;
 
-/// The messages that each member got, and the gaps of all.
+/// The number of messages delivered to each member, and the total number of gap notices.
 #[derive(Default)]
 struct Received {
     messages: [usize; MEMBERS],
@@ -24,7 +24,8 @@ impl Observer for Received {
     }
 }
 
-/// Members that are all this far apart, in regions of this size; 0 is one region.
+/// Creates a fleet with this round-trip time between any two members, in regions of
+/// `region_members` (0 means one region).
 fn fleet(round_trip_ms: u64, loss_ppm: u32, region_members: usize, seed: u64) -> World {
     let delay = Duration::from_millis(round_trip_ms / 2);
     let network = Network { delay_min: delay, delay_max: delay, loss_ppm, ..Network::default() };

@@ -6,16 +6,18 @@ use allocation_counter::measure;
 use spinglass_sim::scenario::rounds::{Parameters, fabric};
 use spinglass_sim::{Blind, World};
 
-/// A million agents must fit into 20 GiB. Each then holds about 200 rows and has met about 90
-/// members, at 16 and 92 bytes each: 21.0 GB in all. Here an agent holds 30 rows, and has met about
-/// 20 members.
+/// The memory limit per simulated agent in this test, where each holds 30 rows and has met about 20
+/// members. A million agents must fit into 20 GiB, with about 200 rows (16 bytes each) and 90
+/// members (92 bytes each) per agent: 21.0 GB in all.
 const AGENT_BYTES_MAX: usize = 11_800;
-/// Bytes for another level of ten zones on top: the level's header, its lines, and a longer path.
+/// The extra memory per agent, in bytes, allowed for one more level of ten zones: the level's
+/// header, its row entries, and a longer zone path.
 const LEVEL_BYTES_MAX: usize = 500;
 /// Rounds after which most agents of a region of ten have met each other.
 const ROUNDS: u32 = 20;
 
-/// A settled tree with ten children in every zone, and its bytes per agent.
+/// Builds a converged fleet with ten children per zone and runs it for `rounds`. Returns it with
+/// its heap memory per agent, in bytes.
 fn tree(levels: u32, rounds: u32) -> (World, usize) {
     let parameters = Parameters {
         agents: 10_usize.pow(levels),

@@ -16,7 +16,7 @@ use spinglass_sim::{Network, Observer, Pipe, Setup, Thin, World};
 const MBIT: u64 = 125_000;
 const MESSAGE_BYTES: usize = 1_000;
 const STEP: Duration = Duration::from_millis(2);
-/// The time before the measurement, and its length.
+/// How long the publishers run before the measurement, which then lasts for `MEASURED`.
 const WARM_UP: Duration = Duration::from_secs(10);
 const MEASURED: Duration = Duration::from_secs(20);
 
@@ -26,9 +26,10 @@ struct Case {
     region_members: usize,
     publishers: Range<usize>,
     subscribers: Range<usize>,
-    /// Each of these members has a narrow link for what it receives.
+    /// The members whose downlink is limited to `kbits`.
     slow: Range<usize>,
-    /// Whether the first publisher has one for what it sends instead.
+    /// Whether the bandwidth limit applies to the first publisher's uplink, instead of to the slow
+    /// members' downlinks.
     is_uplink: bool,
     kbits: u64,
     queue_ms: u64,
@@ -62,7 +63,8 @@ struct Received {
 
 struct Traffic {
     bulk: TopicId,
-    /// For each member, the bulk topic and the light one.
+    /// For each member, the deliveries on the high-rate (bulk) topic and on the low-rate (light)
+    /// topic.
     received: Vec<[Received; 2]>,
     /// Bytes of all datagrams to each member.
     offered: BTreeMap<SocketAddr, u64>,
@@ -93,19 +95,23 @@ impl Observer for Traffic {
     }
 }
 
-/// The figures of the last slow member.
+/// The results of one test case. Link usage and latency are measured at the last member with a
+/// limited link.
 #[derive(Debug)]
 struct Outcome {
-    /// Payload and all bytes, as shares of the link's rate.
+    /// The delivered payload bytes as a fraction of the link's capacity. `load` is that fraction
+    /// for all bytes sent to the link.
     goodput: f64,
     load: f64,
     /// Bulk messages that the publishers have sent.
     published: u64,
-    /// Packets that the subscribers have requested, for each that came as a repair or was resent.
+    /// The number of packets that subscribers requested, divided by the number that were repaired
+    /// or resent.
     requests_per_repair: f64,
-    /// Bulk messages and gaps of each subscriber, in the end.
+    /// For each subscriber, the final numbers of messages and gap notices on the high-rate topic.
     bulk: Vec<(u64, u64)>,
-    /// Light messages that never came, and the mean time by which the others were delayed.
+    /// The number of messages on the low-rate topic that never arrived. `light_delay_ms` is the
+    /// mean extra delay of the others.
     light_missing: u64,
     light_delay_ms: u64,
 }
@@ -276,7 +282,8 @@ fn paths_that_share_the_publishers_link_lose_nothing_if_their_shares_differ() {
     for_each_seed(cases, |it| it.is_complete() && it.goodput > 0.1);
 }
 
-/// Without backoff, a packet is requested ten times or more.
+/// Also checks that repair requests back off: without backoff, each lost packet is requested ten
+/// times or more.
 #[test]
 fn a_link_that_queues_a_single_datagram_loses_nothing() {
     let cases = [5, 80].map(|rtt_ms| Case { kbits: 256, queue_ms: 45, rtt_ms, ..ONE_PATH });

@@ -29,7 +29,8 @@ fn path(rtt_ms: u64) -> Network {
     Network { delay_min: lan.delay_min + way, delay_max: lan.delay_max + way, ..lan }
 }
 
-/// Limits the holder's uplink.
+/// Limits the uplink of the member that serves the object to `rate` bytes per second, with a queue
+/// of `queue_ms`.
 fn uplink(mut network: Network, rate: u64, queue_ms: u64) -> Network {
     let from = Some(Pipe::new(rate, rate * queue_ms / 1000));
     network.thin.insert(HOLDER, Thin { from, to: None });
@@ -41,7 +42,8 @@ struct Traffic {
     /// Milliseconds from publication to delivery.
     latencies: Vec<u64>,
     gaps: u64,
-    /// Bytes of the holder's large datagrams in each round.
+    /// For each 100 ms round, the bytes that the object's source sent in datagrams of more than
+    /// 1,000 bytes.
     rounds: BTreeMap<u64, usize>,
 }
 
@@ -64,21 +66,24 @@ impl Observer for Traffic {
     }
 }
 
-/// The figures of a completed transfer.
+/// The duration and overhead of a completed object transfer, and its effect on a concurrent message
+/// stream.
 #[derive(Debug)]
 struct Outcome {
     seconds: f64,
-    /// Pieces sent per piece needed.
+    /// The number of object pieces sent, divided by the number received. 1 means that none was
+    /// wasted.
     overhead: f64,
     /// The 95th percentile of the stream's latency.
     latency_ms: u64,
     /// Messages of the stream that the sender refused.
     refused: usize,
-    /// The most that the holder sent in a round.
+    /// The most bytes of large datagrams that the object's source sent in one 100 ms round.
     round_bytes: usize,
 }
 
-/// A group in which the holder has an object, and publishes a stream to member 1.
+/// A simulated group in which member `HOLDER` serves a file (object) and publishes a message stream
+/// to member 1.
 struct Group {
     world: World,
     name: ObjectName,
@@ -215,7 +220,8 @@ fn shallow_queues_seldom_overflow() {
     }
 }
 
-/// The fetcher takes loss without delay for chance, and requests 3.6 Mbit/s at least.
+/// The fetching member treats loss without added delay as random loss, and so still requests at
+/// least 3.6 Mbit/s on this 1 Mbit/s link.
 #[test]
 fn a_narrow_link_with_a_shallow_queue_is_not_flooded() {
     for seed in seeds() {
@@ -227,7 +233,8 @@ fn a_narrow_link_with_a_shallow_queue_is_not_flooded() {
     }
 }
 
-/// Fixed budgets of 64 KiB took 4 s for a megabyte, without any loss.
+/// For comparison: with fixed budgets of 64 KiB per round, transferring a megabyte took 4 s even
+/// without loss.
 #[test]
 fn random_loss_and_jitter_do_not_stall_a_transfer() {
     for seed in seeds() {
@@ -273,7 +280,8 @@ fn an_eager_stream_keeps_most_of_its_rate_beside_a_transfer() {
     }
 }
 
-/// The base budget allows one fetcher 280 pieces per second.
+/// The transfer must stay within its base budget, which allows one fetching member 280 object
+/// pieces per second.
 #[test]
 fn a_transfer_does_not_grow_beside_a_stream_that_fills_the_link() {
     for seed in seeds() {
@@ -319,7 +327,7 @@ fn a_slow_processor_is_not_swamped() {
     assert!(overheads.iter().sum::<f64>() < 1.05 * overheads.len() as f64, "{overheads:?}");
 }
 
-/// A holder with 64 KiB serves as released agents do.
+/// The case with a serving budget of 64 KiB per round matches how released agents serve objects.
 #[test]
 fn configured_budgets_are_limits_and_are_used() {
     let open = Config::lan().objects.serve_bytes_per_round;
@@ -339,7 +347,8 @@ fn configured_budgets_are_limits_and_are_used() {
     }
 }
 
-/// A longer path looks like a queue: the fetcher waits 5 s, and the holder keeps to its base.
+/// A rise in path latency looks like queueing: the fetching member waits 5 s, and the source stays
+/// at its base rate.
 #[test]
 fn a_transfer_adapts_when_its_path_changes() {
     for seed in seeds() {

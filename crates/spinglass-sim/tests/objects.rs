@@ -15,18 +15,18 @@ use spinglass_core::{
 };
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
-/// Agents in regions of five.
+/// The number of agents in the test fleet, which has regions of five.
 const AGENTS: usize = 15;
 /// A fifth of all datagrams is lost.
 const LOSSY: u32 = 200_000;
-/// Seeds of each test.
+/// The number of random seeds that each test runs with.
 const SEEDS: u64 = 50;
 
 fn fabric(seed: u64, tamper_ppm: u32) -> World {
     fabric_with(Config::lan(), seed, tamper_ppm)
 }
 
-/// Agents with budgets of 64 KiB per round.
+/// Creates a fleet whose agents may fetch and serve at most 64 KiB of objects per round.
 fn limited_fabric(seed: u64) -> World {
     let mut config = Config::lan();
     config.objects.fetch_bytes_per_round = 64 << 10;
@@ -59,7 +59,7 @@ fn has(world: &World, agent: usize, name: &ObjectName, bytes: &Bytes) -> bool {
     world.node(agent).unwrap().objects().state(name) == ObjectState::Held(bytes.clone())
 }
 
-/// Runs until some agents have an object.
+/// Runs the simulation until all of `agents` hold the object. Panics after a minute.
 fn run_until_held(
     world: &mut World,
     agents: &[usize],
@@ -83,7 +83,8 @@ fn run_until_held(
     panic!("seed {}: after a minute: {states:?}", world.setup().seed);
 }
 
-/// Sums up the bytes of pieces and the requests for them, by agent and round of objects.
+/// Records the bytes of object pieces served and the number of pieces requested, by agent and 100
+/// ms round.
 #[derive(Default)]
 struct Budgets {
     served: BTreeMap<(usize, u64), usize>,
@@ -216,7 +217,7 @@ fn forged_pieces_are_refused_and_their_source_is_left() {
     assert!(forged > 20, "only {forged} forgeries were met: the test shows nothing");
 }
 
-/// A function whose text has exactly this many bytes.
+/// Returns the SQL of a summary function, padded to exactly `bytes` bytes.
 fn text(bytes: usize, column: &str) -> String {
     let mut sql = format!("SELECT MIN(load) AS {column} FROM zone WHERE load IS NOT NULL");
     while sql.len() + 20 < bytes {
@@ -231,7 +232,7 @@ fn root(world: &World, agent: usize, column: &str) -> Option<Value> {
     summary.attributes.get(column).cloned()
 }
 
-/// Whether a function with this text is in force at an agent.
+/// Whether a summary function with this SQL is active at `agent`.
 fn in_force(world: &World, agent: usize, sql: &str) -> bool {
     let functions = world.node(agent).unwrap().table().functions(&ZonePath::root()).unwrap();
     functions.iter().any(|function| function.function.sql() == sql)

@@ -54,7 +54,8 @@ fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
     assert_eq!((found.violations.len(), found.untold), (0, 0), "{found:?}");
 }
 
-/// IP multicast passes no congestion window. Some seeds still have a few gaps.
+/// No congestion window limits IP multicast, so flow control alone must slow the sender. Some
+/// random seeds still produce a few gaps.
 #[test]
 fn a_multicast_sender_slows_down_for_a_thin_link() {
     let network = Conditions { link_rate: 500_000, ..Conditions::default() };
@@ -65,8 +66,8 @@ fn a_multicast_sender_slows_down_for_a_thin_link() {
     assert!(found.gaps < 500 && found.rate > 80_000.0, "{found:?}");
 }
 
-/// Publishes 8,000 messages of 1 KB a second in large datagrams, at a found pace or at the far
-/// higher fixed one. Returns the signatures and the packets of the third second.
+/// Publishes 8,000 messages of 1 KB per second in large datagrams, under flow control or a much
+/// higher fixed rate limit. Returns the numbers of signatures and packets in the third second.
 fn steady(is_fixed: bool) -> (u64, u64) {
     let mut config = Config::lan();
     config.link.datagram_bytes = 60_000;
@@ -99,15 +100,16 @@ fn a_steady_sender_below_its_pace_fills_its_datagrams() {
     assert!((136..140).contains(&packets) && signatures == packets, "{signatures} {packets}");
 }
 
-/// The messages of 8 ms are a little more than a datagram holds.
+/// The messages published in one 8 ms batch are slightly more than one datagram holds.
 #[test]
 fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
     let (signatures, packets) = steady(true);
     assert!((124..127).contains(&signatures) && packets < 180, "{signatures} {packets}");
 }
 
-/// Runs 32 members for each of the `SEEDS`. The seed also chooses the loss, from 5 % down to
-/// none, and whether the senders start at once or within two seconds.
+/// Asserts that 32 members lose no message with this many senders at full speed. Each of the
+/// `SEEDS` also chooses the loss (0 to 5 %), and whether senders start together or over two
+/// seconds.
 fn assert_no_gaps(senders: usize) {
     let seeds = spinglass_testbed::seeds(0..1);
     for seed in seeds {
@@ -144,7 +146,8 @@ fn no_gaps_with_32_eager_senders() {
     assert_no_gaps(32);
 }
 
-/// With large sockets, windows limit the first senders, and no vote ends the others' start.
+/// With large socket buffers, congestion windows limit the first senders, so no overload report
+/// ends the start-up phase of the later ones.
 #[test]
 fn senders_that_start_later_get_their_share() {
     let parameters = Parameters {

@@ -24,7 +24,8 @@ fn partitions_between_and_within_regions_heal_within_half_a_minute() {
     assert!(cuts.contains(&Cut::Along) && cuts.contains(&Cut::Through), "{cuts:?}");
 }
 
-/// Here an agent is alone in its half of a region for the whole ten minutes.
+/// With these random seeds, the partition separates one agent from the rest of its region for the
+/// whole ten minutes.
 #[test]
 fn an_agent_cut_off_from_its_whole_region_rejoins_as_fast_as_the_others() {
     for seed in [14, 16] {
@@ -32,8 +33,9 @@ fn an_agent_cut_off_from_its_whole_region_rejoins_as_fast_as_the_others() {
     }
 }
 
-/// The last other agent of its half leaves (29); or an agent that is alone in its half removes
-/// another one, which nobody else removes (133, 498, 717).
+/// With random seed 29, the last other agent on one agent's side of the partition leaves. With
+/// seeds 133, 498 and 717, an agent that is alone on its side removes one that no other agent
+/// removes.
 #[test]
 fn an_agent_removed_by_a_single_observer_rejoins_as_fast_as_the_others() {
     for seed in [29, 133, 498, 717] {
@@ -41,8 +43,8 @@ fn an_agent_removed_by_a_single_observer_rejoins_as_fast_as_the_others() {
     }
 }
 
-/// The cut runs through every region, so that no zone falls silent: the halves can only call on the
-/// agents that each part of a region lost.
+/// The partition splits every region, so no whole zone becomes unreachable. The two sides can
+/// reconnect only by contacting the agents that their regions lost.
 #[test]
 fn partitions_merge_although_their_only_seed_is_gone() {
     for seed in [93, 109] {

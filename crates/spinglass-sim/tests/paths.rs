@@ -9,11 +9,11 @@ use spinglass_core::path::{PathQuestion, QUESTION_BYTES, Task};
 use spinglass_core::{Config, Event, Instant, Start};
 use spinglass_sim::{Blind, Door, LetsIn, Network, Observer, Setup, World};
 
-/// The member behind a door.
+/// The index of the member that is behind a NAT or firewall.
 const INSIDE: usize = 5;
 /// The port of the member behind the firewall, as others see it.
 const SEEN: u16 = 40_000;
-/// A relay's port for it.
+/// The port at which the member behind the firewall is reachable through its relay.
 const RELAY: u16 = 50_000;
 
 fn world(seed: u64, lets_in: LetsIn) -> World {
@@ -32,7 +32,8 @@ fn at(world: &World, member: usize, port: u16) -> SocketAddr {
     address
 }
 
-/// Asks one member after another until there is an answer, as hosts do.
+/// Sends path probes from the firewalled member to one peer after another, as real hosts do.
+/// Returns the external address from the first answer.
 fn ask(world: &mut World, task: Task) -> Option<SocketAddr> {
     for number in 0..20 {
         let whom = [0, 1, 2][number as usize % 3];

@@ -11,7 +11,7 @@ use spinglass_sim::{Network, Observer, Setup, World};
 const MEMBERS: usize = 48;
 /// The publishing members.
 const SENDERS: [usize; 3] = [7, 30, 47];
-/// The topics to which each of them publishes.
+/// The topics on which each of the `SENDERS` publishes.
 const TOPICS: [&str; 6] = [
     "grid/ny/1/frequency",
     "grid/ny/2/frequency",
@@ -21,8 +21,8 @@ const TOPICS: [&str; 6] = [
     "market/ny",
 ];
 
-/// Received messages by member and topic, those for all subscribers by member, and all packets lost
-/// in gaps.
+/// Delivery counts: ordinary messages by member and topic, `for_all` messages by member, and the
+/// total of packets reported as lost.
 struct Got {
     topics: BTreeMap<TopicId, &'static str>,
     messages: Vec<BTreeMap<&'static str, u64>>,
@@ -189,7 +189,8 @@ fn shared_ended_and_kept(seed: u64) {
     assert_eq!(fleet.got.gaps, 0);
 }
 
-/// Holds in every region, as soon as members know that the pattern matches.
+/// Messages published with `for_all` reach wildcard subscribers in every region, as soon as members
+/// know that the pattern matches the topic.
 #[test]
 fn messages_for_all_reach_pattern_subscribers_of_any_share() {
     for (seed, loss_ppm) in (0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {

@@ -10,14 +10,15 @@ use spinglass_sim::{Blind, Network, Setup, World};
 
 /// Three levels: three zones of three regions of five agents.
 const AGENTS: usize = 45;
-/// The function whose attributes rule zones out.
+/// The SQL of the summary function whose results let queries skip zones that can't match.
 const PROOFS: &str = "SELECT MIN(load) AS load, UNION(licence) AS licence FROM zone";
 /// Deadline of a query.
 const WITHIN: Duration = Duration::from_secs(8);
 /// Time after which every query has been answered.
 const PATIENCE: Duration = Duration::from_secs(9);
 
-/// Agents whose load is their number; every fourteenth has a licence.
+/// Creates a converged fleet in which each agent's `load` attribute is its index, and every
+/// fourteenth agent has a `licence` attribute.
 fn fabric(seed: u64, network: Network) -> World {
     fabric_of(seed, network, 0)
 }

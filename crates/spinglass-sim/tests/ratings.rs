@@ -8,7 +8,7 @@ use spinglass_core::{Config, Dissemination, Event, Instant, Rating, Start, Topic
 use spinglass_sim::scenario::shares::{Parameters, run};
 use spinglass_sim::{Network, Observer, Setup, World};
 
-/// The members' shares, in turn.
+/// The fractions of the topic's messages that members subscribe to, assigned round-robin.
 const SHARES: [f64; 6] = [1.0, 0.01, 0.1, 0.2, 0.5, 0.75];
 const MEMBERS: usize = 24;
 
@@ -32,7 +32,8 @@ impl Observer for Got {
     }
 }
 
-/// A region whose members take the shares in turn.
+/// A single-region test group, whose members subscribe to the fractions of one topic listed in
+/// `SHARES`.
 struct Group {
     world: World,
     topic: TopicId,
@@ -70,7 +71,8 @@ impl Group {
         self.world.run(Duration::from_secs(5), &mut self.got);
     }
 
-    /// The share and the received messages of all members but the sender.
+    /// Returns, for each member but the sender, its requested fraction of the topic and the
+    /// sequence numbers that it received.
     fn members(&self) -> impl Iterator<Item = (f64, &Vec<u32>)> {
         let all = self.got.numbers.iter().enumerate().skip(1);
         all.map(|(member, numbers)| (SHARES[member % SHARES.len()], numbers))
@@ -81,7 +83,8 @@ fn rating(share: f64) -> Rating {
     Rating::new(share).unwrap()
 }
 
-/// Standard deviation of the gaps, over their mean.
+/// Returns the coefficient of variation of the distances between consecutive `numbers`. 0 means
+/// evenly spaced.
 fn variation(numbers: &[u32]) -> f64 {
     let gaps: Vec<f64> = numbers.windows(2).map(|pair| f64::from(pair[1] - pair[0])).collect();
     let mean = gaps.iter().sum::<f64>() / gaps.len() as f64;
@@ -151,11 +154,12 @@ fn shares_include_long_messages_whole_and_as_often_as_short_ones() {
     assert_eq!(group.got.lost, 0);
 }
 
-/// One in this many messages is for all subscribers.
+/// One in this many messages is published with `for_all`, so that it reaches even subscribers that
+/// only sample the topic.
 const ONE_FOR_ALL_IN: u32 = 10;
 
-/// Members that take any share get all messages for all, members that take nothing get none; and
-/// the shares of other messages stay the same.
+/// Members that subscribe to any nonzero fraction of a topic get every `for_all` message, and
+/// others get none. The sampling of ordinary messages is unaffected.
 #[test]
 fn messages_for_all_reach_every_subscriber_with_a_nonzero_share() {
     let is_for_all = |number: &u32| number.is_multiple_of(ONE_FOR_ALL_IN);
@@ -188,7 +192,8 @@ fn messages_for_all_reach_every_subscriber_with_a_nonzero_share() {
     }
 }
 
-/// A sender picks one of thirty busy topics at random each time, but messages for all go first.
+/// The sender serves its thirty backlogged topics in random order, but messages published with
+/// `for_all` go first.
 #[test]
 fn messages_for_all_overtake_queued_messages() {
     (0..6).for_each(next_in_turn);
@@ -230,7 +235,8 @@ fn a_small_message_overtakes_the_backlog_of_another_topic() {
     }
 }
 
-/// Messages of a busy sender wait for others to share their signature; those for all do not.
+/// A busy sender delays messages so that several can share one signature. Messages published with
+/// `for_all` are signed and sent at once.
 #[test]
 fn messages_for_all_bypass_the_signature_rate_limit() {
     let mut group = Group::new(Dissemination::Trees, 0, 3);
@@ -269,7 +275,8 @@ fn a_share_can_be_changed_during_a_stream() {
     assert_eq!(group.got.lost, 0);
 }
 
-/// A world in which some members take a topic, and the messages of its last member that they got.
+/// A simulated group in which the last member publishes and only a few members subscribe, with a
+/// record of the deliveries.
 struct Few {
     world: World,
     topic: TopicId,
@@ -350,7 +357,8 @@ fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
     }
 }
 
-/// With a share of 1 %, a missed packet is far below the newest one when a digest reports it.
+/// For a subscriber to 1 % of a topic, a missed packet is already far behind the stream's newest
+/// one when a gossip digest reveals it.
 #[test]
 fn a_subscriber_with_a_small_share_solicits_packets_far_behind_the_newest() {
     let mut config = Config::lan();
@@ -392,7 +400,8 @@ fn a_late_subscriber_gets_all_messages_sent_after_it_subscribed() {
     }
 }
 
-/// Each member asks for more topics than exist: it gets all but its own.
+/// `most_topics` exceeds the number of topics, so each member subscribes to all topics except the
+/// one that it publishes.
 #[test]
 fn members_get_their_shares_of_many_topics_at_once() {
     for (region_members, loss) in [(0, 0.0), (0, 0.1), (16, 0.1)] {
@@ -420,8 +429,8 @@ fn members_get_their_shares_of_many_topics_at_once() {
     }
 }
 
-/// A message continues in packets that the member does not take, and its next one comes seconds
-/// later: by then no member holds the missing ones any more.
+/// A long message continues in packets outside the subscriber's sample. They must be fetched at
+/// once: when the next sampled packet arrives seconds later, no member buffers them any more.
 #[test]
 fn a_long_message_of_a_slow_stream_is_fetched_at_once() {
     let report = run(

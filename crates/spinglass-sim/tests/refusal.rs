@@ -18,7 +18,7 @@ use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
 /// Bytes that the library uses briefly to derive a key.
 const DERIVATION_BYTES_MAX: u64 = 128;
-/// Fabricated datagrams of each kind.
+/// The number of fabricated datagrams of each kind that the tests deliver.
 const DATAGRAMS: u32 = 2000;
 
 #[derive(Default)]
@@ -60,7 +60,8 @@ fn member(index: u8, seeds: Vec<SocketAddr>) -> Driver {
     Driver::new(node.expect("the defaults are valid"))
 }
 
-/// A member that knows another one, and a datagram from that one that it has not received.
+/// Returns a member that has met a peer, and a genuine datagram from that peer that it has not yet
+/// received.
 fn victim() -> (Driver, Vec<u8>) {
     let (mut victim, mut peer) = (member(1, Vec::new()), member(2, vec![address(1)]));
     // A subscriber sends a digest every round; other members do not.

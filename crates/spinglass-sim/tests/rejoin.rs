@@ -8,10 +8,12 @@ use spinglass_core::{Config, Event, Instant, Prng, Start, TopicId};
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
 const STEP: Duration = Duration::from_millis(500);
-/// This leaves the store time to serve within 10 s.
+/// The time limit for members to reconnect after a partition heals. It leaves the store enough time
+/// to serve again within 10 s.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(8);
 
-/// The pairs of sender and receiver that a message of the present step has connected.
+/// Records the (sender, receiver) pairs between which a message of the current test step was
+/// delivered.
 #[derive(Default)]
 struct Pairs {
     step: u8,
@@ -105,8 +107,8 @@ fn a_removed_subscriber_rejoins_for_a_stream_that_is_too_fast_for_repairs() {
     }
 }
 
-/// Most subscribers then wait for packets that all members have released. With seed 5, two of them
-/// also count each other as children.
+/// After the partition, most subscribers wait for packets that no member buffers any more. With
+/// random seed 5, two of them also treat each other as children in the forwarding tree.
 #[test]
 fn packets_that_a_partition_has_cost_do_not_hold_the_publisher_back() {
     for seed in spinglass_testbed::seeds(2..6) {

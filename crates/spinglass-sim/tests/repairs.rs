@@ -59,8 +59,8 @@ fn a_region_has_the_configured_number_of_long_term_bufferers() {
     }
 }
 
-/// Tails sent per member and message, with messages 100 ms apart, once members have measured the
-/// loss.
+/// Returns the announcements of a quiet stream's last packet (tails) sent per member and message,
+/// with messages 100 ms apart, once members have measured the loss.
 fn tails_each(loss_ppm: u32) -> f64 {
     let members = 32;
     let (mut world, topic) = group(members, loss_ppm, 3);
@@ -82,7 +82,8 @@ fn a_quiet_stream_is_announced_more_often_where_much_is_lost() {
     assert!(much > 3.5, "{much} where much is lost");
 }
 
-/// Late solicits and all solicits in half a minute, once members have measured round trips.
+/// Returns the numbers of repair requests that came too late and that were sent in total, during 30
+/// s after members have measured their round trips.
 fn late_far_away(seed: u64) -> (u64, u64) {
     let (members, far) = (48, Link { delay: Duration::from_millis(10), loss_ppm: 1_000 });
     let mut config = Config::wan();
@@ -118,7 +119,8 @@ fn repair_requests_of_distant_members_are_seldom_too_late() {
     }
 }
 
-/// One member is cut off while packets pass, and then all others of its region stand still.
+/// One member is partitioned away while packets are published. When it returns, all other members
+/// of its region are blocked and can't repair its losses.
 #[test]
 fn the_sender_repairs_what_no_bufferer_of_a_region_answers_for() {
     for seed in 0..4 {

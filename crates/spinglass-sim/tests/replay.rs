@@ -109,7 +109,8 @@ fn a_recording_from_sockets_replays_byte_for_byte() {
     assert_eq!(replay(&[]), Err(ReplayError::NoBeginnings));
 }
 
-/// The end of a killed run is missing, at any byte.
+/// Asserts that a recording that is truncated at an arbitrary byte, as after a kill, replays up to
+/// its last complete entry.
 fn replays_up_to_its_last_whole_entry(recording: &[u8]) {
     for tenth in 2..10 {
         let (cut, _) = recording.split_at(recording.len() * tenth / 10);
@@ -118,7 +119,8 @@ fn replays_up_to_its_last_whole_entry(recording: &[u8]) {
     }
 }
 
-/// Outputs of another version are not compared, but its members' messages are delivered.
+/// Asserts that a recording made by another version replays and delivers its messages, without its
+/// outputs being compared.
 fn is_repeated_if_another_version_made_it(recording: &[u8]) {
     let (mut released, mut later, mut rest) = (Vec::new(), Vec::new(), recording);
     while let Ok((entry, length)) = Entry::decode(rest) {
@@ -138,8 +140,8 @@ fn is_repeated_if_another_version_made_it(recording: &[u8]) {
     }
 }
 
-/// Records one of two certified members under rules; nobody receives what the other one publishes
-/// without permission.
+/// Records the run of one of two members with certificates and access rules. The other member's
+/// attempt to publish on a forbidden topic is refused.
 async fn record_certified(folder: PathBuf, path: PathBuf) -> Result<(), Box<dyn Error>> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
     let lifetime = Lifetime { now, seconds: 3600 };

@@ -7,12 +7,13 @@ use std::time::Duration;
 use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::{Network, Observer, Setup, World};
 
-/// Members, in regions of two.
+/// The number of members in the test group, which some tests split into regions of two.
 const MEMBERS: usize = 4;
 /// The interval between two messages of a member.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// The greatest age of a message at the start of its receiver: half a second is meant.
+/// The longest time before a receiver's start at which a message that it delivers may have been
+/// sent. The target is half a second.
 const AGE_MAX: Duration = Duration::from_millis(600);
 
 /// The times at which members started, the number of messages that each one got since, and faults:
@@ -41,7 +42,8 @@ impl Observer for Heard {
     }
 }
 
-/// Lets time pass, while every member that runs sends.
+/// Runs the simulation for `time`, while every running member publishes a timestamp each
+/// `INTERVAL`.
 fn send(world: &mut World, topic: TopicId, time: Duration, heard: &mut Heard) {
     for _ in 0..time.as_millis() / INTERVAL.as_millis() {
         let sent = world.now().monotonic.as_nanos().to_le_bytes();
@@ -54,8 +56,8 @@ fn send(world: &mut World, topic: TopicId, time: Duration, heard: &mut Heard) {
     }
 }
 
-/// A member that restarts meets streams that others began long before, or some two seconds before.
-/// It joins both where they are, and does not miss what was sent before.
+/// A restarted member finds streams that began long before, or about two seconds before. It starts
+/// both kinds at their current position, and reports no gap for earlier messages.
 #[test]
 fn a_restarted_subscriber_joins_streams_where_they_are() {
     for seed in 0..20 {

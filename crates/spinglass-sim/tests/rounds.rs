@@ -2,7 +2,8 @@
 
 use spinglass_sim::scenario::rounds::{Parameters, Report, run};
 
-/// Mean of some updates among 400 agents in 20 regions.
+/// Measures the mean propagation of 15 attribute updates among 400 agents in 20 regions, at this
+/// rate of datagram loss.
 fn measured(loss: f64, seed: u64) -> Report {
     let parameters = Parameters {
         agents: 400,

@@ -10,7 +10,8 @@ use spinglass_core::{
 };
 use spinglass_sim::{Network, Observer, Setup, World};
 
-/// The numbers of the messages that each member has got of each stream, and its packets in gaps.
+/// By member and stream: the sequence numbers of the messages delivered, and the count of packets
+/// reported as lost.
 #[derive(Default)]
 struct Received(BTreeMap<(usize, StreamId), (Vec<u32>, u64)>);
 
@@ -76,7 +77,8 @@ impl Fleet {
         }
     }
 
-    /// The messages that a member has got, and its packets in gaps.
+    /// Returns the number of messages delivered to a member, and the number of packets reported to
+    /// it as lost.
     fn count(&self, member: usize) -> (u32, u64) {
         let streams = self.received.0.iter().filter(|((at, _), _)| *at == member);
         streams.fold((0, 0), |sum, (_, (got, lost))| (sum.0 + got.len() as u32, sum.1 + lost))
@@ -282,7 +284,8 @@ fn a_member_that_has_missed_a_verdict_drops_the_dead_one_after_its_observers_hav
     }
 }
 
-/// The parts are too small for verdicts, after which an agent stays away for a while.
+/// Each side of the partition is too small for a quorum's failure verdict, which would keep a
+/// removed agent out for a while.
 #[test]
 fn the_parts_of_a_region_that_have_dropped_each_other_merge_at_once() {
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(30, Config::lan(), 1) }, 0);

@@ -150,7 +150,8 @@ fn only_an_unexpectedly_isolated_agent_reports_that_it_is_cut_off() {
     }
 }
 
-/// The zone's counter begins again, far below the version that the others have dropped.
+/// After the restart, the version counter of the zone's summary row starts again, far below the
+/// version that the other agents removed.
 #[test]
 fn a_region_returns_after_all_its_agents_have_restarted() {
     for of in 1..=3 {

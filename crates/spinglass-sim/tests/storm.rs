@@ -45,15 +45,16 @@ fn a_storm_exceeds_no_receive_cap_and_costs_members_below_their_cap_nothing() {
     }
 }
 
-/// Without caps a storm changes nothing.
+/// Members without a cap on incoming traffic receive every message during a surge in the publishing
+/// rate.
 #[test]
 fn a_storm_is_delivered_in_full_without_receive_caps() {
     let report = storm(vec![0], vec![1.0], 0.0, 4);
     assert_eq!((report.uncapped_lost, report.caps[0].storm_share), (0, 1.0));
 }
 
-/// A representative carries all topics taken in its zone: members with a cap do not become one as
-/// long as there are others.
+/// A zone's representative forwards all topics subscribed to in its zone, so members with a cap on
+/// incoming traffic are chosen only if there are no others.
 #[test]
 fn uncapped_members_are_preferred_as_zone_representatives() {
     let mut setup = Setup::new(64, Config::lan(), 1);
@@ -72,7 +73,8 @@ fn uncapped_members_are_preferred_as_zone_representatives() {
     assert!(contacts.iter().all(|contact| free.contains(contact)), "{contacts:?}");
 }
 
-/// A member that takes nothing does not send a digest ten times a second.
+/// A member without subscriptions sends about one gossip digest per second, instead of a
+/// subscriber's ten.
 #[test]
 fn a_member_without_subscriptions_sends_one_digest_per_second() {
     let mut world = World::new(Setup::new(8, Config::lan(), 1), Network::default());

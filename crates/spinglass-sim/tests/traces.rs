@@ -11,7 +11,8 @@ use spinglass_core::{
 };
 use spinglass_sim::{Network, Observer, Setup, World};
 
-/// Members, in regions: enough for senders' trees to have several levels.
+/// The number of members. In regions of `REGION`, that is enough for the forwarding trees to have
+/// several levels.
 const MEMBERS: usize = 40;
 const REGION: usize = 10;
 /// Messages of each of two senders: some fill only part of a packet, some span several.
@@ -19,7 +20,7 @@ const MESSAGES: usize = 40;
 const SENDERS: [usize; 2] = [0, 17];
 const SEEDS: u64 = 8;
 
-/// One member's sightings of one packet.
+/// The trace events of one packet at one member: when it was received, delivered or declared lost.
 #[derive(Debug, Default)]
 struct Stay {
     received: Vec<(Instant, MemberId, bool)>,
@@ -27,7 +28,7 @@ struct Stay {
     is_lost: bool,
 }
 
-/// All sightings, by packet.
+/// Collects the trace events (sightings) of all members, by packet.
 #[derive(Default)]
 struct Seers {
     made: BTreeMap<(StreamId, Sequence), (Instant, Duration)>,
@@ -80,7 +81,8 @@ fn run(way: Dissemination, loss_ppm: u32, one_in: u32, seed: u64) -> (World, See
     (world, seers)
 }
 
-/// Number of hops between a member and the sender, by the sightings on the way.
+/// Returns the number of hops that a packet took from its sender to `member`, reconstructed from
+/// the trace events.
 fn hops(seers: &Seers, world: &World, packet: &(StreamId, Sequence), member: usize) -> usize {
     let index = |id: MemberId| (0..MEMBERS).find(|at| world.node(*at).unwrap().id() == id).unwrap();
     let (mut at, mut hops) = (member, 0);

@@ -9,7 +9,8 @@ use std::time::Duration;
 use spinglass_core::{Config, Dissemination, Event, Instant, Start};
 use spinglass_sim::{Link, Network, Observer, Setup, Topology, World};
 
-/// Members of a region: few enough for its head to forward packets to all of them.
+/// The number of members per region: few enough for the region's first forwarder (head) to send
+/// directly to all of them.
 const REGION: usize = 8;
 const MEMBERS: usize = 3 * REGION;
 

@@ -20,7 +20,7 @@ struct Case {
     jitter_percent: f64,
     loss_percent: u32,
     per_second: u32,
-    /// The last members, which are paused 80 % of the time.
+    /// The number of members, at the end of the group, that are paused 80 % of the time.
     sleepers: usize,
     /// The number of members with links of 256 kbit/s. They come before the paused ones.
     narrow: usize,

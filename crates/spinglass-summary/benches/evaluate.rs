@@ -41,7 +41,8 @@ fn evaluate(bencher: Bencher<'_, '_>, name: &str) {
     bencher.bench(|| function.evaluate(divan::black_box(&rows), Budget::default()));
 }
 
-/// Unsorted rows, as a program might read them from a file.
+/// Benchmarks a summary function over rows that are not sorted by key, as a program might read them
+/// from a file.
 #[divan::bench]
 fn evaluate_unsorted(bencher: Bencher<'_, '_>) {
     let function = Function::parse(CORE).expect("valid SQL");

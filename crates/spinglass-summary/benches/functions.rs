@@ -23,9 +23,10 @@ const THEIRS: &str = "SELECT MIN(load), SUM(nmembers), \
                       (SELECT contacts FROM zone WHERE up ORDER BY key LIMIT 1) \
                       FROM zone WHERE up";
 
-/// Evaluations of one sample: enough for the clock.
+/// The number of evaluations timed together as one sample: enough for the clock's resolution.
 const EVALUATIONS: u32 = 20;
-/// Samples of each of the two, taken in turn.
+/// The number of timing samples taken of this crate and of SQLite each, alternating between the
+/// two.
 const SAMPLES: usize = 2000;
 /// Trials of each hostile statement. The best one counts, since other processes disturb some.
 const TRIALS: usize = 3;
@@ -71,7 +72,8 @@ fn evaluations(samples: usize) -> Json {
     })
 }
 
-/// The zone in SQLite, with lists as texts, and with rows in the order of their keys.
+/// Loads the zone's rows into an in-memory SQLite table that is ordered by key, storing lists as
+/// text.
 fn filled(rows: &[(String, Row)]) -> Connection {
     let connection = Connection::open_in_memory().expect("a database in memory");
     let (_, first) = rows.first().expect("the zone has rows");
@@ -100,7 +102,8 @@ fn ask(statement: &mut Statement<'_>) -> (f64, i64, String) {
     told.expect("the query returns a row")
 }
 
-/// Checks that both give the same result: otherwise their times can't be compared.
+/// Asserts that this crate and SQLite computed the same result, since their times are not
+/// comparable otherwise.
 fn check_same(ours: &Row, (load, nmembers, contacts): &(f64, i64, String)) {
     assert_eq!(ours.get("load"), Some(&Value::float(*load)));
     assert_eq!(ours.get("nmembers"), Some(&Value::Int(*nmembers)));
@@ -121,7 +124,8 @@ fn median(mut samples: Vec<f64>) -> f64 {
     samples[samples.len() / 2]
 }
 
-/// The slowest and the largest of the hostile statements.
+/// Runs the adversarial SQL statements, and reports the one that takes longest and the one that
+/// uses the most memory.
 fn hostilities() -> Json {
     let rows = hostile::zone();
     let keys: Vec<String> = (0..rows.len()).map(|index| format!("{index:05}")).collect();

@@ -12,8 +12,8 @@ use crate::meter::Meter;
 use crate::scalar::Scalar;
 use crate::value::Value;
 
-/// The value of a call. Null and values of the wrong kind give null, except in functions that
-/// handle them, such as `COALESCE` and `TYPEOF`.
+/// Evaluates a call of a scalar SQL function. Null and arguments of the wrong type give null,
+/// except in functions that handle them, such as `COALESCE` and `TYPEOF`.
 pub(crate) fn call<'a>(
     scalar: Scalar,
     arguments: &'a [Expr],
@@ -110,7 +110,8 @@ fn element<'a>(list: Cow<'a, Value>, index: &Value) -> Evaluated<'a> {
     })
 }
 
-/// Whether a list has an item, or a text has a part. Null within a list is an unknown item.
+/// Evaluates `CONTAINS`: whether a list has an item, or a text has a substring. The result is null
+/// if the item is not found and the list has a null.
 fn contains(whole: &Value, part: &Value, meter: &mut Meter) -> Result<Value, EvalError> {
     match (whole, part) {
         (_, Value::Null) => Ok(Value::Null),
@@ -132,7 +133,8 @@ fn contains(whole: &Value, part: &Value, meter: &mut Meter) -> Result<Value, Eva
     }
 }
 
-/// Functions that give no text, and `TYPEOF`.
+/// Evaluates the scalar functions that need no memory budget: those that return a number, boolean
+/// or time, and `TYPEOF`.
 fn plain(scalar: Scalar, first: &Value, second: &Value) -> Value {
     let number = Number::of(first);
     let real = |function: fn(f64) -> f64| {
@@ -195,7 +197,7 @@ fn count(count: usize) -> Value {
     Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-/// Functions that turn a text into another.
+/// Evaluates the string functions `LOWER`, `UPPER`, `REPLACE`, `TRIM` and `SUBSTR`.
 fn text(
     scalar: Scalar,
     first: &Value,
@@ -238,7 +240,7 @@ fn text(
     Ok(Value::text(made))
 }
 
-/// `REPLACE`. It takes the memory for the result from the meter before it allocates it.
+/// Evaluates `REPLACE`, charging the result's size to the memory budget before allocating it.
 fn replace(text: &str, old: &str, new: &str, meter: &mut Meter) -> Result<Value, EvalError> {
     let found = text.matches(old).count();
     meter.step(found)?;

@@ -7,7 +7,7 @@ use alloc::string::String;
 use crate::expr::{Cast, Operator};
 use crate::value::{Time, Value};
 
-/// A number of either kind.
+/// An operand of SQL arithmetic: an integer or a float.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Number {
     Int(i64),
@@ -32,7 +32,8 @@ impl Number {
         }
     }
 
-    /// Truncates, and saturates at the ends of the range.
+    /// Converts to an integer, truncating a float toward zero and saturating at the limits of
+    /// `i64`.
     pub(crate) const fn to_int(self) -> i64 {
         match self {
             Self::Int(int) => int,
@@ -59,7 +60,8 @@ pub(crate) fn truth(value: &Value) -> Option<bool> {
     }
 }
 
-/// `left operator right`, except for comparisons and `||`.
+/// Applies an arithmetic operator to numbers or times. Other operands give null. Not for
+/// comparisons or `||`.
 pub(crate) fn calculate(operator: Operator, left: &Value, right: &Value) -> Value {
     let time = |time: Option<Time>| time.map_or(Value::Null, Value::Time);
     match (operator, left, right) {
@@ -107,7 +109,7 @@ fn numbers(operator: Operator, left: Number, right: Number) -> Value {
     }
 }
 
-/// `-value`.
+/// Evaluates unary minus. Returns null if the value is not a number.
 pub(crate) fn negate(value: &Value) -> Value {
     match Number::of(value) {
         Some(Number::Int(int)) => {
@@ -118,7 +120,7 @@ pub(crate) fn negate(value: &Value) -> Value {
     }
 }
 
-/// Rounds to some decimals, a half away from zero.
+/// Rounds to `decimals` decimal places, with ties rounded away from zero.
 pub(crate) fn round(number: f64, decimals: i64) -> f64 {
     let decimals = usize::try_from(decimals.clamp(0, 30)).unwrap_or(0);
     if number.abs() >= 4_503_599_627_370_496.0 || !number.is_finite() {
@@ -148,7 +150,7 @@ pub(crate) fn to_text(value: &Value) -> Option<Cow<'_, str>> {
     }
 }
 
-/// `CAST`, except to text.
+/// Evaluates `CAST` to `INTEGER` or `REAL`. Returns null for values that can't be converted.
 pub(crate) fn cast(value: &Value, cast: Cast) -> Value {
     let as_int = cast == Cast::Integer;
     match value {

@@ -26,7 +26,8 @@ const TIME: u8 = 5;
 const TEXT: u8 = 6;
 const BYTES: u8 = 7;
 const LIST: u8 = 8;
-/// Attributes of a row for which there is room at once.
+/// The most attributes for which decoding a row preallocates space, whatever count the input
+/// claims.
 const RESERVED_MAX: usize = 16;
 
 /// Bytes that are not the encoding of a value or a row.
@@ -42,7 +43,7 @@ impl fmt::Display for Malformed {
 impl core::error::Error for Malformed {}
 
 impl Value {
-    /// Appends the value's bytes.
+    /// Appends the value's canonical binary encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         match self {
             Self::Null => buffer.push(NULL),
@@ -120,7 +121,7 @@ impl Value {
 }
 
 impl Row {
-    /// Appends the row's bytes.
+    /// Appends the row's canonical binary encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         put_varint(self.len() as u64, buffer);
         for (name, value) in self.iter() {
@@ -130,7 +131,8 @@ impl Row {
         }
     }
 
-    /// Bytes that [`encode`](Self::encode) appends. Budgets count them.
+    /// Returns the number of bytes that [`encode`](Self::encode) appends, which is the size that
+    /// counts against output budgets.
     #[must_use]
     pub fn encoded_bytes(&self) -> usize {
         let each = |(name, value): (&Name, &Value)| 1 + name.as_str().len() + value.encoded_bytes();

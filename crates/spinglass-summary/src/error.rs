@@ -3,7 +3,8 @@
 use alloc::string::String;
 use core::fmt;
 
-/// The kind of an error in a text, for programs. The [`SqlError`]'s message is for people.
+/// The machine-readable category of an error in SQL source. The [`SqlError`]'s message is meant for
+/// people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SqlErrorKind {
@@ -21,28 +22,29 @@ pub enum SqlErrorKind {
     UnknownFunction,
     /// A function was given too many or too few arguments, or one out of range.
     Arguments,
-    /// An operand that can only be of a kind that its operator never takes.
+    /// A type error: an operand can never have a type that its operator accepts, as in `'a' + 1`.
     Kind,
     /// An aggregate within an aggregate.
     NestedAggregate,
-    /// An aggregate in a clause with one row only: in `WHERE`, in `GROUP BY`, in a query.
+    /// An aggregate is used where rows are evaluated one at a time: in `WHERE`, in `GROUP BY`, or
+    /// in a query.
     MisplacedAggregate,
     /// A column outside of an aggregate, in a clause with many rows.
     BareColumn,
-    /// An output without a name.
+    /// An output column of `SELECT` has no name, and needs `AS`.
     MissingName,
-    /// A name that no attribute can have.
+    /// A column name is not a valid attribute name.
     InvalidName,
-    /// Two outputs of one name.
+    /// Two output columns have the same name.
     DuplicateOutput,
 }
 
 /// An error in the text of a function, query or filter, with its position and its remedy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SqlError {
-    /// The kind of the error.
+    /// The error's category, for programs to match on.
     pub kind: SqlErrorKind,
-    /// The line, from 1.
+    /// The line of the SQL source on which the error occurs, counted from 1.
     pub line: u32,
     /// The character within the line, from 1.
     pub column: u32,
@@ -50,7 +52,7 @@ pub struct SqlError {
 }
 
 impl SqlError {
-    /// An error at a byte of `sql`.
+    /// Creates an error at byte offset `at` of `sql`, converting the offset to a line and column.
     pub(crate) fn new(kind: SqlErrorKind, sql: &str, at: usize, message: String) -> Self {
         let before = sql.get(..at).unwrap_or(sql);
         let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
@@ -83,36 +85,36 @@ impl core::error::Error for SqlError {}
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EvalError {
-    /// The column's share of the steps was used up.
+    /// The output column used up its share of the budget of evaluation steps.
     Steps,
-    /// The column's share of the memory was used up.
+    /// The output column used up its share of the evaluation's memory budget.
     Memory,
     /// The row is full: earlier outputs left fewer bytes than this one needs.
     Output {
         /// Bytes this column needs.
         needed: usize,
-        /// Bytes that were left.
+        /// The bytes that remained of the output row's size limit.
         left: usize,
     },
     /// `GROUP BY` found more groups, or `MAP_..` more keys, than the most that a row may hold.
     Groups {
-        /// The most.
+        /// The maximum number of groups or map keys allowed.
         max: usize,
     },
     /// `UNION` found more values than its limit: the column is `[NULL]`, which stands for any
     /// values.
     Union {
-        /// The most.
+        /// The maximum number of distinct values that this `UNION` may hold.
         max: usize,
     },
     /// `COUNT(DISTINCT ..)` found more values than it can count.
     Distinct {
-        /// The most.
+        /// The maximum number of distinct values that can be counted exactly.
         max: usize,
     },
     /// A list nested deeper than a value may be.
     Depth {
-        /// The deepest.
+        /// The maximum nesting depth allowed for lists.
         max: usize,
     },
 }

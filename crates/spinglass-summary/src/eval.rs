@@ -40,7 +40,8 @@ fn known<'a>(truth: Option<bool>) -> Evaluated<'a> {
 static NULL: Value = Value::Null;
 
 impl Expr {
-    /// The expression's value in a frame.
+    /// Evaluates the expression against the columns or aggregate results in `frame`, charging the
+    /// work to `meter`.
     #[inline]
     pub(crate) fn evaluate<'a>(&'a self, frame: Frame<'a>, meter: &mut Meter) -> Evaluated<'a> {
         match self.leaf(frame) {
@@ -52,8 +53,8 @@ impl Expr {
         }
     }
 
-    /// Calls `take` with the expression's value in a frame. Most operands are columns and literals,
-    /// which this does not move.
+    /// Evaluates the expression and passes the value to `take` by reference. This avoids moving
+    /// columns and literals, which are most operands.
     #[inline]
     pub(crate) fn with<T>(
         &self,
@@ -103,7 +104,8 @@ impl Expr {
         }
     }
 
-    /// The value of an expression that has operands and is no condition.
+    /// Evaluates a compound expression that is not a predicate, such as arithmetic, `CASE`, `CAST`
+    /// or a function call.
     fn compute<'a>(&'a self, frame: Frame<'a>, meter: &mut Meter) -> Evaluated<'a> {
         match self {
             Self::Negate(operand) => operand.with(frame, meter, |value, _| made(negate(value))),
@@ -194,7 +196,8 @@ fn until(
     Ok(result)
 }
 
-/// Operators of one precedence, from left to right.
+/// Evaluates a chain of binary operators of equal precedence, such as `a + b - c`, from left to
+/// right.
 fn chain(
     first: &Expr,
     rest: &[(Operator, Expr)],
@@ -230,7 +233,8 @@ fn binary(
     }
 }
 
-/// SQL's comparison. It takes the steps to read the left value.
+/// Compares two values by SQL's rules, and charges `meter` for reading the left one. Returns `None`
+/// if the result is unknown.
 #[inline]
 pub(crate) fn compare(
     left: &Value,

@@ -13,11 +13,11 @@ use crate::value::Value;
 /// The deepest nesting of expressions.
 pub(crate) const DEPTH_MAX: u32 = 32;
 
-/// One expression.
+/// A node of a compiled SQL expression tree.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Expr {
     Literal(Value),
-    /// The slot of a column in the row.
+    /// A reference to an input column, by its index among the columns that the statement reads.
     Column(usize),
     /// The result of the function's aggregate with this index.
     Aggregate(usize),
@@ -27,7 +27,8 @@ pub(crate) enum Expr {
     And(Vec<Self>),
     /// `OR`: true if any part is true, else unknown if any part is unknown.
     Or(Vec<Self>),
-    /// Operators of one precedence, from left to right.
+    /// A first operand followed by binary operators of equal precedence, such as `a + b - c`,
+    /// applied from left to right.
     Chain(Box<Self>, Vec<(Operator, Self)>),
     Is {
         operand: Box<Self>,
@@ -39,12 +40,12 @@ pub(crate) enum Expr {
         items: Vec<Self>,
         negated: bool,
     },
-    /// Operand, low, high.
+    /// `x BETWEEN low AND high`, with these three expressions in `parts`.
     Between {
         parts: Box<[Self; 3]>,
         negated: bool,
     },
-    /// Text, pattern.
+    /// `text LIKE pattern`, with these two expressions in `parts`.
     Like {
         parts: Box<[Self; 2]>,
         escape: Option<char>,
@@ -84,7 +85,7 @@ pub(crate) enum Comparison {
     GreaterOrEqual,
 }
 
-/// The word after `IS`.
+/// The value that an `IS` predicate tests for: `NULL`, `TRUE` or `FALSE`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Is {
     Null,

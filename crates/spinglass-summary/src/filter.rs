@@ -34,7 +34,7 @@ pub(crate) struct Condition {
 }
 
 impl Filter {
-    /// Checks and compiles a text of at most
+    /// Parses and compiles an SQL condition of at most
     /// [`Function::SQL_BYTES_MAX`](crate::Function::SQL_BYTES_MAX) bytes.
     ///
     /// # Errors
@@ -44,7 +44,7 @@ impl Filter {
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), condition }) })
     }
 
-    /// The text.
+    /// Returns the SQL source from which this filter was parsed.
     #[must_use]
     pub fn sql(&self) -> &str {
         &self.inner.sql

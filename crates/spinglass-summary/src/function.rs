@@ -19,7 +19,8 @@ use crate::scalar::Scalar;
 use crate::statement::{self, Output};
 use crate::value::{LIST_DEPTH_MAX, Value};
 
-/// A summary function: checked, compiled, immutable, and cheap to clone.
+/// A compiled summary function: SQL that aggregates the rows of a zone into one row. It is
+/// immutable, and cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Function {
     inner: Arc<Inner>,
@@ -44,49 +45,53 @@ struct Inner {
 /// the function ended without an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bound {
-    /// The summary's attribute.
+    /// The attribute of the zone's summary row that holds the bound.
     pub output: Name,
-    /// The hosts' attribute.
+    /// The attribute of the hosts' rows whose values are bounded.
     pub input: Name,
-    /// The relation between the two.
+    /// How `output` bounds the hosts' values of `input`, for example as their minimum.
     pub kind: BoundKind,
 }
 
-/// The meaning of an output for the hosts' values. Some hosts may lack the attribute.
+/// How an attribute of a zone's summary bounds the values of the hosts in that zone. Some hosts may
+/// lack the attribute.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BoundKind {
-    /// No value is less.
+    /// No host's value is less than the summary's value.
     Min,
-    /// No value is greater.
+    /// No host's value is greater than the summary's value.
     Max,
-    /// Whether any value is true.
+    /// The summary's value is true if any host's value is true.
     Any,
-    /// Whether no value is false.
+    /// The summary's value is true only if no host's value is false.
     All,
-    /// 0 if no host has the attribute.
+    /// The summary's value is a count, which is 0 if no host has the attribute.
     Count,
-    /// The list holds all values, or the items of values that are lists.
+    /// The summary's value is a list of all hosts' values. A host's value that is itself a list
+    /// contributes its items.
     Union,
-    /// The Bloom filter holds all values, or the items of values that are lists.
+    /// The summary's value is a Bloom filter of all hosts' values. A host's value that is itself a
+    /// list contributes its items.
     Bloom,
 }
 
-/// The result of a function.
+/// The result of evaluating a summary function: the summary row, the errors of individual outputs,
+/// and the cost.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evaluation {
-    /// The outputs that have a value.
+    /// The summary row, with an attribute for each output column that has a value.
     pub row: Row,
     /// The outputs without a value, or with an unknown one, and the reasons.
     pub errors: Vec<(Name, EvalError)>,
-    /// Steps taken.
+    /// The number of steps of the evaluation budget that were used.
     pub steps: u32,
 }
 
 impl Function {
-    /// The longest text, in bytes.
+    /// The maximum length of a summary function's SQL source, in bytes.
     pub const SQL_BYTES_MAX: usize = 4096;
 
-    /// Checks and compiles a text.
+    /// Parses, checks and compiles the SQL source of a summary function.
     ///
     /// # Errors
     /// The function is invalid. The error gives the position and the remedy.
@@ -106,7 +111,7 @@ impl Function {
         })
     }
 
-    /// The text.
+    /// Returns the SQL source from which this function was parsed.
     #[must_use]
     pub fn sql(&self) -> &str {
         &self.inner.sql
@@ -122,7 +127,8 @@ impl Function {
         self.inner.columns.iter()
     }
 
-    /// The approximate steps per row: long texts cost more, rows that `WHERE` drops cost less.
+    /// Estimates the cost per input row, in steps of the evaluation budget. Long text values cost
+    /// more, and rows that `WHERE` drops cost less.
     #[must_use]
     pub fn steps_per_row(&self) -> u32 {
         let columns = u32::try_from(self.inner.columns.len()).unwrap_or(u32::MAX);
@@ -215,7 +221,8 @@ impl Function {
         Ok(groups)
     }
 
-    /// One output's value: with `GROUP BY`, a map from the groups' keys.
+    /// Computes one output column. With `GROUP BY`, the result maps each group's key to that
+    /// group's value.
     fn output(
         &self,
         output: &Output,
@@ -240,7 +247,8 @@ impl Function {
     }
 }
 
-/// One output's value over one table.
+/// Computes one output column over the rows of one group, by evaluating its aggregates and then its
+/// expression.
 fn column(output: &Output, table: &Table<'_>, meter: &mut Meter) -> Result<Value, EvalError> {
     if let (Expr::Aggregate(0), [aggregate]) = (&output.expr, &*output.aggregates) {
         return aggregate.evaluate(table, meter);
@@ -251,7 +259,7 @@ fn column(output: &Output, table: &Table<'_>, meter: &mut Meter) -> Result<Value
     output.expr.evaluate(frame, meter).map(Cow::into_owned)
 }
 
-/// A cell of a row. NaN counts as null.
+/// Looks up the attribute `name` in a row. Returns `None` if it is missing or NaN.
 #[inline]
 pub(crate) fn cell<'a>(row: &'a Row, name: &Name, hint: &mut usize) -> Option<&'a Value> {
     row.find(name, hint).filter(|value| match value {
@@ -278,7 +286,8 @@ fn sorted<'r, 'a>(
     Ok(Cow::Owned(sorted))
 }
 
-/// The resulting row, and the bytes left for it.
+/// The summary row under construction, with the errors so far and the bytes that remain of its size
+/// limit.
 struct Outcome {
     row: RowBuilder,
     errors: Vec<(Name, EvalError)>,
@@ -326,7 +335,8 @@ impl Outcome {
     }
 }
 
-/// The bound that an output gives, in a function without `WHERE` and `GROUP BY`.
+/// Returns the bound on a host attribute that an output such as `MIN(load) AS load` provides, if
+/// any. Valid only for functions without `WHERE` and `GROUP BY`.
 fn bound_of(output: &Output, columns: &[Name]) -> Option<Bound> {
     let (Expr::Aggregate(0), [Aggregate { fold, input }]) = (&output.expr, &*output.aggregates)
     else {
@@ -367,7 +377,8 @@ mod tests {
         attributes.iter().map(named).collect()
     }
 
-    /// The only output of a function over rows with one attribute, `x`.
+    /// Evaluates the SQL expression `aggregate` over rows whose only attribute, `x`, has these
+    /// values.
     fn over(aggregate: &str, values: &[Value]) -> Value {
         let sql = "SELECT ".to_string() + aggregate + " AS y FROM zone";
         let rows: Vec<(String, Row)> = values

@@ -7,7 +7,7 @@ use alloc::string::String;
 
 use crate::value::Value;
 
-/// A set of kinds of value. Null is in every set.
+/// A bit set of the value types that an expression may have. Null is implicitly in every set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Kinds(u8);
 
@@ -21,7 +21,7 @@ impl Kinds {
     pub(crate) const BYTES: Self = Self(32);
     pub(crate) const LIST: Self = Self(64);
     pub(crate) const ANY: Self = Self(127);
-    /// Operands of arithmetic.
+    /// The value types that arithmetic operators accept: int and float.
     pub(crate) const NUMBER: Self = Self::INT.or(Self::FLOAT);
     /// Kinds that are true or false: numbers are true unless they are zero.
     pub(crate) const TRUTH: Self = Self::BOOL.or(Self::NUMBER);
@@ -29,7 +29,7 @@ impl Kinds {
     pub(crate) const RUN: Self = Self::TEXT.or(Self::LIST);
     /// Kinds with a length.
     pub(crate) const LONG: Self = Self::RUN.or(Self::BYTES);
-    /// Operands of `||`.
+    /// The value types that the concatenation operator `||` accepts: text and numbers.
     pub(crate) const JOINABLE: Self = Self::TEXT.or(Self::NUMBER);
 
     /// The union of both sets.
@@ -42,7 +42,8 @@ impl Kinds {
         Self(self.0 & other.0)
     }
 
-    /// Whether a value of this set can be in the other. The set of null alone fits every other.
+    /// Whether the two sets have a value type in common. If this set has only null, it is
+    /// compatible with any other.
     pub(crate) const fn can_be(self, other: Self) -> bool {
         self.0 == 0 || self.0 & other.0 != 0
     }
@@ -53,7 +54,7 @@ impl Kinds {
         self.can_be(other) || other.0 == 0 || numbers
     }
 
-    /// The kinds' names: "int or float".
+    /// Describes the value types in this set for error messages, such as "text, bytes or list".
     pub(crate) fn names(self) -> String {
         const NAMES: [&str; 7] = ["bool", "int", "float", "time", "text", "bytes", "list"];
         if self.0 == Self::NUMBER.0 {
@@ -72,7 +73,7 @@ impl Kinds {
         names
     }
 
-    /// The kind of one value.
+    /// Returns the set that contains only the type of `value`.
     pub(crate) const fn of(value: &Value) -> Self {
         match value {
             Value::Null => Self::NONE,

@@ -15,11 +15,11 @@ use alloc::vec::Vec;
 
 use crate::error::{SqlError, SqlErrorKind};
 
-/// The most tokens in a text: enough for any text that people write in
-/// [`SQL_BYTES_MAX`](crate::Function::SQL_BYTES_MAX).
+/// The maximum number of tokens in an SQL statement: enough for any realistic one of up to
+/// [`SQL_BYTES_MAX`](crate::Function::SQL_BYTES_MAX) bytes.
 pub(crate) const TOKENS_MAX: usize = 1536;
 
-/// A token of the text.
+/// A lexical token of SQL source, with its text and position.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Token<'a> {
     pub(crate) kind: TokenKind,
@@ -29,7 +29,7 @@ pub(crate) struct Token<'a> {
     pub(crate) at: usize,
 }
 
-/// The kind of a token.
+/// The lexical category of an SQL token, with the parsed value for literals and quoted names.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum TokenKind {
     Word,
@@ -42,7 +42,7 @@ pub(crate) enum TokenKind {
     End,
 }
 
-/// Every token, and [`TokenKind::End`] last.
+/// Splits SQL source into tokens, the last of which is [`TokenKind::End`].
 pub(crate) fn tokens(sql: &str) -> Result<Vec<Token<'_>>, SqlError> {
     let mut lexer = Lexer { sql, at: 0 };
     let mut tokens = Vec::new();

@@ -8,7 +8,8 @@ use core::str::Chars;
 use crate::error::EvalError;
 use crate::meter::Meter;
 
-/// Whether a text matches. A pattern that ends in its escape matches nothing.
+/// Whether `text` matches a SQL `LIKE` pattern. A pattern that ends in its escape character matches
+/// nothing.
 pub(crate) fn matches(
     text: &str,
     pattern: &str,

@@ -3,20 +3,21 @@
 use crate::error::EvalError;
 use crate::value::Value;
 
-/// The limits of an evaluation.
+/// The limits on steps, memory and output size for one evaluation of a SQL statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Budget {
-    /// Steps: one per node of an expression and row, and one per 32 bytes of text.
+    /// The limit on evaluation steps. Each expression node costs one step per row, and text costs
+    /// one per 32 bytes.
     pub steps: u32,
-    /// Bytes of texts, lists and tables made, whether or not they are kept.
+    /// The limit on bytes allocated for strings, lists and tables, including temporary ones.
     pub memory_bytes: u32,
     /// Bytes of the resulting row, as [`Row::encoded_bytes`](crate::Row::encoded_bytes) counts
     /// them.
     pub output_bytes: u32,
 }
 
-/// The budget of a query or a filter for one row. It is a guess: the steps of the longest text,
-/// with room to spare.
+/// The evaluation budget of a query or a filter for one row. It is a guess: enough steps for the
+/// longest text, plus a margin.
 pub(crate) const ROW_BUDGET: Budget =
     Budget { steps: 20_000, memory_bytes: 64 << 10, output_bytes: 16 << 10 };
 
@@ -29,7 +30,7 @@ impl Default for Budget {
     }
 }
 
-/// Steps and memory that are left.
+/// The steps and memory that remain of an evaluation's budget.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Meter {
     pub(crate) steps: u32,
@@ -41,7 +42,7 @@ impl Meter {
         Self { steps: budget.steps, memory_bytes: budget.memory_bytes }
     }
 
-    /// Takes steps; an error leaves none.
+    /// Deducts `steps` from the budget. If too few remain, sets the remainder to zero and fails.
     #[inline]
     pub(crate) fn step(&mut self, steps: usize) -> Result<(), EvalError> {
         let left = u32::try_from(steps).ok().and_then(|steps| self.steps.checked_sub(steps));
@@ -57,12 +58,13 @@ impl Meter {
         if left.is_some() { Ok(()) } else { Err(EvalError::Memory) }
     }
 
-    /// Takes memory for a text that is built and then copied: for a moment both exist.
+    /// Charges twice `bytes` of memory for a string that is built and then copied, since both
+    /// copies briefly exist.
     pub(crate) fn compose(&mut self, bytes: usize) -> Result<(), EvalError> {
         self.allocate(bytes.saturating_mul(2))
     }
 
-    /// Takes the steps to read a value to its end.
+    /// Charges the budget for the steps needed to read all of `value`.
     #[inline]
     pub(crate) fn read(&mut self, value: &Value) -> Result<(), EvalError> {
         match value {
@@ -71,21 +73,23 @@ impl Meter {
         }
     }
 
-    /// An equal share of the rest, for one of `parts`. [`settle`](Self::settle) gives its unused
-    /// part back.
+    /// Returns a meter with 1/`parts` of the remaining budget. [`settle`](Self::settle) later
+    /// charges only the part that was used.
     pub(crate) fn share(&self, parts: usize) -> Self {
         let parts = u32::try_from(parts).unwrap_or(u32::MAX).max(1);
         Self { steps: self.steps / parts, memory_bytes: self.memory_bytes / parts }
     }
 
-    /// Subtracts the used part of a share.
+    /// Charges this meter for the use of a sub-budget: the initial `share` minus the `left`
+    /// remainder.
     pub(crate) fn settle(&mut self, share: Self, left: Self) {
         self.steps -= share.steps - left.steps;
         self.memory_bytes -= share.memory_bytes - left.memory_bytes;
     }
 }
 
-/// Steps to read a value.
+/// The number of evaluation steps that reading `value` costs: one per 32 bytes and one per list
+/// item.
 pub(crate) fn weight(value: &Value) -> usize {
     match value {
         Value::Text(text) => text.len() / 32,

@@ -57,7 +57,8 @@ pub(crate) fn sql(left: &Value, right: &Value) -> Option<Ordering> {
     }
 }
 
-/// Compares without rounding: 2^53 + 1 is above 2^53 as a float. NaN is above all.
+/// Compares an integer with a float without rounding, so 2^53 + 1 exceeds the float 2^53. NaN
+/// exceeds every integer.
 fn int_with_float(int: i64, float: f64) -> Ordering {
     if float.is_nan() || float >= TWO_TO_63 {
         return Ordering::Less;
@@ -70,7 +71,8 @@ fn int_with_float(int: i64, float: f64) -> Ordering {
         .then_with(|| 0.0_f64.partial_cmp(&(float - whole)).unwrap_or(Ordering::Equal))
 }
 
-/// A float that is a whole number as an int, so that 1 and 1.0 hash and group alike.
+/// Converts a whole-number float to an integer, so that 1 and 1.0 hash and group alike. Other
+/// values are unchanged.
 pub(crate) fn canonical(value: &Value) -> Value {
     match value {
         Value::Float(float) => {

@@ -25,19 +25,19 @@ use crate::lexer::{self, Token, TokenKind};
 use crate::row::Name;
 use crate::value::Value;
 
-/// Words that are columns' names only in quotes.
+/// Reserved SQL keywords, which must be quoted to serve as column names.
 const RESERVED: [&str; 27] = [
     "ALL", "AND", "AS", "ASC", "BETWEEN", "BY", "CASE", "DESC", "DISTINCT", "ELSE", "END", "FROM",
     "GROUP", "HAVING", "IN", "IS", "JOIN", "LIKE", "LIMIT", "NOT", "OR", "ORDER", "SELECT", "THEN",
     "UNION", "WHEN", "WHERE",
 ];
 
-/// An expression and its properties.
+/// A parsed expression with its possible result types, tree depth and source position.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) expr: Expr,
     pub(crate) kinds: Kinds,
-    /// How deep its tree is: 1 for a literal.
+    /// The depth of the expression tree: 1 for a literal.
     pub(crate) depth: u32,
     /// The node's position in the text, in bytes.
     pub(crate) at: usize,
@@ -46,15 +46,16 @@ pub(crate) struct Node {
 /// The context of an expression, which determines what it may contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// An output of a function, which contains aggregates.
+    /// An output column of a summary function, where aggregates are allowed.
     Output,
     /// An argument of an aggregate, which contains columns.
     Argument,
-    /// An expression over one row, which contains columns. The text names the clause in errors.
+    /// A per-row expression, which may refer to columns. The string names the clause in error
+    /// messages.
     Row(&'static str),
 }
 
-/// The state of parsing.
+/// A recursive-descent SQL parser that also checks types and collects columns and aggregates.
 #[derive(Debug)]
 pub(crate) struct Parser<'a> {
     pub(crate) sql: &'a str,
@@ -97,7 +98,7 @@ impl<'a> Parser<'a> {
         SqlError::new(kind, self.sql, at, message.into())
     }
 
-    /// The token some positions ahead; after the end, always the last one.
+    /// Peeks at the token `offset` positions ahead, or at the last token if that is past the end.
     fn ahead(&self, offset: usize) -> Option<&Token<'a>> {
         self.tokens.get(self.next.saturating_add(offset)).or_else(|| self.tokens.last())
     }
@@ -171,7 +172,7 @@ impl<'a> Parser<'a> {
         if self.take_word(word) { Ok(()) } else { Err(self.expected(word)) }
     }
 
-    /// Parses one level deeper.
+    /// Runs `parse` one nesting level deeper, or fails if the depth limit is reached.
     pub(crate) fn nested<T>(
         &mut self,
         parse: impl FnOnce(&mut Self) -> Result<T, SqlError>,
@@ -204,7 +205,8 @@ impl<'a> Parser<'a> {
         Ok(Node { expr, kinds, depth: depth_below + 1, at })
     }
 
-    /// Refuses an operand that can only be of a kind that `what` never takes.
+    /// Fails if `node` cannot have any type in `takes`. `what` names the operator in the error
+    /// message.
     pub(crate) fn check_kinds(
         &self,
         node: &Node,
@@ -219,7 +221,7 @@ impl<'a> Parser<'a> {
         Err(self.error(SqlErrorKind::Kind, node.at, message))
     }
 
-    /// Any expression.
+    /// Parses a complete expression, starting at the lowest precedence (`OR`).
     pub(crate) fn expression(&mut self) -> Result<Node, SqlError> {
         self.nested(|parser| {
             parser
@@ -227,7 +229,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// An expression that is true or false.
+    /// Parses an expression and checks that it can be true or false. `what` names the clause in
+    /// errors.
     pub(crate) fn condition(&mut self, what: &str) -> Result<Node, SqlError> {
         let node = self.expression()?;
         self.check_kinds(&node, Kinds::TRUTH, what)?;
@@ -365,7 +368,7 @@ impl<'a> Parser<'a> {
         Err(self.error(SqlErrorKind::Literal, at, "ESCAPE takes one character in quotes: '!'"))
     }
 
-    /// Operands joined by the operators of one precedence, or of a higher one.
+    /// Parses operands joined by operators of precedence `level` or higher.
     fn chain(&mut self, level: usize) -> Result<Node, SqlError> {
         let Some(operators) = LEVELS.get(level) else { return self.operand() };
         let first = self.chain(level + 1)?;
@@ -390,7 +393,8 @@ impl<'a> Parser<'a> {
         Some(operator)
     }
 
-    /// The kinds that an operator gives for these operands; an error if the result is always null.
+    /// Returns the operator's possible result types for these operands, or an error if the result
+    /// is always null.
     fn check_operator(
         &self,
         operator: Operator,
@@ -497,7 +501,8 @@ impl<'a> Parser<'a> {
         self.node(at, Kinds::of(&value), 0, Expr::Literal(value))
     }
 
-    /// A word that begins an operand.
+    /// Parses an operand that starts with a word: a keyword literal, `CASE`, a function call or a
+    /// column.
     fn word(&mut self) -> Result<Node, SqlError> {
         let Some(Token { text, at, .. }) = self.take() else {
             return Err(self.expected("a value"));
@@ -530,7 +535,7 @@ impl<'a> Parser<'a> {
         self.column(at, text)
     }
 
-    /// A name, plain or in quotes.
+    /// Parses a plain or quoted name, and returns it with its byte offset.
     pub(crate) fn name(&mut self, what: &str) -> Result<(Name, usize), SqlError> {
         let at = self.at();
         let text = match self.ahead(0) {
@@ -560,7 +565,7 @@ impl<'a> Parser<'a> {
         self.node(at, Kinds::ANY, 0, Expr::Column(slot))
     }
 
-    /// The index of a column among the input columns.
+    /// Returns the index of `name` among the input columns, adding it if it is new.
     pub(crate) fn slot(&mut self, name: Name) -> usize {
         self.columns.iter().position(|column| *column == name).unwrap_or_else(|| {
             self.columns.push(name);

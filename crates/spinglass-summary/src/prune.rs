@@ -40,23 +40,24 @@ impl Outcomes {
     }
 }
 
-/// Bounds of a column that are known from elsewhere: every host's value lies between the two, both
-/// included. They replace all summaries of this column.
+/// Inclusive bounds, supplied by the caller, on every host's value of a column. They override any
+/// bounds from zone summaries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Range {
-    /// The column.
+    /// The name of the column that the bounds apply to.
     pub column: Name,
-    /// No value is less.
+    /// The inclusive lower bound of the column's values.
     pub low: Value,
-    /// No value is greater.
+    /// The inclusive upper bound of the column's values.
     pub high: Value,
 }
 
-/// The known bounds of a query's columns, by slot.
+/// The known value bounds of a query's input columns within one zone, by column index.
 #[derive(Debug)]
 pub(crate) struct Knowledge {
     columns: Vec<Known>,
-    /// The budget for all patterns of a condition together. Beyond it, any outcome is possible.
+    /// The shared budget for matching a condition's `LIKE` patterns. Once it is spent, any outcome
+    /// counts as possible.
     meter: Cell<Meter>,
 }
 
@@ -65,7 +66,7 @@ pub(crate) struct Knowledge {
 struct Known {
     low: Option<Value>,
     high: Option<Value>,
-    /// All values, or the items of those that are lists.
+    /// The set of all values of the column, if known. List values contribute their items.
     set: Option<Arc<[Value]>>,
     bloom: Option<Arc<[u8]>>,
     is_absent: bool,
@@ -101,7 +102,8 @@ impl Knowledge {
         Self { columns: columns.iter().map(known).collect(), meter }
     }
 
-    /// The possible outcomes of a condition for the hosts below.
+    /// Determines whether `condition` can be true, and whether it can be false, for some host in
+    /// the zone.
     pub(crate) fn outcomes(&self, condition: &Expr) -> Outcomes {
         match condition {
             Expr::Literal(value) => {
@@ -174,7 +176,8 @@ impl Knowledge {
         every
     }
 
-    /// Checks each part once: twice at each level would take 2^depth checks.
+    /// Returns the possible outcomes of the `OR` of `parts`. Each is checked only once: twice per
+    /// level would take 2^depth checks.
     fn some(&self, parts: &[Expr]) -> Outcomes {
         let mut some = Outcomes { can_be_true: false, can_be_false: true };
         for part in parts {
@@ -207,7 +210,8 @@ impl Knowledge {
         }
     }
 
-    /// Tests a text column against a literal, with each known value.
+    /// Returns the possible outcomes of `test` on each known value of a text column and the
+    /// literal.
     fn texts(
         &self,
         column: &Expr,
@@ -225,7 +229,8 @@ impl Knowledge {
         Outcomes { can_be_true: can_be(true), can_be_false: can_be(false) }
     }
 
-    /// `CONTAINS(column, literal)`. The known set holds the items of lists, but whole texts.
+    /// Returns the possible outcomes of `CONTAINS(column, literal)`. The set of known values holds
+    /// lists item by item, but strings whole.
     fn contains(&self, whole: &Expr, part: &Value) -> Outcomes {
         let Some(known) = self.known(whole) else { return Outcomes::UNKNOWN };
         let is_equal = |item: &Value| order::sql(item, part).is_some_and(|order| order.is_eq());
@@ -271,7 +276,8 @@ impl Known {
         }
     }
 
-    /// Learns from a missing output: a function that ended without an error found no values.
+    /// Updates the bounds when an aggregate is missing from the zone's row: if the summary function
+    /// succeeded, it found no values.
     fn learn_none(&mut self, kind: BoundKind) {
         match kind {
             BoundKind::Min | BoundKind::Max => self.is_absent = true,
@@ -332,7 +338,8 @@ impl Known {
         }
     }
 
-    /// Bloom filters hold the items of lists, not the lists. Bytes may have been merged as filters.
+    /// Whether the column's Bloom filter may contain `value`. Always true for lists, whose items
+    /// are inserted instead, and for bytes, which may have been merged as filters.
     fn may_be_in_bloom(&self, value: &Value) -> bool {
         match (&self.bloom, value) {
             (None, _) | (_, Value::Bytes(_) | Value::List(_)) => true,

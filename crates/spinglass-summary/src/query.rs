@@ -50,7 +50,7 @@ struct Inner {
 }
 
 impl Query {
-    /// Checks and compiles a text of at most [`Function::SQL_BYTES_MAX`] bytes.
+    /// Checks and compiles a SQL query of at most [`Function::SQL_BYTES_MAX`] bytes.
     ///
     /// # Errors
     /// The query is invalid. The error gives the position and the remedy.
@@ -67,7 +67,7 @@ impl Query {
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), text }) })
     }
 
-    /// The text.
+    /// The SQL source of the query.
     #[must_use]
     pub fn sql(&self) -> &str {
         &self.inner.sql
@@ -116,7 +116,8 @@ impl Query {
         filter.as_ref().map_or(Ok(true), |filter| filter::holds(filter, columns, row, meter))
     }
 
-    /// The selected columns of a host. A column that takes too many steps or bytes is absent.
+    /// Evaluates the `SELECT` list on a host's row. Columns that exceed the step or byte budget are
+    /// omitted.
     #[must_use]
     pub fn project(&self, row: &Row) -> Row {
         self.project_metered(row, &mut Meter::new(ROW_BUDGET))
@@ -166,8 +167,8 @@ impl Query {
         self.leading(answers).into_iter().map(|(_, row)| row).collect()
     }
 
-    /// Like [`finish`](Self::finish), but keeps the keys, so that partial results can be merged:
-    /// the first rows of all parts' first rows are the first of all rows.
+    /// Like [`finish`](Self::finish), but keeps the sort keys, so that the top rows of partial
+    /// results can be merged into the overall top rows.
     #[must_use]
     pub fn leading(&self, mut answers: Vec<(Value, Row)>) -> Vec<(Value, Row)> {
         answers.sort_by(|(left, left_row), (right, right_row)| {

@@ -14,8 +14,8 @@ impl Name {
     /// The longest name, in bytes.
     pub const BYTES_MAX: usize = 63;
 
-    /// A name; `None` if it is empty, too long, or has other characters in it. Capital letters
-    /// become small ones, as in SQL.
+    /// Validates an attribute name and lowercases it, as SQL does. Returns `None` if it is empty,
+    /// too long or has illegal characters.
     #[must_use]
     pub fn new(text: &str) -> Option<Self> {
         let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"_.&".contains(&byte);
@@ -26,13 +26,14 @@ impl Name {
         Some(Self(if is_small { text.into() } else { text.to_ascii_lowercase().into() }))
     }
 
-    /// The name.
+    /// Returns the attribute name as a lowercase string slice.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether both are equal. Names are short, so an inlined loop is faster than a call.
+    /// Whether the two names are equal. Names are short, so an inlined loop is faster than a
+    /// library call.
     #[inline]
     fn is(&self, other: &Self) -> bool {
         let (own, other) = (self.0.as_bytes(), other.0.as_bytes());
@@ -52,7 +53,8 @@ impl fmt::Display for Name {
     }
 }
 
-/// Attributes by name. A null attribute counts as absent, so it is not stored.
+/// An immutable map from attribute names to values. A null attribute counts as absent, so it is not
+/// stored.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Row {
     attributes: Vec<(Name, Value)>,
@@ -65,7 +67,7 @@ impl Row {
         Self { attributes: Vec::new() }
     }
 
-    /// A row of attributes that are sorted by name, each name once, and none of them null.
+    /// Creates a row from attributes that must already be sorted by name, unique and non-null.
     pub(crate) fn of_sorted(mut attributes: Vec<(Name, Value)>) -> Self {
         attributes.shrink_to_fit();
         Self { attributes }
@@ -78,8 +80,8 @@ impl Row {
         self.attributes.get(at).map(|(_, value)| value)
     }
 
-    /// An attribute's value. `hint` is its index in the previous row, and is updated to that in
-    /// this one: rows of one zone look alike, so it seldom changes.
+    /// Looks up an attribute, trying index `hint` first and updating it on a miss. Rows of one zone
+    /// look alike, so the index seldom changes.
     #[inline]
     pub(crate) fn find(&self, name: &Name, hint: &mut usize) -> Option<&Value> {
         if let Some((own, value)) = self.attributes.get(*hint)
@@ -92,7 +94,7 @@ impl Row {
         self.attributes.get(at).map(|(_, value)| value)
     }
 
-    /// Every attribute, by name.
+    /// Iterates over the attributes in name order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Name, &Value)> {
         self.attributes.iter().map(|(name, value)| (name, value))
     }
@@ -140,7 +142,7 @@ impl RowBuilder {
         }
     }
 
-    /// The row.
+    /// Consumes the builder and returns an immutable row with the attributes set so far.
     #[must_use]
     pub fn build(mut self) -> Row {
         self.attributes.shrink_to_fit();

@@ -4,7 +4,7 @@ use alloc::string::String;
 
 use crate::kinds::Kinds;
 
-/// A function of one row's values.
+/// A built-in SQL scalar function, which operates on the values of one row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scalar {
     Abs,
@@ -33,20 +33,20 @@ pub(crate) enum Scalar {
     Upper,
 }
 
-/// A function's signature.
+/// The name, argument types and result types of a SQL scalar function.
 #[derive(Debug)]
 pub(crate) struct Signature {
     pub(crate) name: &'static str,
     pub(crate) scalar: Scalar,
-    /// The allowed kinds of each argument; the last ones also apply to all further arguments.
+    /// The allowed types of each argument. The last entry also applies to all further arguments.
     pub(crate) takes: &'static [Kinds],
     pub(crate) arguments_min: usize,
     pub(crate) arguments_max: usize,
-    /// The kinds of its result, besides null.
+    /// The function's possible result types, besides null.
     pub(crate) gives: Kinds,
 }
 
-/// The most arguments of a function that takes any number of them.
+/// The maximum argument count of a variadic SQL function.
 const MANY: usize = 64;
 
 const fn signature(
@@ -63,7 +63,7 @@ const ANY: &[Kinds] = &[Kinds::ANY];
 const NUMBER: &[Kinds] = &[Kinds::NUMBER];
 const TEXT: &[Kinds] = &[Kinds::TEXT];
 
-/// Every function, by name.
+/// The signatures of all SQL scalar functions, sorted by name.
 pub(crate) const SIGNATURES: [Signature; 26] = [
     signature("ABS", Scalar::Abs, NUMBER, (1, 1), Kinds::NUMBER),
     signature("BLOOM_HAS", Scalar::BloomHas, &[Kinds::BYTES, Kinds::ANY], (2, 2), Kinds::BOOL),
@@ -99,18 +99,19 @@ pub(crate) const SIGNATURES: [Signature; 26] = [
     signature("UPPER", Scalar::Upper, TEXT, (1, 1), Kinds::TEXT),
 ];
 
-/// Finds a function by its name, in capitals or not.
+/// Looks up a scalar function's signature by name, ignoring case.
 pub(crate) fn find(name: &str) -> Option<&'static Signature> {
     SIGNATURES.iter().find(|signature| signature.name.eq_ignore_ascii_case(name))
 }
 
-/// The names of all functions, and of the forms with a syntax of their own.
+/// The names of all scalar functions, plus `CAST` and `EXTRACT`, which have their own syntax.
 pub(crate) fn names() -> impl Iterator<Item = &'static str> {
     SIGNATURES.iter().map(|signature| signature.name).chain(["CAST", "EXTRACT"])
 }
 
 impl Scalar {
-    /// Steps of a call besides those of its arguments: transcendental functions are slow.
+    /// The cost of one call in evaluation steps, excluding its arguments. Transcendental functions
+    /// are slow and cost more.
     pub(crate) const fn steps(self) -> u32 {
         match self {
             Self::Exp | Self::Ln | Self::Pow | Self::Round => 8,
@@ -134,7 +135,7 @@ pub(crate) fn nearest(
         .map(|(_, name)| name)
 }
 
-/// Characters to insert, delete or replace to make one word of the other.
+/// The Levenshtein edit distance between two words.
 fn distance(left: &str, right: &str) -> usize {
     let mut costs: alloc::vec::Vec<usize> = (0..=right.len()).collect();
     for (row, own) in left.bytes().enumerate() {

@@ -18,7 +18,7 @@ use crate::parser::{Node, Parser, Scope};
 use crate::row::Name;
 use crate::value::Value;
 
-/// The most columns of a result, and of an `ORDER BY`.
+/// The maximum number of result columns, and of `ORDER BY` expressions.
 const OUTPUTS_MAX: usize = 32;
 
 /// One column of the result.
@@ -32,7 +32,7 @@ pub(crate) struct Output {
     pub(crate) is_group: bool,
 }
 
-/// The text of a function, compiled.
+/// The compiled form of a summary function's SQL.
 #[derive(Debug)]
 pub(crate) struct FunctionText {
     pub(crate) columns: Vec<Name>,
@@ -41,14 +41,14 @@ pub(crate) struct FunctionText {
     pub(crate) group: Option<Expr>,
 }
 
-/// The text of a query, compiled.
+/// The compiled form of a query's SQL.
 #[derive(Debug)]
 pub(crate) struct QueryText {
     pub(crate) columns: Vec<Name>,
-    /// `None` for `*`.
+    /// The columns of the `SELECT` list; `None` for `SELECT *`.
     pub(crate) outputs: Option<Vec<Output>>,
     pub(crate) filter: Option<Expr>,
-    /// Expressions, and whether the largest comes first.
+    /// The `ORDER BY` expressions, each with whether it sorts in descending order.
     pub(crate) order: Vec<(Expr, bool)>,
     pub(crate) limit: Option<usize>,
 }
@@ -151,7 +151,8 @@ impl Parser<'_> {
         self.error(SqlErrorKind::Unsupported, self.at(), message)
     }
 
-    /// An expression and its name.
+    /// Parses one item of the `SELECT` list: an expression and its name, which must differ from
+    /// those of `others`.
     fn output(&mut self, others: &[Output]) -> Result<Output, SqlError> {
         if others.len() == OUTPUTS_MAX {
             let message = format!("more than {OUTPUTS_MAX} columns: split them over functions");
@@ -183,7 +184,7 @@ impl Parser<'_> {
         Ok(Output { name, expr, aggregates, is_group: false })
     }
 
-    /// `FROM` and the only table.
+    /// Parses the `FROM` clause, which must name only `table`.
     fn from(&mut self, table: &str) -> Result<(), SqlError> {
         const JOINS: [&str; 8] =
             ["JOIN", "CROSS", "INNER", "LEFT", "RIGHT", "FULL", "NATURAL", "OUTER"];
@@ -265,7 +266,8 @@ impl Parser<'_> {
         })
     }
 
-    /// The end of the text, after at most one semicolon.
+    /// Checks that the statement ends here, after at most one semicolon, and explains any
+    /// unsupported trailing clause.
     fn end(&mut self, what: &str) -> Result<(), SqlError> {
         if self.take_symbol(";") && !self.is_end() {
             let message = "a text holds one SELECT: install the others on their own";

@@ -37,7 +37,8 @@ impl Time {
         Some(Self(seconds * MICROS_PER_SECOND + micros))
     }
 
-    /// A part of the time.
+    /// Extracts a UTC calendar field, such as the year or hour, or the seconds since the Unix
+    /// epoch.
     pub(crate) fn part(self, part: Part) -> Value {
         let seconds = self.0.div_euclid(MICROS_PER_SECOND);
         let second = seconds.rem_euclid(SECONDS_PER_DAY);
@@ -80,7 +81,7 @@ fn seconds_of(micros: i64) -> f64 {
     micros as f64 / MICROS_PER_SECOND as f64
 }
 
-/// Seconds as microseconds, to the nearest.
+/// Converts seconds to the nearest microsecond; `None` for a non-numeric value or on overflow.
 fn micros_of(seconds: &Value) -> Option<i64> {
     match seconds {
         Value::Int(seconds) => seconds.checked_mul(MICROS_PER_SECOND),

@@ -14,26 +14,26 @@ pub const LIST_DEPTH_MAX: usize = 4;
 /// One attribute's value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
-    /// An unknown value.
+    /// SQL `NULL`: an unknown or absent value.
     #[default]
     Null,
     /// True or false.
     Bool(bool),
     /// A whole number.
     Int(i64),
-    /// A floating-point number, normalised.
+    /// A floating-point number, normalized to a single NaN and no negative zero.
     Float(Float),
     /// A point in time.
     Time(Time),
-    /// Text.
+    /// A UTF-8 string.
     Text(Arc<str>),
-    /// Bytes.
+    /// An arbitrary byte string.
     Bytes(Arc<[u8]>),
     /// A list, nested at most [`LIST_DEPTH_MAX`] deep.
     List(Arc<[Self]>),
 }
 
-/// A number with one NaN, above all others, and one zero.
+/// A totally ordered `f64`, with no negative zero and a single NaN that sorts above all numbers.
 #[derive(Clone, Copy, Default)]
 pub struct Float(f64);
 
@@ -54,7 +54,7 @@ impl Float {
         }
     }
 
-    /// The number.
+    /// Returns the normalized value as an `f64`.
     #[must_use]
     pub const fn get(self) -> f64 {
         self.0
@@ -94,25 +94,25 @@ impl fmt::Debug for Float {
 }
 
 impl Value {
-    /// Text.
+    /// Creates a text value by copying `text`.
     #[must_use]
     pub fn text(text: &str) -> Self {
         Self::Text(Arc::from(text))
     }
 
-    /// A floating-point number.
+    /// Creates a float value, normalizing NaN and negative zero.
     #[must_use]
     pub const fn float(number: f64) -> Self {
         Self::Float(Float::new(number))
     }
 
-    /// Bytes.
+    /// Creates a byte-string value by copying `bytes`.
     #[must_use]
     pub fn bytes(bytes: &[u8]) -> Self {
         Self::Bytes(Arc::from(bytes))
     }
 
-    /// A list.
+    /// Collects `items` into a list value.
     #[must_use]
     pub fn list(items: impl IntoIterator<Item = Self>) -> Self {
         Self::List(items.into_iter().collect())
@@ -127,7 +127,7 @@ impl Value {
         }
     }
 
-    /// The kind's name, as messages and `TYPEOF` give it.
+    /// The name of the value's type, as shown in error messages and by `TYPEOF`.
     #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
@@ -142,7 +142,7 @@ impl Value {
         }
     }
 
-    /// The whole number, if it is one.
+    /// Returns the integer if the value is an `Int`.
     #[must_use]
     pub const fn as_int(&self) -> Option<i64> {
         match self {

@@ -15,20 +15,21 @@ const TEXT: &str = concat!(
     include_str!("../../../docs/reference/queries.md")
 );
 
-/// The function that every zone has besides the tested one.
+/// The summary function that counts members, which every zone evaluates besides the function under
+/// test.
 const CORE: &str = "SELECT SUM(nmembers) AS nmembers FROM zone";
 
 fn name(text: &str) -> Name {
     Name::new(text).expect("a legal name")
 }
 
-/// The cells of a table's line.
+/// Splits a Markdown table row into cells; `None` if the line is not a table row.
 fn cells(line: &str) -> Option<Vec<&str>> {
     let inner = line.strip_prefix("| ")?.strip_suffix(" |")?;
     Some(inner.split(" | ").collect())
 }
 
-/// The hosts of each zone.
+/// Parses the documentation's example table into host rows, grouped by zone name.
 fn zones() -> BTreeMap<String, Vec<Row>> {
     let mut lines = TEXT.lines().skip_while(|line| !line.starts_with("| zone |"));
     let names = cells(lines.next().expect("the table of hosts")).expect("a header row");
@@ -50,7 +51,7 @@ fn zones() -> BTreeMap<String, Vec<Row>> {
     zones
 }
 
-/// The row that a zone's representative makes of the zone's rows.
+/// Computes a zone's summary row from `rows` with `function`, as the zone's representative would.
 fn summarised(function: &Function, zone: &str, rows: &[Row]) -> Row {
     let keys: Vec<String> = (0..rows.len()).map(|index| format!("{index:03}")).collect();
     let keyed: Vec<(&str, &Row)> = keys.iter().map(String::as_str).zip(rows).collect();
@@ -68,7 +69,7 @@ fn statements() -> impl Iterator<Item = &'static str> {
     blocks.map(|block| block.split("```").next().unwrap_or_default())
 }
 
-/// The texts of a statement's comments of one kind.
+/// Returns the text that follows each comment marker `kind`, such as `-- gives:`, in `sql`.
 fn comments<'a>(sql: &'a str, kind: &'a str) -> impl Iterator<Item = &'a str> {
     sql.lines().filter_map(move |line| Some(line.split_once(kind)?.1.trim()))
 }
@@ -131,7 +132,8 @@ fn check_query(sql: &str, zones: &BTreeMap<String, Vec<Row>>) {
     assert_eq!(found, comments(sql, "-- finds: ").collect::<Vec<_>>(), "{sql}");
 }
 
-/// The code in the first cells of a section's table.
+/// Returns the code spans in the first column of the table under the documentation heading
+/// `section`.
 fn forms(section: &str) -> Vec<&'static str> {
     let (_, rest) = TEXT.split_once(section).expect("the page has the section");
     let lines = rest.lines().take_while(|line| !line.starts_with("## "));

@@ -4,7 +4,7 @@
 use crate::common::{hostile, keyed, keys};
 use spinglass_summary::{Budget, Evaluation, Function, Name, Query, Row, Value};
 
-/// The outcome of a text, as the list of statements names it.
+/// Parses and evaluates `sql`, and returns the name of the first error's kind, or `fine`.
 fn outcome(sql: &str, evaluate: impl Fn(&Function) -> Evaluation) -> String {
     let function = match Function::parse(sql) {
         Err(error) => {
@@ -53,8 +53,8 @@ fn a_failing_output_does_not_affect_other_outputs() {
     assert_eq!(evaluation.row.get("n"), Some(&Value::Int(rows.len() as i64)));
 }
 
-/// Deciding whether to skip a zone takes no more time than a query's row. The first condition once
-/// doubled the work at each level; the second matches long patterns with long texts.
+/// Deciding whether a query can skip a zone costs no more than evaluating a row. Covers nested
+/// `OR`s, which once took exponential time, and long `LIKE` patterns on long strings.
 #[test]
 fn the_work_of_pruning_a_zone_is_bounded() {
     let function = Function::parse("SELECT UNION(os) AS os FROM zone").expect("valid SQL");

@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use rusqlite::types::Value as Theirs;
 use spinglass_summary::{Budget, Function, Query, Row, Value};
 
-/// A generator of SQL that means the same in both dialects.
+/// Generates random SQL that has the same meaning in Spinglass and SQLite.
 struct Generator {
     random: Random,
 }
@@ -22,8 +22,8 @@ impl Generator {
         }
     }
 
-    /// A place in a text, or a length. The least int is replaced: SQLite's SUBSTR then loses the
-    /// last character, since it takes the greatest int for the end of the text.
+    /// Generates a position or length for `SUBSTR`. Avoids `i64::MIN`, for which SQLite drops the
+    /// last character because it treats `i64::MAX` as the end of the string.
     fn place(&mut self) -> String {
         match self.random.below(8) {
             0 => self.int_literal().replace("808)", "807)"),
@@ -186,7 +186,8 @@ fn fill(connection: &Connection, rows: &[Row]) {
     }
 }
 
-/// SQLite's result; `None` if it fails with an overflow, where Spinglass gives a float.
+/// Runs `sql` in SQLite and returns the rows; `None` on an integer overflow, where Spinglass
+/// returns a float instead.
 fn ask(connection: &Connection, sql: &str) -> Option<Vec<Vec<Theirs>>> {
     let sql = sql.replace("LEAST(", "MIN(").replace("GREATEST(", "MAX(").replace("hosts", "zone");
     let mut statement = connection.prepare(&sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
@@ -199,7 +200,8 @@ fn ask(connection: &Connection, sql: &str) -> Option<Vec<Vec<Theirs>>> {
     }
 }
 
-/// Whether two results are the same. Floats may differ by `tolerance`, or in the last place by one.
+/// Whether SQLite's value equals Spinglass's. Floats may differ by `tolerance` or by one unit in
+/// the last place.
 fn agree(theirs: &Theirs, ours: &Value, tolerance: f64) -> bool {
     match (theirs, ours) {
         (Theirs::Null, Value::Null) => true,
@@ -233,8 +235,8 @@ fn table(generator: &mut Generator) -> Vec<Row> {
     (0..count).map(|_| row(&COLUMNS.map(|column| (column, generator.cell(column))))).collect()
 }
 
-/// Compares a function of random aggregates. For each sum, the sum of the same numbers without
-/// signs shows how much SQLite may have rounded.
+/// Asserts that random aggregates match SQLite, with a rounding tolerance based on the sum of
+/// absolute values. Returns `false` if SQLite overflowed.
 fn check_function(generator: &mut Generator, connection: &Connection, rows: &[Row]) -> bool {
     let group_by = if generator.random.one_in(2) { "g".to_string() } else { generator.value(2) };
     let is_grouped = generator.random.one_in(3);

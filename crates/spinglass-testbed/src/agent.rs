@@ -12,17 +12,17 @@ use crate::Process;
 /// A running agent. It is killed when this is dropped.
 #[derive(Debug)]
 pub struct Agent {
-    /// The agent's process.
+    /// The child process that runs the agent.
     pub process: Process,
     /// The JSON that the agent printed at its start.
     pub started: Value,
     /// The agent's UDP address.
     pub address: String,
-    /// The agent's socket for commands, as the agent sees it.
+    /// The path of the agent's Unix command socket, as reported by the agent.
     pub socket: PathBuf,
-    /// The command that started it, up to the subcommand.
+    /// The agent's command line up to the subcommand, reused to run client commands.
     launcher: Command,
-    /// Dropped after the process.
+    /// The files to delete on drop. Declared last, so that the process is killed first.
     files: Files,
 }
 
@@ -36,7 +36,7 @@ impl Agent {
         Self::try_start(command).unwrap_or_else(|error| panic!("{command:?} failed: {error}"))
     }
 
-    /// Like [`Self::start`].
+    /// Starts an agent like [`Self::start`], but returns an error instead of panicking.
     ///
     /// # Errors
     /// The program cannot be run, or its first line is not that of a started agent.
@@ -68,27 +68,28 @@ impl Agent {
         self.started[door].as_str().unwrap_or_else(|| panic!("no {door} in {}", self.started))
     }
 
-    /// The port of a front end.
+    /// The port on which the agent's front end `door`, such as `http`, listens.
     #[track_caller]
     pub fn port(&self, door: &str) -> &str {
         self.at(door).rsplit_once(':').expect("an address has a port").1
     }
 
-    /// A command that finds this agent by `SPINGLASS_SOCKET`.
+    /// Builds a CLI command with arguments `words` that targets this agent through
+    /// `SPINGLASS_SOCKET`.
     pub fn command(&self, words: &[&str]) -> Command {
         let mut command = before_subcommand(&self.launcher);
         command.args(words).env("SPINGLASS_SOCKET", &self.socket);
         command
     }
 
-    /// Runs a command that finds this agent by `--socket`.
+    /// Runs a CLI command against this agent, passing `--socket`, and returns its output.
     #[track_caller]
     pub fn ask(&self, words: &[&str]) -> Output {
         let mut command = before_subcommand(&self.launcher);
         command.args(words).arg("--socket").arg(&self.socket).output().expect("the program runs")
     }
 
-    /// The trimmed standard output of [`Self::ask`].
+    /// Runs a CLI command with [`Self::ask`] and returns its trimmed standard output.
     #[track_caller]
     pub fn text(&self, words: &[&str]) -> String {
         String::from_utf8_lossy(&self.ask(words).stdout).trim().to_owned()
@@ -100,7 +101,7 @@ impl Agent {
         self.wait_for_output(&["table", "get", name, "--zone", zone], value);
     }
 
-    /// Repeats a command until it prints this text, for at least a minute.
+    /// Repeats a CLI command until it prints `expected`. Panics after trying for at least a minute.
     #[track_caller]
     pub fn wait_for_output(&self, words: &[&str], expected: &str) {
         for _ in 0..600 {
@@ -113,7 +114,8 @@ impl Agent {
     }
 }
 
-/// Copies a command up to its subcommand, with its directory and without its removed variables.
+/// Copies a command up to its subcommand, keeping its working directory and its removals of
+/// environment variables.
 fn before_subcommand(command: &Command) -> Command {
     let words = command.get_args().take_while(|word| *word != "agent" && *word != "join");
     let mut copy = Command::new(command.get_program());

@@ -15,25 +15,26 @@ use rustix::ioctl::{Opcode, Updater, ioctl, opcode};
 
 use crate::Interface;
 
-/// The behaviour of each direction of a link. The default passes every frame at once.
+/// The delay, rate limit and loss in each direction of an emulated link. The default forwards every
+/// frame immediately.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Shape {
     delay: Duration,
-    /// Zero is unlimited.
+    /// The rate limit in bits per second; zero means unlimited.
     rate: u64,
     queue: Duration,
     loss: f64,
 }
 
 impl Shape {
-    /// Sets the time for one way, after the queue.
+    /// Sets the one-way propagation delay, which is added to any queueing delay.
     #[must_use]
     pub fn delay(self, delay: Duration) -> Self {
         Self { delay, ..self }
     }
 
-    /// Sets the bits of Ethernet frames per second. A frame that would wait for its turn for longer
-    /// than `queue` is dropped.
+    /// Sets the rate limit in bits per second, counting whole Ethernet frames. A frame that would
+    /// be queued longer than `queue` is dropped.
     #[must_use]
     pub fn rate(self, rate: u64, queue: Duration) -> Self {
         Self { rate, queue, ..self }
@@ -67,7 +68,8 @@ impl Link {
         link
     }
 
-    /// Changes the link for all frames that enter it from now on. Their order is kept.
+    /// Sets the delay, rate and loss for frames that enter the link from now on. Frames are not
+    /// reordered.
     pub fn reshape(&self, shape: Shape) {
         *self.shape.lock().expect("no holder panics") = shape;
     }
@@ -104,7 +106,7 @@ fn carry(from: Arc<File>, to: Arc<File>, shape: Arc<Mutex<Shape>>, seed: u64) {
     });
 }
 
-/// The state of one direction.
+/// The queue and random-loss state of one direction of an emulated link.
 struct Schedule {
     /// The time at which the queue runs empty.
     idle_at: Instant,
@@ -128,7 +130,8 @@ impl Schedule {
         Some(self.idle_at + shape.delay)
     }
 
-    /// A number from 0 to below 1, by a linear congruence (Knuth's MMIX).
+    /// Returns a pseudorandom number in `0.0..1.0` from a linear congruential generator (Knuth's
+    /// MMIX).
     fn draw(&mut self) -> f64 {
         self.random = self.random.wrapping_mul(6_364_136_223_846_793_005);
         self.random = self.random.wrapping_add(1_442_695_040_888_963_407);

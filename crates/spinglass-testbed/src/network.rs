@@ -48,14 +48,15 @@ impl Namespace {
         Self(Arc::new(Name { text: name.to_owned(), is_owned: false }))
     }
 
-    /// A command for a program in this namespace.
+    /// Builds a command that runs `program` in this network namespace.
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.0.text]).arg(program);
         command
     }
 
-    /// Runs `ip` with these words in this namespace. It must succeed.
+    /// Runs `ip` with the space-separated arguments `words` in this namespace, and panics if it
+    /// fails.
     #[track_caller]
     pub fn ip(&self, words: &str) {
         run(&mut self.ip_command(words));
@@ -72,7 +73,7 @@ impl Namespace {
         command
     }
 
-    /// Adds a switch, unless it exists, and sets it up.
+    /// Creates the Linux bridge `name` unless it exists, and brings it up.
     #[track_caller]
     pub fn add_switch(&self, name: &str) {
         self.try_ip(&format!("link add {name} type bridge"));
@@ -114,7 +115,7 @@ impl Drop for Name {
     }
 }
 
-/// One end of a link.
+/// The description of a network interface in a namespace, which forms one end of a link.
 #[derive(Debug, Clone)]
 pub struct Interface {
     pub(crate) namespace: Namespace,

@@ -12,19 +12,20 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// The limit of a wait for a line or an exit. Only a hang reaches it.
+/// The timeout for a child process to print a line or exit. Only a hung process reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A [`Child`] that is killed when this is dropped.
 #[derive(Debug)]
 pub struct Process {
     child: Child,
-    /// The standard output, once a line has been asked for. The mutex makes this type `Sync`.
+    /// Receives the lines of standard output; set on the first read. The mutex makes this type
+    /// `Sync`.
     lines: Mutex<Option<Receiver<String>>>,
 }
 
 impl Process {
-    /// Starts a command.
+    /// Spawns `command` as a child process that is killed on drop. Panics if it cannot start.
     #[track_caller]
     pub fn spawn(command: &mut Command) -> Self {
         command.spawn().unwrap_or_else(|error| panic!("cannot run {command:?}: {error}")).into()
@@ -37,7 +38,7 @@ impl Process {
         Self::spawn(command.stdout(open()).stderr(open()))
     }
 
-    /// Sends a signal.
+    /// Sends a Unix signal to the child process, and panics if that fails.
     #[track_caller]
     pub fn signal(&self, signal: Signal) {
         kill_process(Pid::from_child(&self.child), signal).expect("the process exists");

@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-/// The seeds to run: those in `SEEDS`, or else the test's own.
+/// Returns the random seeds for a test: those in the environment variable `SEEDS`, or else
+/// `default`.
 ///
 /// # Panics
 /// As [`chosen_seeds`].
@@ -11,7 +12,8 @@ pub fn seeds(default: Range<u64>) -> Range<u64> {
     chosen_seeds().unwrap_or(default)
 }
 
-/// The seeds in `SEEDS`, if it is set: `17` is one seed, and `0..1000` is a thousand.
+/// Parses the random seeds in the environment variable `SEEDS`, if set: one seed (`17`) or a range
+/// (`0..1000`).
 ///
 /// # Panics
 /// The variable has another form, or the range is empty.

@@ -18,7 +18,7 @@ fn can_emulate() -> bool {
     require(&[Need::Namespaces, Need::Other("/dev/net/tun", Path::new("/dev/net/tun").exists())])
 }
 
-/// A link, and a connected socket at each end.
+/// Creates an emulated link between two new namespaces, with a connected UDP socket at each end.
 fn sockets(shape: Shape) -> (Link, [UdpSocket; 2]) {
     let machines = [Namespace::create(), Namespace::create()];
     let [near, far] = [0, 1].map(|at| machines[at].interface("wan0").address(ADDRESSES[at]));
@@ -35,7 +35,8 @@ fn sockets(shape: Shape) -> (Link, [UdpSocket; 2]) {
     (link, sockets)
 }
 
-/// Sends a burst of datagrams, and then markers until one arrives. Returns how many arrived before.
+/// Sends `count` datagrams, then end markers until one gets through. Returns how many of the
+/// datagrams arrived.
 fn transfer(from: &UdpSocket, to: &UdpSocket, count: usize) -> usize {
     (0..count).for_each(|_| assert_eq!(from.send(&[0; BYTES]).unwrap(), BYTES));
     let mut received = 0;

@@ -44,7 +44,8 @@ pub(crate) async fn main() -> Outcome {
     Ok(())
 }
 
-/// Descends until a way leads to the machine. An agent on the way may not have the news yet.
+/// Finds the machine with the most free memory, retrying the descent of the zone tree because
+/// summaries may be stale.
 async fn find(table: &Table) -> Outcome<(String, ZonePath)> {
     for _ in 0..100 {
         if let Some(found) = descend(table).await? {
@@ -55,8 +56,8 @@ async fn find(table: &Table) -> Outcome<(String, ZonePath)> {
     Err("the summaries keep pointing the wrong way".into())
 }
 
-/// Goes from the root to the machine: at each zone into the child that has the most. Gives up where
-/// a zone has less than its summary above has promised.
+/// Walks from the root zone to a machine, always into the child with the most free memory. Returns
+/// `None` if a zone has less than its summary claimed.
 async fn descend(table: &Table) -> Outcome<Option<(String, ZonePath)>> {
     let (mut zone, mut promised) = (ZonePath::root(), 0);
     loop {

@@ -11,7 +11,7 @@ use std::time::Duration;
 use common::{Outcome, number, start};
 use spinglass::{Node, Row, Value, ZonePath};
 
-/// The voters. The first three want the lock.
+/// The name and region of each voting agent. The first three compete for the lock.
 const AGENTS: [(&str, &str); 5] = [
     ("ada", "/usa/ithaca"),
     ("bob", "/usa/boston"),
@@ -20,16 +20,17 @@ const AGENTS: [(&str, &str); 5] = [
     ("eve", "/eu/lyon"),
 ];
 const WISHES: usize = 3;
-/// A run that takes longer has failed.
+/// The maximum time to wait for an agent to finish before the example fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A ballot is a text such as `3:ada`: one attribute, so that term and name change at once.
+/// The summary function that tallies votes for the lock. A ballot is one attribute, such as
+/// `3:ada`, so that term and candidate change atomically.
 const LOCK: &str = "\
     SELECT MIN(wants) AS wants, MAX(released) AS released, \
            MAP_SUM(COALESCE(ballots, [[ballot, 1]])) AS ballots \
     FROM zone";
 
-/// The true number of agents that hold the lock now, and that have had it, to check the table.
+/// Ground-truth counts of current and past lock holders, used to check the table-based lock.
 #[derive(Debug, Default)]
 struct Truth {
     holders: AtomicUsize,
@@ -116,7 +117,7 @@ fn newest_term(root: &Row) -> i64 {
     ballots(root).map(|(term, ..)| term).max().unwrap_or(0)
 }
 
-/// Term, name, votes.
+/// Returns the vote tallies in the root summary as (term, candidate name, vote count).
 fn ballots(root: &Row) -> impl Iterator<Item = (i64, &str, i64)> {
     let items = root.get("ballots").and_then(Value::as_list).unwrap_or_default();
     items.iter().filter_map(|item| {

@@ -39,7 +39,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Counts what a member receives until the last number, checking the order.
+/// Spawns a task that counts the numbered messages that `node` receives, checking their order,
+/// until the last one arrives.
 fn listen(node: &Node) -> tokio::task::JoinHandle<u32> {
     let mut numbers = node.group("numbers").subscribe();
     tokio::spawn(async move {

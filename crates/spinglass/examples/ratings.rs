@@ -6,9 +6,10 @@ use std::time::Duration;
 use spinglass::{Event, Node, Rating, Subscription};
 
 const READINGS: u32 = 40;
-/// Time between two readings, so that each leaves in its own packet: members take whole packets.
+/// The interval between readings. Each needs its own packet, because fractional subscriptions
+/// select whole packets.
 const EVERY: Duration = Duration::from_millis(25);
-/// Longer than a reading takes to arrive.
+/// The idle time after which a subscriber stops waiting; longer than a reading takes to arrive.
 const QUIET: Duration = Duration::from_secs(1);
 
 #[tokio::main(flavor = "current_thread")]
@@ -36,7 +37,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// The readings that came. Readings outside the share are no gap.
+/// Collects readings until the subscription goes quiet. Readings outside the subscribed fraction
+/// are not reported as gaps.
 async fn heard(readings: &mut Subscription) -> Vec<String> {
     let mut heard = Vec::new();
     while let Ok(Some(event)) = tokio::time::timeout(QUIET, readings.next()).await {

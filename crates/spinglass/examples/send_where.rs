@@ -17,7 +17,7 @@ const MACHINES: [(&str, &str, i64); 5] = [
 const ZONE: &str = "/usa";
 const CONDITION: &str = "version < 2";
 
-/// The number of machines that have carried out order 1.
+/// The summary function that counts the machines that have executed the command and set `done = 1`.
 const DONE: &str = "\
     SELECT SUM(COALESCE(ndone, CASE WHEN done = 1 THEN 1 ELSE 0 END)) AS ndone FROM zone";
 
@@ -57,7 +57,8 @@ pub(crate) async fn main() -> Outcome {
     Ok(())
 }
 
-/// Carries out the orders for this machine.
+/// Executes each received command whose zone and condition match this machine, and marks it done in
+/// the table.
 async fn obey(table: spinglass::Table, mut orders: Subscription) -> Outcome {
     while let Some(event) = orders.next().await {
         let Event::Message(message) = event else { continue };

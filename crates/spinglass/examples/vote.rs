@@ -15,7 +15,8 @@ const ELECTORATE: [(&str, &str, &str); 5] = [
     ("eve", "/eu/paris", "yes"),
 ];
 
-/// In a region, a row has a ballot; above it, a zone's row has sums.
+/// The summary function that counts votes. It reads ballots from agents' rows, and partial sums
+/// from zones' rows.
 const TALLY: &str = "\
     SELECT SUM(COALESCE(yes, CASE WHEN ballot = 'yes' THEN 1 ELSE 0 END)) AS yes, \
            SUM(COALESCE(votes, CASE WHEN ballot IS NULL THEN 0 ELSE 1 END)) AS votes \
@@ -54,8 +55,8 @@ async fn await_decision(node: &Node) -> Outcome<Decision> {
     Ok(decided(&root).ok_or("it was decided a moment ago")?)
 }
 
-/// Needs more than half of the electorate, not of the agents that are seen now: in a split network
-/// each part would have a majority of its own.
+/// Returns the decision once it has a majority of the whole electorate. Counting only visible
+/// agents would let each side of a network partition decide.
 fn decided(root: &Row) -> Option<Decision> {
     let (yes, votes) = (number(root, "yes"), number(root, "votes"));
     let is_majority = |votes: i64| votes * 2 > ELECTORATE.len() as i64;

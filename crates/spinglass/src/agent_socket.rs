@@ -16,7 +16,7 @@ use tokio::net::UnixStream;
 /// The socket of an agent that runs as a system service, as in the unit file.
 const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
 
-/// A path at which an agent may listen.
+/// The path of a Unix socket on which an agent may listen for commands.
 #[derive(Debug, Clone)]
 pub struct AgentSocket {
     path: PathBuf,
@@ -55,7 +55,7 @@ impl AgentSocket {
         Self { path: beside(&self.path, suffix), ..*self }
     }
 
-    /// The socket's path.
+    /// The filesystem path of the agent's Unix command socket.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
@@ -80,7 +80,7 @@ impl AgentSocket {
                 || folder.is_some_and(is_other_folder))
     }
 
-    /// Connects to the socket.
+    /// Connects to the agent's command socket, rejecting a default socket that another user owns.
     ///
     /// # Errors
     /// The system's error, or [`ErrorKind::NotFound`] for a default socket of another user.
@@ -102,7 +102,8 @@ fn is_own(found: &Metadata) -> bool {
     found.uid() == geteuid().as_raw()
 }
 
-/// This user's folder among the temporary files, or a free name for it.
+/// Returns this user's socket directory under `temporary`, or an unused path at which to create
+/// one.
 fn own_folder(temporary: &Path) -> PathBuf {
     let is_own_folder =
         |path: &Path| fs::symlink_metadata(path).is_ok_and(|it| it.is_dir() && is_own(&it));

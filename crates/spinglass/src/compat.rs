@@ -3,7 +3,8 @@
 use crate::Node;
 use crate::gateway::{Gateway, ItemSpace};
 
-/// The one space that gateways had in release be049dba. Applications cannot use its topics.
+/// The single item namespace, with its quotas, that gateways used in release be049dba. Applications
+/// cannot use its topics.
 pub(crate) const RELEASED_GATEWAY_SPACE: ItemSpace =
     ItemSpace::new("&mqtt/").quota(3 << 20, 300_000, 192 << 20).memory(448 << 20, 512 << 20).alarm(
         "mqtt_index_full",
@@ -12,7 +13,8 @@ pub(crate) const RELEASED_GATEWAY_SPACE: ItemSpace =
     );
 
 impl Node {
-    /// [`gateway_with`](Self::gateway_with) the space of release be049dba.
+    /// Calls [`gateway_with`](Self::gateway_with) with the item namespace of release be049dba, for
+    /// backward compatibility.
     #[doc(hidden)]
     #[must_use]
     pub fn gateway(&self) -> Gateway {

@@ -13,7 +13,7 @@ use spinglass_relay::{RelayError, UrlError};
 
 use crate::security::SecurityError;
 
-/// A text that is neither an address nor a host's name.
+/// The error for a seed string that is neither a socket address nor a host name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid seed {0:?}: use an address or host name, such as 10.1.2.3:7710 or \
@@ -28,43 +28,47 @@ pub enum StartError {
     /// A setting is out of its range.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The core refuses to start: most likely, its certificates do not let it join.
+    /// The protocol core refused to start, most likely because the member's certificates do not
+    /// allow it to join.
     #[error(transparent)]
     Node(#[from] NodeError),
-    /// A seed is neither an address nor a name.
+    /// A seed string is neither a socket address nor a host name.
     #[error(transparent)]
     Seed(#[from] SeedError),
     /// The region is not a valid zone path.
     #[error(transparent)]
     Region(#[from] PathError),
-    /// Certified mode is set, but can't be used.
+    /// Certificate authentication is configured, but its files or settings are unusable.
     #[error(transparent)]
     Security(#[from] SecurityError),
-    /// The relay can't be used.
+    /// The configured relay server, which forwards traffic for members behind firewalls, cannot be
+    /// used.
     #[error(transparent)]
     Relay(#[from] RelayError),
     /// A relay's URL is malformed.
     #[error(transparent)]
     RelayUrl(#[from] UrlError),
-    /// A key file can't be used.
+    /// The group key file or signing key file could not be loaded.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The member would listen beyond loopback under the publicly known key.
+    /// The member would listen on a non-loopback address with only the publicly known development
+    /// key.
     #[error(
         "{0} is beyond loopback, where a member needs a group key: run \
          `spinglass keygen` and give every member the same group key"
     )]
     NoGroupKey(SocketAddr),
-    /// The member would use a relay on another machine under the publicly known key.
+    /// The member would use a relay on another machine with only the publicly known development
+    /// key.
     #[error(
         "a relay on another machine needs a group key: run \
          `spinglass keygen` and give every member the same group key"
     )]
     NoGroupKeyForRelay,
-    /// The address is in use.
+    /// Another socket is already bound to the member's bind address.
     #[error("{0} is in use: stop what listens there, choose another port, or port 0 for any")]
     AddressInUse(SocketAddr),
-    /// The machine does not have the address.
+    /// The bind address does not belong to any interface of this machine.
     #[error("{0} is not an address of this machine: bind to one that it has, or to 0.0.0.0")]
     AddressNotHere(SocketAddr),
     /// The member listens on every address, and has none to advertise.
@@ -81,34 +85,34 @@ pub enum StartError {
     SeedsBeyondLoopback {
         /// The address that the node is bound to.
         bind: SocketAddr,
-        /// One of its seeds.
+        /// One of the seeds that cannot be reached from loopback.
         seed: String,
     },
-    /// IP multicast has no interface.
+    /// IP multicast was selected, but no interface address was given for it.
     #[error("IP multicast needs the address of an interface: give it with `multicast`")]
     NoMulticastInterface,
     /// The IP multicast group can't be joined.
     #[error("cannot join {group} on {interface}: {source}; use an interface that does multicast")]
     Multicast {
-        /// The group.
+        /// The address of the IP multicast group that could not be joined.
         group: std::net::SocketAddrV4,
-        /// The interface's address.
+        /// The address of the local interface on which joining failed.
         interface: std::net::Ipv4Addr,
-        /// The system's error.
+        /// The OS error from joining the multicast group.
         source: io::Error,
     },
     /// The share of datagrams to drop is not between 0 and 1.
     #[error("invalid drop probability {0}: it must be between 0 and 1")]
     DropProbability(f64),
-    /// A socket can't be made.
+    /// Creating or binding a socket failed.
     #[error("cannot make a socket on {address}: {source}")]
     Socket {
         /// The address to bind the socket to.
         address: SocketAddr,
-        /// The system's error.
+        /// The OS error from creating or binding the socket.
         source: io::Error,
     },
-    /// Another running member uses the same state.
+    /// Another running member holds the lock on the same state file.
     #[error("{0} is in use by another agent: stop that one, or give each its own state")]
     StateInUse(PathBuf),
     /// Another running member uses the same identity key.
@@ -120,29 +124,29 @@ pub enum StartError {
     /// The file with this member's last incarnation can't be used.
     #[error("{path}: {source}; this file stores this member's last incarnation")]
     State {
-        /// The file.
+        /// The path of the state file that could not be used.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error from accessing the state file.
         source: io::Error,
     },
-    /// The recording can't be begun.
+    /// The file that records the member's run for replay could not be created.
     #[error("cannot record to {path}: {source}")]
     Record {
-        /// The file.
+        /// The path of the recording file that could not be created.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error from creating the recording file.
         source: io::Error,
     },
 }
 
-/// The reason why a message was refused. It is never sent.
+/// An error from publishing a message. The rejected message is never sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PublishError {
-    /// The message is too large.
+    /// The message exceeds the maximum size for publishing.
     #[error(transparent)]
     TooLarge(#[from] TooLarge),
-    /// The rules do not let this member publish on the topic.
+    /// The access rules do not allow this member to publish on the topic.
     #[error("this member may not publish here: {0}")]
     Denied(Denied),
     /// The node was closed or dropped.
@@ -150,7 +154,7 @@ pub enum PublishError {
     Closed,
 }
 
-/// The reason why a message was not accepted at once.
+/// An error from trying to publish a message without waiting for queue capacity.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TryPublishError {
@@ -162,42 +166,44 @@ pub enum TryPublishError {
     Refused(#[from] PublishError),
 }
 
-/// The reason why a request to the table failed. It has changed nothing.
+/// An error from reading, querying or updating the fleet-wide table. The failed request has changed
+/// nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TableError {
     /// An attribute's name is malformed.
     #[error("invalid attribute name {0:?}: use 1 to 64 of a-z, 0-9, '_', '.' and '&'")]
     BadName(String),
-    /// The table refuses the change.
+    /// The fleet-wide table rejected the update, for the enclosed reason.
     #[error(transparent)]
     Set(#[from] SetError),
-    /// There is no such zone. The path is that of the first missing zone on the way.
+    /// The requested zone does not exist. Holds the path of the first missing zone between the root
+    /// and that zone.
     #[error("there is no zone {0}: `spinglass table` shows which there are")]
     NoSuchZone(ZonePath),
     /// No agent on the way to the zone answered in time.
     #[error("no agent on the way to {0} answered in time: the zone may be cut off or down")]
     Silence(ZonePath),
-    /// The agents asked speak an older SQL.
+    /// The queried agents run an older version that does not understand the query's SQL.
     #[error(
         "the agents on the way to {0} do not understand this query: they are of an older version"
     )]
     NotUnderstood(ZonePath),
-    /// The question can't be asked.
+    /// The local node could not issue the table query.
     #[error(transparent)]
     Ask(#[from] AskError),
-    /// A value names no object.
+    /// The value is not a valid reference to an object (a file that an attribute refers to).
     #[error("invalid object name {0}: it must begin with \"object:\"")]
     NoObject(Value),
     /// The object can't be fetched now: too many are being fetched, or there is no space.
     #[error(transparent)]
     Object(#[from] ObjectError),
-    /// An object could not be fetched.
+    /// Fetching an object (a file that an attribute refers to) failed.
     #[error("{object}: {failure}")]
     NotFetched {
-        /// The object.
+        /// The name of the object that could not be fetched.
         object: ObjectName,
-        /// The reason.
+        /// The reason why fetching the object failed.
         failure: Failure,
     },
     /// The node was closed or dropped.
@@ -221,14 +227,14 @@ pub struct Unsent {
     pub bytes: usize,
 }
 
-/// The reason why a directive was not given.
+/// An error from issuing a directive: a signed fleet-wide command, such as a revocation.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DirectiveError {
-    /// The core refused the directive.
+    /// The local node refused to issue the signed fleet-wide command (directive).
     #[error(transparent)]
     Refused(#[from] spinglass_core::directives::DirectiveError),
-    /// The node is gone.
+    /// The node was closed or dropped.
     #[error("this member has left the group")]
     Closed,
 }

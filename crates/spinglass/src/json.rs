@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::rpc::{Job, Reply};
 use crate::{Draft, Message};
 
-/// Encodes a value as a message, a request or a reply.
+/// Serializes `value` as the JSON payload of a message, request or reply.
 ///
 /// ```
 /// use spinglass::JsonPayload as _;
@@ -23,7 +23,7 @@ pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Draft, serde_json::Error
 
 /// A message whose payload may be JSON.
 pub trait JsonPayload {
-    /// Decodes the payload.
+    /// Deserializes the message's JSON payload into a `T`.
     ///
     /// # Errors
     /// It is not JSON of this type.

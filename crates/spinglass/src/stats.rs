@@ -21,7 +21,7 @@ pub struct Stats {
 /// `queue_wait_us`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RuntimeStats {
-    /// Turns of the event loop.
+    /// The number of event-loop iterations.
     pub turns: u64,
     /// Calls that sent datagrams, each up to 64 segments to one destination.
     pub sends: u64,
@@ -31,13 +31,14 @@ pub struct RuntimeStats {
     pub receives: u64,
     /// Datagrams that arrived by this member's own sockets, and not through a relay.
     pub datagrams_direct: u64,
-    /// Datagrams that arrived at separate ports for replies.
+    /// The number of datagrams received on the dedicated reply sockets, which are separate from the
+    /// member's main port.
     pub reply_datagrams: u64,
     /// Datagrams dropped on purpose, as a test asked for.
     pub dropped_on_purpose: u64,
     /// Messages that slow subscribers missed.
     pub messages_lagged: u64,
-    /// Sightings of messages that were dropped, since too many waited.
+    /// The number of message trace events (sightings) dropped because their queue was full.
     pub sightings_missed: u64,
     /// Microseconds for which callers waited until their messages had space in the queue.
     pub publish_wait_us: u64,
@@ -70,7 +71,7 @@ pub(crate) enum SocketError {
 }
 
 impl SocketError {
-    /// Classifies a socket error, for all callers.
+    /// Maps an operating system error to the category under which socket errors are counted.
     pub(crate) fn classify(error: &io::Error) -> Self {
         match Errno::from_io_error(error) {
             Some(Errno::CONNREFUSED) => Self::Refused,
@@ -91,7 +92,8 @@ impl SocketError {
     }
 }
 
-/// Weight of the waits so far against a new one.
+/// The smoothing divisor for the moving average of socket queueing delay: a new sample has weight
+/// 1/`WAIT_WEIGHT`.
 const WAIT_WEIGHT: u64 = 16;
 
 impl RuntimeStats {

@@ -18,8 +18,8 @@ use crate::error::{Closed, TableError};
 use crate::node::{NodeStatus, Shared};
 use crate::runtime::inbox::Command;
 
-/// How long [`Table::zone`] and [`Table::query`] wait for others: some tries for each of the levels
-/// that systems of a million have.
+/// How long [`Table::zone`] and [`Table::query`] wait for other agents: enough for a few attempts
+/// at each zone level of a fleet of a million machines.
 const WITHIN: Duration = Duration::from_secs(8);
 
 /// A live table of all machines: this agent's row, its region's rows, and a summary of every zone
@@ -36,24 +36,26 @@ pub struct Table {
     seen: u64,
 }
 
-/// The zones on an agent's path with their rows, root first.
+/// The zones from the root down to an agent's region, each with its table rows.
 pub(crate) type Path = Vec<(ZonePath, Vec<Arc<TableRow>>)>;
 
-/// A zone as this agent sees it.
+/// The table rows and summary of one zone (a named part of the fleet), as this agent sees them.
 #[derive(Debug, Clone)]
 pub struct Zone {
-    /// The zone's path.
+    /// The zone's position in the zone tree, such as `/usa/ithaca`.
     pub path: ZonePath,
-    /// The zone's agents, if it is a region, or its child zones; by name. All of them are verified.
+    /// One verified row for each agent in the zone, if it is a region, or else for each child zone;
+    /// sorted by name.
     pub rows: Vec<ZoneRow>,
     /// The results of the summary functions over these rows, as this agent evaluates them.
     pub summary: Summary,
-    /// The greatest age of its rows, and whether all are there.
+    /// How fresh and complete the data is: the age of the oldest row, and whether any rows are
+    /// missing.
     pub reach: Reach,
     functions: Vec<InForce>,
 }
 
-/// The result of a query.
+/// The result of an SQL query over the fleet's hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hosts {
     /// The columns in the query's order; for `*`, all columns of any row, by name.
@@ -67,25 +69,28 @@ pub struct Hosts {
 /// A row of a zone's table.
 #[derive(Debug, Clone)]
 pub struct ZoneRow {
-    /// The signed row.
+    /// The attributes of an agent or child zone, as signed by their publisher.
     pub row: Arc<TableRow>,
-    /// Time since the row's holder, this agent or one in its zone, last received an update of it:
-    /// whole rounds of the table, and the answer's way here.
+    /// The time since the agent that supplied the row (this one, or one in its zone) last received
+    /// an update of it: whole gossip rounds, plus the reply's transit time.
     pub age: Duration,
 }
 
-/// A summary function that is in force in a zone.
+/// An SQL aggregation that is in effect in a zone, and computes part of the zone's summary from its
+/// rows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SummaryFunction {
-    /// The function's name.
+    /// The name under which the summary function is installed.
     pub name: String,
-    /// The zone in which it was installed, and below which it holds; `None` if it is built in.
+    /// The zone in which the function was installed; it also applies in all zones below. `None` if
+    /// it is built in.
     pub since: Option<ZonePath>,
     /// The function's SQL text.
     pub sql: String,
-    /// The function's steps per row; an evaluation may take 250,000 in all.
+    /// The function's cost in evaluation steps per row; one evaluation may take 250,000 steps in
+    /// all.
     pub steps_per_row: u32,
-    /// The time until it lapses; `None` if it stays until it is removed.
+    /// The time until the function expires; `None` if it stays until it is removed.
     pub left: Option<Duration>,
 }
 
@@ -195,7 +200,8 @@ impl Table {
         self.act(move |driver, now| driver.fetch_object(now, object)).await
     }
 
-    /// The state of an object at this agent.
+    /// Returns whether an object (a file that an attribute refers to) is held at this agent, being
+    /// fetched, absent, or failed to arrive.
     ///
     /// # Errors
     /// The node is gone.
@@ -248,8 +254,8 @@ impl Table {
         self.act(move |driver, now| driver.set_summary(now, &zone, &name, None)).await
     }
 
-    /// A zone, also the root: from memory if it is on this agent's path, else by asking agents on
-    /// the way there, for 8 seconds at most. Its rows are verified in any case.
+    /// Reads a zone's verified rows and summary: from memory if the zone contains this agent, as
+    /// the root does, otherwise from other agents, waiting at most 8 seconds.
     ///
     /// # Errors
     /// There is no such zone, no agent answers, too many questions are under way, or the node is
@@ -340,7 +346,8 @@ impl Table {
         Ok(self.query_once(zone, sql, left).await?.0)
     }
 
-    /// Asks at once. Also returns whether this member was still learning its region.
+    /// Runs a host query without waiting for membership to synchronize. Also returns whether this
+    /// member was still discovering its region.
     pub(crate) async fn query_once(
         &self,
         zone: &ZonePath,
@@ -366,8 +373,8 @@ impl Table {
         }
     }
 
-    /// A query of the library's own. Its time is `least` and what the way there and back needs, at
-    /// two levels and with one repetition.
+    /// Runs a host query for the library's internal use. The timeout is `least` plus four round
+    /// trips: two zone levels, each with one retry.
     pub(crate) async fn look_up(
         &self,
         zone: &ZonePath,
@@ -408,7 +415,7 @@ impl Table {
         self.inspect(|node| node.table().own_next()).await
     }
 
-    /// This agent's region.
+    /// Returns the path of this agent's region: the zone that directly contains it.
     ///
     /// # Errors
     /// The node is gone.
@@ -458,8 +465,8 @@ impl Table {
     }
 }
 
-/// Whether a member has no contact with any other, or has just lost several of the members that it
-/// probes. That shows some seconds earlier.
+/// Whether this member appears isolated: it hears no other member, or several that it probes have
+/// gone silent, which shows some seconds earlier.
 pub(crate) fn seems_cut_off(node: &CoreNode) -> bool {
     node.hears_nobody() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
 }

@@ -4,10 +4,12 @@ use spinglass::{Event, Node};
 
 use crate::common::{patiently, subscribe_to};
 
-/// Datagrams that wait in the member's socket. The smallest usual buffer holds them.
+/// The number of datagrams that the test leaves queued in the receiver's socket; they fit the
+/// smallest usual buffer.
 const WAITING: usize = 120;
 
-/// The test itself is the future of `block_on`, as `main` is in a program.
+/// The subscriber runs directly in `block_on`, as a program's `main` does, where the node's event
+/// loop could starve it.
 #[tokio::test]
 async fn a_subscriber_on_the_same_thread_gets_messages_while_the_socket_has_more() {
     let elsewhere =

@@ -14,10 +14,10 @@ use spinglass_core::identity::{Refusal, Scope, SpiffeId, TrustDomain};
 use spinglass_core::table::ZonePath;
 use spinglass_crypto::certificates::{Authority, Lifetime};
 
-/// A test that takes longer has failed.
+/// The timeout for each wait in these tests; exceeding it fails the test.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// The key of groups that have one in a file.
+/// The shared encryption key of the test members that are configured with one.
 const GROUP_KEY: [u8; 32] = [7; 32];
 
 /// A folder with an authority's certificates. It is removed when this is dropped.
@@ -33,7 +33,8 @@ fn lifetime() -> Lifetime {
 }
 
 impl Papers {
-    /// A root, and its certifier of `/usa`.
+    /// Creates a temporary folder with a root certificate, and an intermediate authority for the
+    /// zone `/usa`.
     fn new(name: &str) -> Self {
         let folder = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
         fs::create_dir_all(&folder).expect("the directory is created");
@@ -48,12 +49,14 @@ impl Papers {
         Self { folder, authority: Authority::new(chain, key).expect("valid authority") }
     }
 
-    /// A member of this name with its own certificate, and the group's key.
+    /// Returns a builder for a member with a new certificate for `name`, and with the shared group
+    /// key.
     fn member(&self, name: &str) -> Builder {
         self.keyless(name).group_key(GroupKeys::from_key(GROUP_KEY))
     }
 
-    /// A member of this name with its own certificate, and without the group's key.
+    /// Returns a builder for a member with a new certificate for `name`, but without the shared
+    /// group key.
     fn keyless(&self, name: &str) -> Builder {
         let key = SigningKey::generate();
         let path = self.folder.join(name.replace('/', "-"));
@@ -200,8 +203,8 @@ async fn actions_that_the_rules_deny_fail_locally() {
     assert!(matches!(error, StartError::Node(NodeError::Denied(_))), "{error}");
 }
 
-/// Members with these names, of which the rules let only those in `/usa/core` keep groups, and only
-/// `n0` there recover them.
+/// Starts members with these names, under access rules that let only those in `/usa/core` vote in
+/// ordered groups, and only `n0` there recover them.
 async fn with_rules_for_groups(papers: &Papers, names: &[&str]) -> Vec<Node> {
     let policy = papers.folder.join("policy.toml");
     let text = r#"
@@ -263,7 +266,7 @@ async fn a_region_that_may_not_keep_the_store_has_another_one_begin_it() {
     assert!(keepers.iter().all(|keeper| nodes[..3].iter().any(|node| node.id() == *keeper)));
 }
 
-/// Waits until every node seals under this epoch's key.
+/// Waits until every node encrypts with the group key of generation `epoch`.
 async fn wait_for_epoch(nodes: &[&Node], epoch: u32) {
     for node in nodes {
         let directives = node.directives();

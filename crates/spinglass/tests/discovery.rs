@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use spinglass::{Builder, Config, GroupKeys, Node, Seed, StartError, Value, ZonePath};
 
-/// A test that takes longer has failed.
+/// The timeout for agents to discover each other; exceeding it fails the test.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 fn agent(name: &str) -> Builder {
@@ -30,7 +30,7 @@ async fn counts(node: &Node, agents: i64) {
     tokio::time::timeout(PATIENCE, reached).await.expect("the wait timed out");
 }
 
-/// A folder of this test's own, empty.
+/// Creates a temporary directory for one test, and returns its path.
 fn folder(name: &str) -> PathBuf {
     let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
     std::fs::create_dir_all(&path).expect("the directory is created");

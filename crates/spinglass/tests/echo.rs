@@ -4,7 +4,8 @@ use spinglass::{Draft, Event, Keep, Node, Rating, Subscription, Wanted};
 
 use crate::common::{members, next_message, patiently, subscribe_to};
 
-/// Subscribes, and waits until the node knows.
+/// Subscribes to a topic with the given options, and waits until the node has registered the
+/// subscription.
 async fn hear(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
     let subscription = node.group(topic).subscribe_to(wanted);
     node.stats().await;
@@ -43,8 +44,8 @@ async fn own_messages_reach_only_subscriptions_that_opt_in() {
     }
 }
 
-/// Messages that only this member keeps are there for its later subscriptions, by name or by
-/// pattern.
+/// Messages that only this member retains are delivered to its own later subscriptions, by topic
+/// name or by pattern.
 #[tokio::test]
 async fn own_retained_messages_reach_later_local_subscriptions() {
     let nodes = members(1, |_, builder| builder).await;
@@ -69,7 +70,8 @@ async fn own_retained_messages_reach_later_local_subscriptions() {
     }
 }
 
-/// Each subscription may take its own share. A smaller share is a part of a larger one.
+/// Each subscription may ask for its own fraction of a topic's messages. A smaller fraction is a
+/// subset of a larger one.
 #[tokio::test]
 async fn subscriptions_of_one_member_take_different_shares() {
     let nodes = members(2, |_, builder| builder).await;

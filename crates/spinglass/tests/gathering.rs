@@ -4,7 +4,8 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 
 const MESSAGES: u64 = 4000;
 
-/// All tasks share one thread, so the node's task could take a turn after each message.
+/// All tasks share one thread, so without batching the node's event loop could run once for each
+/// message.
 #[tokio::test]
 async fn small_publishes_are_batched_into_few_wakeups_and_all_arrive() {
     let nodes = members(2, |_, builder| builder.fixed_pace()).await;

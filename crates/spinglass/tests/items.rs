@@ -14,14 +14,15 @@ fn ship(speed: i64) -> Draft {
     Draft::from("").header("speed", speed).expect("a valid name")
 }
 
-/// The keys of a complete answer.
+/// Queries the items on `topics`, asserts that the result is complete, and returns their keys.
 pub(crate) async fn keys(node: &Node, topics: &str) -> Vec<String> {
     let answer = patiently(node.items().query(topics, None, HOUR)).await.expect("rules allow it");
     assert!(answer.complete);
     answer.items.iter().map(|item| item.key().into()).collect()
 }
 
-/// The next event, except that of an incomplete state.
+/// Returns the next item watch event as text, such as "entered a", skipping notices of an
+/// incomplete sync.
 pub(crate) async fn next(watch: &mut ItemWatch) -> String {
     loop {
         return match patiently(watch.next()).await.expect("the node runs") {

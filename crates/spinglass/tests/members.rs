@@ -17,12 +17,14 @@ use spinglass_core::record::Entry;
 
 use crate::common::{members, next_message, patiently, subscribe_to};
 
-/// Subscribes, and waits until the node knows: it answers after that.
+/// Subscribes to the topic `news`, and waits until the node's event loop has registered the
+/// subscription.
 async fn subscribe(node: &Node) -> Subscription {
     subscribe_to(node, "news").await
 }
 
-/// Every member publishes, and every other one receives it.
+/// Publishes 100 messages from each member, and asserts that every other member receives them in
+/// order.
 async fn everybody_hears_everybody(nodes: &[Node]) {
     let mut subscriptions = Vec::new();
     for node in nodes {
@@ -321,7 +323,7 @@ async fn close_sends_queued_messages_before_leaving() {
     assert_eq!(group.subscribe().next().await, None);
 }
 
-/// Subscriptions that begin while the node ends are ended by it.
+/// A subscription that is created while the node shuts down ends instead of waiting forever.
 #[tokio::test]
 async fn a_subscription_to_a_dropped_node_ends() {
     let nodes = members(1, |_, builder| builder).await;
@@ -333,7 +335,7 @@ async fn a_subscription_to_a_dropped_node_ends() {
     assert_eq!(patiently(by_pattern.next()).await, None);
 }
 
-/// Each caller that has a node leave waits until its port is free.
+/// Each concurrent call of `leave` returns only after the node has released its port.
 #[tokio::test]
 async fn all_callers_wait_for_a_node_that_leaves() {
     let nodes = members(1, |_, builder| builder).await;

@@ -51,7 +51,7 @@ async fn nodes(count: usize) -> Vec<Node> {
     members(count, |_, builder: Builder| builder).await
 }
 
-/// All of these nodes as members of one group, which they found together.
+/// Creates one ordered group with all of these nodes as initial members, and returns their handles.
 async fn founded(nodes: &[Node]) -> Vec<Ordered> {
     let founders = Founders::of(nodes.len() as u8);
     let joins = nodes.iter().map(|node| node.group("trades").ordered(founders).join());
@@ -59,7 +59,7 @@ async fn founded(nodes: &[Node]) -> Vec<Ordered> {
     joined.into_iter().map(|joined| joined.expect("join succeeds")).collect()
 }
 
-/// The next messages, with their places.
+/// Reads the next `count` messages, with their positions in the total order.
 async fn messages(events: &mut OrderedEvents, count: usize) -> Vec<(Position, Bytes)> {
     let mut messages = Vec::new();
     while messages.len() < count {
@@ -133,7 +133,7 @@ async fn a_group_of_two_continues_after_either_node_has_closed() {
     }
 }
 
-/// Nothing else happens in the group meanwhile that would move the state along.
+/// The group is idle during the state transfer, so no other traffic drives the transfer forward.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_state_travels_quickly() {
     let nodes = nodes(2).await;

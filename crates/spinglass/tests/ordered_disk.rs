@@ -108,7 +108,8 @@ async fn a_member_returns_with_its_file_or_without() {
     }
 }
 
-/// Most keepers are lost with their disks. A person decides to go on without them.
+/// A majority of the voting replicas is lost with its disks, and an operator forces the group to
+/// continue without them.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_group_that_lost_most_keepers_is_recovered() {
     let folder = Folder::new("recover");

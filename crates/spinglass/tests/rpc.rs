@@ -19,7 +19,7 @@ pub(crate) async fn echo(node: &Node, topics: &str) {
     });
 }
 
-/// The result of the first request that finds a worker.
+/// Repeats an empty request on `topic` until a worker is found, and returns its result.
 pub(crate) async fn once_served(node: &Node, topic: &str) -> Result<Reply, RpcError> {
     patiently(async {
         loop {

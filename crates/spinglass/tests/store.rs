@@ -77,7 +77,8 @@ async fn exactly_one_agent_gets_the_lock_for_a_named_run() {
     assert_eq!(patiently(stores[0].locks()).await, Ok(vec![]));
 }
 
-/// A fleet in which one of six holds the store for itself, and the others ask the holders.
+/// Starts `count` nodes configured like a large fleet: at most five hold store replicas, and the
+/// others send requests to them.
 async fn guests(count: usize) -> (Vec<Node>, Vec<Store>) {
     let nodes = members(count, |_, builder: Builder| builder).await;
     let stores = nodes.iter().map(|node| Store::held_by_all_of(node, 1)).collect();

@@ -16,7 +16,7 @@ type History = Arc<Mutex<Vec<Call>>>;
 /// A call that takes longer counts as lost: its agent may be dead.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Reads and writes until told to stop.
+/// Reads and writes store keys, recording each completed request in `history`, until `stop` is set.
 async fn work(store: Store, client: usize, history: History, stop: Arc<AtomicBool>) {
     for number in 0.. {
         if stop.load(Ordering::Relaxed) {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use spinglass::{AskError, Config, Node, ObjectError, SetError, TableError, Value, ZonePath};
 
-/// A test that takes longer has failed.
+/// The timeout for each wait in these tests; exceeding it fails the test.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 async fn agent(name: &str, region: &str, seed: Option<&Node>) -> Node {

@@ -6,7 +6,8 @@ use spinglass::{Draft, Event, Filter, Keep, PublishError, Rating, Start, Subscri
 
 use crate::common::{members, next_message, patiently, subscribe_to};
 
-/// A member that takes a fifth receives every fifth message, without losses; another one takes all.
+/// A subscriber that asks for a fifth of a topic receives every fifth message, without gaps, while
+/// another receives all of them.
 #[tokio::test]
 async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
     let nodes = members(3, |_, builder| builder).await;
@@ -88,7 +89,8 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     assert!(last[0] <= sent);
 }
 
-/// A member that takes hardly any reading still gets all messages for all.
+/// A subscriber that asks for only 0.1 % of a topic still gets every message published with
+/// `for_all`.
 #[tokio::test]
 async fn messages_for_all_are_delivered_regardless_of_the_share() {
     let nodes = members(2, |_, builder| builder).await;

@@ -9,7 +9,8 @@ use spinglass::{Founders, Node, Synchronous, SynchronousEvent};
 
 use crate::common::{members, patiently};
 
-/// The messages of each view, up to the first one of three members behind one of four.
+/// Collects the messages delivered in each view, until the group shrinks from four members to
+/// three.
 async fn read(group: Arc<Synchronous>) -> BTreeMap<u64, BTreeSet<Bytes>> {
     let (mut views, mut sizes) = (BTreeMap::new(), Vec::new());
     loop {

@@ -7,7 +7,7 @@ use spinglass::{Builder, Event, Founders, Node, Ordered, OrderedError};
 
 use crate::common::{members, patiently, subscribe_to, until};
 
-/// The topic on which groups ask for a keeper, as the wire has it.
+/// The name of the topic on which groups of two request a witness, as it appears on the wire.
 const REQUESTS: &str = "&store/wanted/aaldgeihjl";
 
 async fn pair(nodes: &[Node]) -> Vec<Ordered> {

@@ -8,7 +8,7 @@ const fn test(name: &'static str) -> Program {
     Test { package: "spinglass-cli", name, setting: ("ADHOC_FULL", "1") }
 }
 
-/// The bars.
+/// The benchmark targets for ad hoc radio networks.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "adhoc.paper",

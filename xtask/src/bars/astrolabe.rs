@@ -5,7 +5,7 @@ use super::figure::{Figure, Target};
 use super::table::{at_most, report};
 use super::{Bar, Run};
 
-/// All these bars.
+/// The benchmark targets for the hierarchical table under faults and at scale.
 pub(crate) const BARS: &[Bar] = &[
     Bar {
         name: "table.faults",
@@ -183,8 +183,8 @@ const fn chitchat(words: &'static str) -> Program {
     Program::Opponent { name: "chitchat", words }
 }
 
-/// At every size: at least as fast, with at most half as many bytes. With regions, a node's bytes
-/// grow no faster than the logarithm of the number of nodes.
+/// The targets against `chitchat` at every size: at least as fast, with at most half the bytes.
+/// With regions, a node's traffic grows at most logarithmically with the fleet.
 const CHITCHAT: &[Figure] = &[
     at_most("flat_p99_over", "/flat_over_chitchat/*/heard_p99", 1.0),
     at_most("zoned_p99_over", "/zoned_over_chitchat/*/heard_p99", 1.0),
@@ -220,14 +220,16 @@ const FLEET_REPORTED: &[Figure] = &[
 
 const CRASHES: &str = "lab rounds --levels 2 --crash 0,0.02,0.04,0.08";
 
-/// The slowest run relative to the clean run of the same report.
+/// The target that an update under faults needs at most 1.5 times the gossip rounds of the
+/// fault-free run in the same report.
 const LAST_OVER_CLEAN: Figure = Figure {
     name: "last_over_clean",
     at: "/*/last_rounds",
     target: Target::AtMostTimes(1.5, "/0/last_rounds"),
 };
 
-/// Rounds that the paper's model takes for 15,625 agents without loss [FACTS 4.9].
+/// The gossip rounds that an update needs to reach 15,625 agents without loss, in the Astrolabe
+/// paper's model [FACTS 4.9].
 const MODEL_ROUNDS: f64 = 17.1;
 
 const ROUNDS_CONTEXT: &[&str] =

@@ -11,27 +11,30 @@ use crate::patches::{Bug, Tree};
 use crate::shell::{is_there, run_quietly};
 use crate::threats::THREATS;
 
-/// The crates whose bugs this bar tries: the protocols, and the simulated hosts.
+/// The crates into which this benchmark injects deliberate bugs: the protocols, and the simulated
+/// hosts.
 const CRATES: [&str; 3] = ["crates/spinglass-core", "crates/spinglass-sim", ORDER];
 /// The crate of ordered groups. It has a simulation of its own.
 const ORDER: &str = "crates/spinglass-order";
 /// The cargo arguments that run the tests and seeds of ordered groups.
 const ORDERED: [&str; 5] = ["test", "--package", "spinglass-order", "--test", "all"];
-/// Minimum number of bugs.
+/// The minimum number of deliberate bug patches required for the benchmark to pass.
 const BUGS_MIN: usize = 10;
-/// The tests that run the simulator's seeds. Without a bug all of them pass.
+/// The cargo arguments that run the simulator's seeded random tests. All of them pass without an
+/// injected bug.
 const SEEDS: [&str; 6] = ["test", "--package", "spinglass-sim", "--test", "all", "swarm::"];
-/// The core's own tests.
+/// The cargo arguments that run the tests of `spinglass-core`.
 const TESTS: [&str; 3] = ["test", "--package", "spinglass-core"];
-/// All tests of the simulator.
+/// The cargo arguments that run all tests of the simulator.
 const SIMULATED: [&str; 3] = ["test", "--package", "spinglass-sim"];
 
-/// Begins the names of the store's bugs.
+/// The name prefix of the patches that inject bugs into the store.
 const STORE: &str = "store_";
-/// The store's simulation.
+/// The cargo arguments that run the store's simulation tests.
 const STORE_SEEDS: [&str; 5] = ["test", "--package", "spinglass", "--lib", "store::simulation::"];
 
-/// Builds and tries every bug.
+/// Builds the code with each deliberate protocol bug in turn, and returns whether the tests catch
+/// all of them.
 pub(crate) fn run(bar: &str) -> Result<bool> {
     let names = names()?;
     let clean = passes(&SEEDS, &Tree::working()?)?;
@@ -50,7 +53,8 @@ pub(crate) fn run(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Builds and tries every bug of the store. Its simulation must find each within 1,000 seeds.
+/// Builds the code with each deliberate store bug in turn, and returns whether the store's
+/// simulation catches each within 1,000 seeds.
 pub(crate) fn run_store(bar: &str) -> Result<bool> {
     let mut good = true;
     for Bug { name, .. } in Bug::all()?.into_iter().filter(|bug| bug.name.starts_with(STORE)) {
@@ -103,7 +107,8 @@ fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
     Ok(run_quietly(tree.cargo(&run).envs(seeds))?.success)
 }
 
-/// The names of all bugs in these crates.
+/// Returns the names of the deliberate bug patches that change `CRATES`, excluding those for the
+/// store.
 fn names() -> Result<Vec<String>> {
     let bugs =
         Bug::all()?.into_iter().filter(|bug| bug.is_in(&CRATES) && !bug.name.starts_with(STORE));

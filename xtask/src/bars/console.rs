@@ -12,12 +12,13 @@ use super::figure::Line;
 use crate::console::{install_clients, test_in_browser};
 use crate::shell::{Finished, cargo, root, run_quietly};
 
-/// A figure that a test prints, and its maximum.
+/// The name of a measurement that a test prints, and its maximum allowed value.
 type Most = (&'static str, f64);
 
-/// The test with two agents.
+/// The name of the browser test that checks the web console against two real agents.
 const AGENTS: &str = "clients::a_browser_shows_the_console";
-/// The script with a fleet of agents, and how long it measures the cost of an open page.
+/// The path of the script that tests the web console against a fleet of agents. `SECONDS` is how
+/// long it measures an open page's cost.
 const FLEET: &str = "crates/spinglass-cli/tests/clients/with_fleet.py";
 const SECONDS: &str = "20";
 
@@ -37,7 +38,8 @@ const SIMULATED_MOST: [Most; 8] = [
     ("clicks.publishers", 2.0),
 ];
 
-/// Two agents: every page, changes, a token, topics.
+/// Runs the web console's browser test with two agents (every page, changes, a token, topics), and
+/// checks load time and page size.
 pub(super) fn run_agents(bar: &str) -> Result<bool> {
     let environment = install_clients()?;
     let words = ["test", "--quiet", "--package", "spinglass-cli", "--test", "all", AGENTS, "--"];
@@ -46,7 +48,8 @@ pub(super) fn run_agents(bar: &str) -> Result<bool> {
     Ok(report(bar, &run_quietly(&mut command)?, &AGENTS_MOST))
 }
 
-/// 3 and 40 agents, one of which dies.
+/// Measures the web console with fleets of 3 and 40 agents, one of which dies. Returns whether all
+/// targets are met.
 pub(super) fn run_fleet(bar: &str) -> Result<bool> {
     let environment = install_clients()?;
     Build::Release.make()?;
@@ -60,7 +63,8 @@ pub(super) fn run_fleet(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// 1,000 simulated machines, and the questions of operators.
+/// Measures the web console with 1,000 simulated machines, including the clicks needed to answer
+/// common operator questions.
 pub(super) fn run_simulated(bar: &str) -> Result<bool> {
     Ok(report(bar, &test_in_browser(&install_clients()?)?, &SIMULATED_MOST))
 }

@@ -21,18 +21,20 @@ pub(super) const BUG: &str = "unsigned";
 const SHARE_MIN: f64 = 0.8;
 /// Runs of each build. The number is odd, so that the median is one of them.
 const PAIRS: usize = 3;
-/// The benchmark, and the option for certificates, rules and signatures.
+/// The arguments of the throughput benchmark; `CERTIFIED` is the option that adds certificates,
+/// rules and signatures.
 const BENCH: &str = "bench multicast --members 32 --size 1024 --latency-messages 0 --json";
 const CERTIFIED: &str = "--certified";
 
-/// The results of one run.
+/// The throughput and processor time measured in one benchmark run.
 #[derive(Debug, Clone, Copy)]
 struct Measured {
     messages_per_second: f64,
     cpu_us_per_delivery: f64,
 }
 
-/// Builds both programs, runs them in turn, and compares the results.
+/// Builds the program with and without signatures, benchmarks the two alternately, and compares
+/// median throughput and processor time.
 pub(crate) fn run(bar: &str) -> Result<bool> {
     let (signed, unsigned) = (Tree::working()?, Tree::with_bug(BUG)?);
     build(&signed)?;
@@ -59,7 +61,7 @@ pub(crate) fn run(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Builds the program in a tree.
+/// Builds the `spinglass-cli` binaries from the given source tree with the `dist` profile.
 fn build(tree: &Tree) -> Result<()> {
     let words = ["build", "--profile", "dist", "--quiet", "--package", "spinglass-cli", "--bins"];
     let built = run_quietly(&mut tree.cargo(&words))?;

@@ -14,10 +14,11 @@ use super::{Bar, Run};
 use crate::clients;
 use crate::shell::{cargo, root, run_quietly};
 
-/// Megabytes, in bytes.
+/// The number of bytes in a megabyte.
 const MB: f64 = 1e6;
 
-/// All these bars.
+/// The benchmark targets for the agent's client front ends: SQL latency, idle cost, and behaviour
+/// under abuse.
 pub(super) const BARS: &[Bar] = &[Bar {
     name: "doors.agent",
     about: "1,000 hosts by SQL, an idle agent with all doors open, and the same while it is abused",
@@ -43,7 +44,8 @@ pub(super) const BARS: &[Bar] = &[Bar {
     }],
 }];
 
-/// Tests of PostgreSQL's clients, and of a newcomer's first minutes.
+/// The names of the tests that run PostgreSQL clients against an agent, and of the test that runs
+/// the tutorial.
 const CLIENTS: [&str; 7] = [
     "psql_reads_changes_and_describes",
     "psycopg_is_a_client",

@@ -4,30 +4,30 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// One figure of a report.
+/// A measurement to read from a benchmark's JSON report, with the target that it must meet.
 #[derive(Debug)]
 pub(crate) struct Figure {
-    /// The figure's name, after the bar's.
+    /// The measurement's name, which is printed after the benchmark's name and a dot.
     pub(crate) name: &'static str,
     /// The figure's JSON pointer; `*` stands for every element of an array, and the worst one
     /// counts.
     pub(crate) at: &'static str,
-    /// The figure's target.
+    /// The condition that the measured value must meet.
     pub(crate) target: Target,
 }
 
-/// A target.
+/// The condition that a benchmark measurement must meet to pass.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Target {
-    /// At least this.
+    /// The measured value must be at least this number.
     AtLeast(f64),
-    /// At most this.
+    /// The measured value must be at most this number.
     AtMost(f64),
-    /// Exactly the value at another pointer of the same report.
+    /// The measured value must equal the value at this JSON pointer in the same report.
     SameAs(&'static str),
-    /// At most this many times the value at another pointer.
+    /// The measured value must be at most this factor times the value at the given JSON pointer.
     AtMostTimes(f64, &'static str),
-    /// The largest may exceed the smallest by at most this share.
+    /// The largest measured value may exceed the smallest by at most this fraction.
     SpreadAtMost(f64),
     /// Each value must be smaller than the one before. The printed value is the last one over the
     /// first.
@@ -36,7 +36,7 @@ pub(crate) enum Target {
     Report,
 }
 
-/// The printed line about a figure.
+/// One line of benchmark output: a measurement, its target, and whether it passes.
 #[derive(Debug)]
 pub(crate) struct Line {
     name: String,
@@ -48,7 +48,7 @@ pub(crate) struct Line {
 }
 
 impl Line {
-    /// A figure that could not be measured.
+    /// Creates a failing result line for a value that could not be measured.
     pub(crate) fn missing(name: &str, why: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -63,19 +63,19 @@ impl Line {
         Self::missing(name, &format!("the report has nothing at {pointer}"))
     }
 
-    /// A figure that must reach `least`.
+    /// Creates a result line that passes if `measured` is at least `least`.
     pub(crate) fn at_least(name: String, measured: f64, least: f64, context: String) -> Self {
         let target = format!(">={least}");
         Self { name, measured: shown(measured), target, passes: measured >= least, context }
     }
 
-    /// A figure that must not exceed `most`.
+    /// Creates a result line that passes if `measured` is at most `most`.
     pub(crate) fn at_most(name: String, measured: f64, most: f64, context: String) -> Self {
         let target = format!("<={most}");
         Self { name, measured: shown(measured), target, passes: measured <= most, context }
     }
 
-    /// A result that is not a number, and must equal the target.
+    /// Creates a result line that passes if the text `measured` equals `target`.
     pub(crate) fn yes_or_no(name: String, measured: &str, target: &str, context: String) -> Self {
         let passes = measured == target;
         Self { name, measured: measured.to_owned(), target: target.to_owned(), passes, context }
@@ -127,7 +127,8 @@ impl Figure {
     }
 }
 
-/// Sample sizes and seeds, as `name=value`.
+/// Formats the report's values at `pointers`, such as sample sizes and seeds, as `name=value`
+/// pairs.
 pub(crate) fn context(report: &Value, pointers: &[&str]) -> String {
     let one = |pointer: &&str| {
         let name = pointer.rsplit('/').find(|part| *part != "*").unwrap_or(pointer);

@@ -11,13 +11,14 @@ use super::figure::Line;
 use crate::shell::{Finished, cargo, root, run_quietly};
 use crate::{clients, release};
 
-/// Demos per condition, run one after the other. Each must verify every healthy copy.
+/// The number of sequential demo runs for each load condition. Each run must verify every healthy
+/// member's copy of the data.
 const DEMOS: u32 = 20;
 /// Time limits for a new user: to the first message, a row and the console, and then until a second
 /// machine has joined.
 const ONE_MACHINE_SECONDS_MAX: f64 = 180.0;
 const TWO_MACHINES_SECONDS_MAX: f64 = 300.0;
-/// The time that each fuzz target of the SQL door runs, and the memory that it may take.
+/// How long each fuzz target of the SQL front end runs; `FUZZ_MEGABYTES_MAX` limits its memory.
 const FUZZ_SECONDS: u32 = 600;
 const FUZZ_MEGABYTES_MAX: f64 = 200.0;
 const FUZZ_TARGETS: [&str; 2] = ["door_sql", "door_statement"];
@@ -55,7 +56,8 @@ pub(super) fn run_printed(bar: &str) -> Result<bool> {
     run_module(bar, "printed::")
 }
 
-/// Runs the tests with the clocks, addresses, links, disks, keys and names of real machines.
+/// Runs the tests of real-machine faults in clocks, addresses, links, disks, keys and names, and
+/// prints a result for each.
 pub(super) fn run_machines(bar: &str) -> Result<bool> {
     run_module(bar, "machines::")
 }
@@ -73,8 +75,8 @@ pub(super) fn run_deploy(bar: &str) -> Result<bool> {
     run_module(bar, "deploy::")
 }
 
-/// Measures the time from the built program to a message, a row and the console, and then to a
-/// second machine.
+/// Measures how long a new user's steps take: from the built program to a first message, a table
+/// row and the console, and then to a second machine.
 pub(super) fn run_stranger(bar: &str) -> Result<bool> {
     let ran = tests("machines::stranger::a_stranger_gets_from_one_machine_to_two")?;
     let mut good = ran.success;
@@ -155,7 +157,8 @@ pub(super) fn run_demos(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Runs the fuzz targets of the SQL door, with typed parameters.
+/// Fuzzes the SQL front end, including typed parameters, and checks that it neither crashes nor
+/// exceeds its memory limit.
 pub(super) fn run_fuzz(bar: &str) -> Result<bool> {
     let mut good = true;
     for target in FUZZ_TARGETS {

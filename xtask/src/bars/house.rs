@@ -5,7 +5,8 @@ use anyhow::Result;
 use super::figure::Line;
 use crate::upgrade;
 
-/// Runs mixed fleets, with a group key and with certificates.
+/// Runs the rolling upgrade tests on fleets of mixed versions, with a group key and with
+/// certificates.
 pub(super) fn run_upgrade(bar: &str) -> Result<bool> {
     let good = upgrade::upgrade(&[])?;
     let verdict = if good { "passes" } else { "fails" };

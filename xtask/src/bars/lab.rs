@@ -4,8 +4,8 @@ use super::Program::Spinglass;
 use super::table::{at_least, at_most};
 use super::{Bar, Run};
 
-/// A scenario of the laboratory, and its targets. It has no quick run, since a small run has too
-/// few steps and losses for these targets.
+/// Defines the benchmark for a `spinglass lab` scenario, with its targets. It has no quick run,
+/// since a small run has too few steps and losses for these targets.
 macro_rules! scenario {
     ($name:literal, $about:literal, $($kind:ident($bar:literal, $bound:literal),)+) => {
         Bar {
@@ -27,7 +27,7 @@ macro_rules! scenario {
     };
 }
 
-/// A run of processes in network namespaces.
+/// Defines a benchmark run of a `spinglass lab` scenario with real processes in network namespaces.
 macro_rules! real {
     ($scenario:literal) => {
         Run {
@@ -40,7 +40,8 @@ macro_rules! real {
     };
 }
 
-/// The bars.
+/// The benchmark targets that reproduce the research papers' claims about older protocols and about
+/// this one.
 pub(super) const BARS: &[Bar] = &[
     scenario!(
         "figure1",

@@ -33,7 +33,7 @@ use crate::threats::THREATS;
 use figure::Figure;
 pub(crate) use figure::Line;
 
-/// The bars that run a program and read its report.
+/// Iterates over all benchmarks (bars) that run a program and read its JSON report.
 fn all() -> impl Iterator<Item = &'static Bar> {
     table::BARS
         .iter()
@@ -49,12 +49,12 @@ fn all() -> impl Iterator<Item = &'static Bar> {
         .chain(adhoc::BARS)
 }
 
-/// A promise of the project that can be measured.
+/// A benchmark with pass or fail targets, which checks one measurable claim of the project.
 #[derive(Debug)]
 pub(crate) struct Bar {
     /// The name of the benchmark target, such as `core.perturb`.
     pub(crate) name: &'static str,
-    /// A description in one line.
+    /// A one-line description of the benchmark, shown by `--list`.
     pub(crate) about: &'static str,
     /// The runs that measure this benchmark target.
     pub(crate) runs: &'static [Run],
@@ -63,24 +63,26 @@ pub(crate) struct Bar {
 /// One run of a program whose last line of JSON is its report.
 #[derive(Debug)]
 pub(crate) struct Run {
-    /// Distinguishes the run from the bar's others; empty if there is only one.
+    /// Distinguishes this run from the benchmark's other runs; empty if there is only one.
     pub(crate) label: &'static str,
-    /// The full run.
+    /// The command for the full-size measurement.
     pub(crate) full: Program,
-    /// A run of a few seconds, for every change, if possible.
+    /// The command for `--quick`, which takes a few seconds and suits every change; `None` if there
+    /// is none.
     pub(crate) quick: Option<Program>,
-    /// The figures to read from the report.
+    /// The measurements to read from the JSON report, with their targets.
     pub(crate) figures: &'static [Figure],
     /// Pointers to sample sizes and seeds, which are printed after every figure.
     pub(crate) context: &'static [&'static str],
 }
 
-/// The build of the program.
+/// Selects the build of `spinglass` that benchmarks run.
 #[derive(Debug, Clone, Copy)]
 enum Build {
-    /// The build that packages contain.
+    /// The optimized `dist` build, as shipped in packages.
     Release,
-    /// The build of the tests, which is already there, for bars that do not depend on speed.
+    /// The debug build that the tests have already produced, for benchmarks that do not depend on
+    /// speed.
     Tests,
 }
 
@@ -92,7 +94,7 @@ impl Build {
         }
     }
 
-    /// Builds the program, and the laboratory's, which it starts for experiments.
+    /// Builds `spinglass`, and `spinglass-lab`, which it starts for experiments.
     fn make(self) -> Result<()> {
         let words: &[&str] = match self {
             Self::Release => &["build", "--profile", "dist", "--quiet", "--bins"],
@@ -105,7 +107,7 @@ impl Build {
     }
 }
 
-/// The program of a run.
+/// The command that a benchmark run executes to produce its report.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Program {
     /// The command `spinglass`, with these arguments and `--json`.
@@ -114,14 +116,14 @@ pub(crate) enum Program {
     Bench {
         /// The package that the program belongs to.
         package: &'static str,
-        /// The program's name.
+        /// The name of the cargo bench target.
         name: &'static str,
-        /// More arguments.
+        /// Extra arguments for the benchmark, separated by whitespace.
         words: &'static str,
     },
     /// A program in a folder of `opponents/` that measures another system beside this one.
     Opponent {
-        /// The folder's name.
+        /// The name of the other system's folder in `opponents/`.
         name: &'static str,
         /// The program's arguments.
         words: &'static str,
@@ -130,9 +132,9 @@ pub(crate) enum Program {
     Test {
         /// The package that the program belongs to.
         package: &'static str,
-        /// The program's name.
+        /// The name filter that selects the test to run.
         name: &'static str,
-        /// A variable and its value.
+        /// The environment variable that sets the test's amount of work, and its value.
         setting: (&'static str, &'static str),
     },
 }
@@ -206,7 +208,7 @@ impl Run {
     }
 }
 
-/// A bar that needs builds of its own, or has no report.
+/// A benchmark implemented as a function, because it needs its own builds or has no JSON report.
 struct Built {
     name: &'static str,
     about: &'static str,
@@ -348,12 +350,12 @@ const BUILT: [Built; 26] = [
     },
 ];
 
-/// A bar, and its former name, which still works.
+/// The current name of a renamed benchmark, and its former name, which still works.
 const FORMER: (&str, &str) = ("console.agents", "doors.console");
 
 const OPTIONS: [&str; 3] = ["--list", "--quick", "--as-tests"];
 
-/// Runs the bars whose names are given, or lists them. Returns `false` if any misses its target.
+/// Runs the named benchmarks (bars), or lists them. Returns `false` if any misses its target.
 pub(crate) fn bars(words: &[&str]) -> Result<bool> {
     let (options, names): (Vec<&str>, Vec<&str>) = words.iter().partition(|w| w.starts_with('-'));
     if let Some(unknown) = options.iter().find(|word| !OPTIONS.contains(word)) {
@@ -418,7 +420,8 @@ fn names() -> impl Iterator<Item = &'static str> {
     all().map(|bar| bar.name).chain(BUILT.iter().map(|bar| bar.name))
 }
 
-/// Whether `wish` is the name or the family (`core`) of the bar `name`.
+/// Whether the command-line argument `wish` selects the benchmark `name`, by its full name or its
+/// family, such as `core`.
 fn is_named(name: &str, wish: &str) -> bool {
     let is = |name: &str| {
         name == wish || name.strip_prefix(wish).is_some_and(|rest| rest.starts_with('.'))
@@ -430,7 +433,8 @@ fn is_a_bar(wish: &str) -> bool {
     names().any(|name| is_named(name, wish))
 }
 
-/// Performs a run of a bar, and prints its figures.
+/// Executes one run of a benchmark and prints its measurements. Returns whether all meet their
+/// targets.
 fn perform(bar: &Bar, run: &Run, program: Program, build: Build) -> Result<bool> {
     let name = if run.label.is_empty() {
         bar.name.to_owned()

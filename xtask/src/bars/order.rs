@@ -11,10 +11,12 @@ use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
 use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
 
-/// The bar that needs Corosync, and the library and headers of its client.
+/// The name of the benchmark that compares with Corosync, and so needs it and its client library
+/// and headers.
 pub(super) const BESIDE: &str = "order.beside";
 
-/// The rates of ordered messages as multiples of Corosync's.
+/// Defines a benchmark run in which the rate of ordered messages must reach a given multiple of
+/// Corosync's.
 macro_rules! beside {
     ($members:literal, $times:literal) => {
         Run {
@@ -34,8 +36,8 @@ macro_rules! beside {
     };
 }
 
-/// Figure 1 with one order for all. Messages that are on their way at the end of a run count as
-/// missing, so a larger group, whose delays are longer, needs more samples.
+/// Defines a run that measures totally ordered throughput while members pause (the paper's Figure
+/// 1). Messages in flight at the end count as missing, so larger, slower groups need more samples.
 macro_rules! asleep {
     ($members:literal, $samples:literal, $sequencer:literal, $share:literal) => {
         Run {
@@ -58,7 +60,7 @@ macro_rules! asleep {
     };
 }
 
-/// The bars that run a program and read its report.
+/// The benchmark targets for ordered groups that are read from a program's JSON report.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: BESIDE,
@@ -106,10 +108,12 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// Runs of each kind of which the median counts: single ones differ by a quarter on a shared host.
+/// The number of runs per configuration whose median is used: single runs differ by a quarter on a
+/// shared host.
 const RATE_RUNS: usize = 5;
 
-/// Measures an eager sender's rate with one order for all and without, in turns.
+/// Compares the throughput of a sender that publishes as fast as it can with and without total
+/// ordering, in alternating runs.
 pub(super) fn run_rate(bar: &str) -> Result<bool> {
     let mut good = true;
     for members in [8, 16, 32] {
@@ -138,8 +142,8 @@ pub(super) fn run_rate(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Measures what agents pay for being ready for ordered groups, as a share of an idle agent's cost.
-/// Agents in one process show so small a difference; processes show the whole cost.
+/// Measures the overhead of unused ordered-group support as a fraction of an idle agent's cost.
+/// Agents in one process resolve the small difference; separate processes give the total.
 pub(super) fn run_unused(bar: &str) -> Result<bool> {
     let fleet = "lab fleet --agents 256 --zone 16 --updates 0 --idle-seconds 60";
     let whole = measure(&format!("{fleet} --real"))?;
@@ -160,7 +164,7 @@ pub(super) fn run_unused(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Runs the program, and reads its report.
+/// Runs the release build of `spinglass` with these arguments, and parses its JSON report.
 fn measure(words: &str) -> Result<Value> {
     Build::Release.make()?;
     let mut program = Command::new(root().join("target").join(Build::Release.program()));
@@ -173,17 +177,19 @@ fn number(report: &Value, pointer: &str) -> Result<f64> {
     report.pointer(pointer).and_then(Value::as_f64).with_context(|| format!("no {pointer}"))
 }
 
-/// Runs 10,000 seeds of the protocol's world, with all faults.
+/// Runs the ordering protocol's simulation for 10,000 random seeds, with all kinds of faults.
 pub(super) fn run_seeds(bar: &str) -> Result<bool> {
     test(bar, "spinglass-order", "faults", ("SEEDS", "0..10000"))
 }
 
-/// Has five machines fail for ten minutes while clients use the store.
+/// Runs the chaos test, in which five machines fail at random for ten minutes while clients use the
+/// store.
 pub(super) fn run_chaos(bar: &str) -> Result<bool> {
     test(bar, "spinglass-cli", "chaos", ("CHAOS_SECONDS", "600"))
 }
 
-/// Kills a hundred sequencers of the store, and as many other keepers.
+/// Measures how long the store pauses after each of 100 leader crashes, and 100 crashes of other
+/// voters.
 pub(super) fn run_pauses(bar: &str) -> Result<bool> {
     let report = pauses("the_store_goes_on", &[("PAUSES_DEATHS", "100")])?;
     let mut good = true;
@@ -198,7 +204,7 @@ pub(super) fn run_pauses(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Has agents join the store, and compares its longest silence then with that without a join.
+/// Compares the store's longest pause while agents join with its longest pause without a join.
 pub(super) fn run_join(bar: &str) -> Result<bool> {
     let settings = [("JOINS", "10"), ("JOIN_MEBIBYTES", "16")];
     let report = pauses("the_store_answers_while_an_agent_gets_its_state", &settings)?;
@@ -219,7 +225,7 @@ fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
     Ok(serde_json::from_str(report.context("the test printed no figures")?.1)?)
 }
 
-/// The command for a test that prints what it counted.
+/// Builds the `cargo test` command that runs the named test without capturing its output.
 fn test_command(packages: &str, name: &str) -> Command {
     cargo(&["test", "--quiet", packages, "--test", "all", name, "--", "--nocapture"])
 }
@@ -233,7 +239,7 @@ fn test(bar: &str, package: &str, name: &str, (variable, value): (&str, &str)) -
     Ok(passes)
 }
 
-/// Measures writes beside etcd.
+/// Benchmarks the store's writes against etcd's, in memory and on disk.
 pub(super) fn run_store(bar: &str) -> Result<bool> {
     ensure!(is_there("etcd", "--version"), "install Debian's package etcd-server first");
     Build::Release.make()?;

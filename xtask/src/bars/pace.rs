@@ -12,14 +12,15 @@ use super::table::{at_least, at_most, report};
 use super::{Bar, Run};
 use crate::shell::{cargo, root, run_quietly};
 
-/// Sixty-four members on two processors, as processes on one machine.
+/// Builds a `lab pace` command for 64 members that share two processors, like processes on one
+/// machine.
 macro_rules! crowded {
     ($words:literal) => {
         Spinglass(concat!("lab pace --members 64 --cores 2 --speed 0.2 ", $words))
     };
 }
 
-/// The bars whose figures are read from a report.
+/// The benchmark targets for flow control: how quickly and fairly senders find a sustainable rate.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "pace.find",
@@ -161,10 +162,11 @@ const fn lossy(label: &'static str, words: &'static str) -> Run {
     Run { label, full: Spinglass(words), quick: None, figures: UNHARMED, context: CONTEXT }
 }
 
-/// Demos with 64 processes on two processors, beside two busy loops.
+/// The number of demo runs with 64 processes on two processors that also run two busy loops.
 const DEMOS: u32 = 5;
 
-/// Runs the demo with 64 processes on two processors that others use, too.
+/// Runs the demo with 64 processes on two busy processors, and checks that every healthy member
+/// gets all the data.
 pub(super) fn run_real(bar: &str) -> Result<bool> {
     let built = run_quietly(&mut cargo(&["build", "--release", "--quiet", "--bins"]))?;
     ensure!(built.success, "the program does not build:\n{}", built.stderr.join("\n"));

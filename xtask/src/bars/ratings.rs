@@ -6,7 +6,7 @@ use super::figure::{Figure, Target};
 use super::table::{at_least, at_most, report};
 use super::{Bar, Run};
 
-/// All these bars.
+/// The benchmark targets for subscribers that ask for only a fraction of a topic's messages.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "ratings.shares",
@@ -126,7 +126,7 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// The targets at every loss.
+/// The targets for fractional subscriptions that must hold at every packet loss rate.
 const SHARES: &[Figure] = &[
     at_most("worst_off", "/runs/*/worst_off", 0.01),
     at_most("lost", "/runs/*/lost", 0.0),

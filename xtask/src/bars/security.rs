@@ -5,7 +5,7 @@ use super::figure::{Figure, Target};
 use super::table::{at_least, at_most, report};
 use super::{Bar, Run};
 
-/// All these bars.
+/// The benchmark targets for security: key rotation, floods and hostile members.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "security.rotation",
@@ -99,7 +99,8 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// Variants in their order: the whole protocol, gossip alone, and the three that must fail.
+/// The targets under a datagram flood, by protocol variant: the full protocol, gossip alone, and
+/// three weakened variants that must slow down.
 const FLOOD: &[Figure] = &[
     at_most("whole", "/growth/0/over_quarter", 1.2),
     report("whole_exact", "/growth/0/over_quarter_exact"),

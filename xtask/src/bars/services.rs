@@ -11,7 +11,7 @@ use super::table::{at_most, report};
 use super::{Bar, Build, Run};
 use crate::shell::{is_there, root};
 
-/// The real load behind a proxy: ten servers, 1,000 requests a second.
+/// Defines a benchmark run with real load behind a proxy: ten servers, 1,000 requests a second.
 macro_rules! proxy {
     ($test:literal) => {
         &[Run {
@@ -30,7 +30,7 @@ macro_rules! proxy {
     };
 }
 
-/// The bars that run a test and read its report.
+/// The benchmark targets for service discovery, load balancing and failover.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "services.haproxy",
@@ -115,7 +115,7 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// Measures answers by DNS beside BIND.
+/// Measures the agent's DNS throughput and latency, with BIND for comparison.
 pub(super) fn run_dns(bar: &str) -> Result<bool> {
     ensure!(
         is_there("dnsperf", "-h") && is_there("named", "-v"),

@@ -15,17 +15,19 @@ use super::{Bar, Program, Run};
 use crate::shell::{cargo, root, run_shown};
 use crate::upgrade::programs::{RELEASES, Released};
 
-/// The systems beside which ours is measured: their folders in `opponents/`.
+/// The messaging systems that the speed benchmarks compare with, by their folder names in
+/// `opponents/`.
 const SYSTEMS: [&str; 2] = ["zenoh", "nats"];
 
-/// The program of the release `be049dba`, as [`build`] leaves it.
+/// Expands to the path at which [`build`] puts the `spinglass` binary of the baseline release
+/// `be049dba`.
 macro_rules! baseline {
     () => {
         "target/baseline-be049dba/release/spinglass"
     };
 }
 
-/// A command of `lab opponents` with both systems.
+/// Builds a `lab opponents` command that compares with both Zenoh and NATS.
 macro_rules! beside {
     ($($words:expr),+) => {
         Spinglass(concat!(
@@ -37,8 +39,8 @@ macro_rules! beside {
     };
 }
 
-/// A new eager sender as deployed: by unicast (`/ours/0`) and by IP multicast (`/ours/1`), beside
-/// the baseline and the other systems in clear and with TLS.
+/// Defines a run of a new sender at full speed on a bridged network, by unicast (`/ours/0`) and IP
+/// multicast (`/ours/1`), against the baseline release and other systems with and without TLS.
 macro_rules! deployed {
     ($label:literal, $words:literal) => {
         deployed!(
@@ -74,7 +76,8 @@ macro_rules! deployed {
     };
 }
 
-/// The highest rates on loopback, as multiples of the best of the other systems.
+/// Defines a run in which the peak message rate on loopback must reach a given multiple of the best
+/// other system's.
 macro_rules! rate {
     ($label:literal, $words:literal, $times:literal) => {
         Run {
@@ -134,7 +137,7 @@ const fn run(
     Run { label, full, quick: None, figures, context }
 }
 
-/// All these bars.
+/// The benchmark targets for throughput, latency and processor time, compared with Zenoh and NATS.
 pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "speed.rate",
@@ -283,7 +286,8 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// Builds the other systems' members and the baseline, as far as these commands name them.
+/// Builds the benchmark programs for other systems and the baseline release, if `commands` refer to
+/// them.
 pub(super) fn build(commands: &[String]) -> Result<()> {
     let is_named = |path: &str| commands.iter().any(|command| command.contains(path));
     let mut systems = SYSTEMS.into_iter().filter(|name| is_named(&format!("opponents/{name}/")));
@@ -300,7 +304,7 @@ pub(super) fn build(commands: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Builds another system's member.
+/// Builds the benchmark program for another system, from its folder in `opponents/`.
 pub(super) fn build_member(system: &str) -> Result<()> {
     let folder = root().join("opponents").join(system);
     let mut command = cargo(&["build", "--quiet", "--release", "--locked"]);

@@ -4,7 +4,7 @@ use super::Program::{self, Bench, Spinglass, Test};
 use super::figure::{Figure, Target};
 use super::{Bar, Run};
 
-/// A figure of a report.
+/// Defines a measurement to read at the JSON pointer `at` in a benchmark's report, with its target.
 const fn figure(name: &'static str, at: &'static str, target: Target) -> Figure {
     Figure { name, at, target }
 }
@@ -21,7 +21,8 @@ pub(super) const fn report(name: &'static str, at: &'static str) -> Figure {
     figure(name, at, Target::Report)
 }
 
-/// The bars whose figures are read from a report.
+/// The benchmark targets for the core multicast protocol and the table that are read from a JSON
+/// report.
 pub(crate) const BARS: &[Bar] = &[
     Bar {
         name: "core.demo",
@@ -378,7 +379,8 @@ pub(crate) const BARS: &[Bar] = &[
 
 const FUNCTIONS: Program = Bench { package: "spinglass-summary", name: "functions", words: "" };
 
-/// Compares this many random statements.
+/// Returns the test command that compares the results of this many random SQL statements with
+/// `SQLite`.
 const fn sqlite(queries: &'static str) -> Program {
     let setting = ("SPINGLASS_QUERIES", queries);
     Test { package: "spinglass-summary", name: "sqlite::", setting }
@@ -410,14 +412,14 @@ const fn simulated_perturb(label: &'static str, full: Program, quick: Option<Pro
     Run { label, full, quick, figures: PERTURB_REAL, context: PERTURB_CONTEXT }
 }
 
-/// A run whose report only says whether it is good.
+/// Defines a benchmark run that passes if the `good` field of its report is true.
 const fn passes(full: Program, quick: Option<Program>) -> Run {
     Run { label: "", full, quick, figures: GOOD, context: &["/messages", "/seed"] }
 }
 
 const GOOD: &[Figure] = &[at_least("good", "/good", 1.0)];
 
-/// A run over wide links.
+/// Defines a benchmark run of broadcasts over wide-area links.
 const fn wan(
     label: &'static str,
     full: Program,
@@ -427,7 +429,8 @@ const fn wan(
     Run { label, full, quick, figures, context: WAN_PARAMETERS }
 }
 
-/// The report has two runs: without trouble, and with loss and sleepers.
+/// The targets for wide-area broadcast to 1,000 members. The report has two runs: without faults,
+/// and with packet loss and paused members.
 const WAN_1000: &[Figure] = &[
     at_most("last_ms", "/0/last_ms/mean", 450.0),
     at_most("surplus", "/0/surplus", 0.3),

@@ -11,13 +11,14 @@ use super::{Release, done, notices};
 use crate::deb;
 use crate::shell::{cargo, is_there, root};
 
-/// A program with musl needs no library of the system at run time, not even to look up names.
+/// The target triple for static builds: a musl program needs no system library at run time, not
+/// even to resolve names.
 const MUSL: &str = "x86_64-unknown-linux-musl";
 const CHECKSUMS: &str = "SHA256SUMS";
-/// The agent's program, and the laboratory's.
+/// The names of the binaries in the download archive: the main program and the experiment runner.
 const PROGRAMS: [&str; 2] = ["spinglass", "spinglass-lab"];
 
-/// The folder of all downloads.
+/// The output folder for the release archive, the Debian package and their checksums.
 pub(super) fn folder() -> PathBuf {
     root().join("target/download")
 }
@@ -44,7 +45,8 @@ pub(super) fn programs(release: &Release) -> Result<String> {
     Ok(format!("{}, with {library}", sizes.collect::<Result<Vec<_>>>()?.join(", ")))
 }
 
-/// Builds one of them. Returns its name and size.
+/// Builds one statically linked binary and copies it into the archive's folder. Returns its name
+/// and size.
 fn program(release: &Release, name: &str, has_musl: bool) -> Result<String> {
     let mut arguments = vec!["rustc", "--locked", "-p", "spinglass-cli", "--bin", name];
     if has_musl {

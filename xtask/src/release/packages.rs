@@ -15,9 +15,9 @@ use crate::shell::{cargo, root};
 const FILES: [&str; 3] = ["LICENSE-APACHE", "LICENSE-MIT", "README.md"];
 /// The registry's size limit for a package.
 const PACKAGE_BYTES_MAX: u64 = 10 << 20;
-/// The page with the program that is built from the packages.
+/// The path of the README whose example program is built against the packaged crates.
 const README: &str = "crates/spinglass/README.md";
-/// The program's output.
+/// The output expected from the README's example program.
 const PRINTED: &str = "hello, everybody";
 /// A version of a common library other than the one in this workspace's `Cargo.lock`. A program may
 /// need it, so the packages must not require one exact version.
@@ -177,7 +177,8 @@ pub(super) fn add_by_git(release: &Release) -> Result<String> {
     Ok(format!("it prints {PRINTED:?}"))
 }
 
-/// Installs both programs from the repository's last commit.
+/// Installs `spinglass` and `spinglass-lab` from the last commit with `cargo install --git`, and
+/// checks that they run.
 pub(super) fn install_by_git(release: &Release) -> Result<String> {
     let folder = release.folder("installed")?;
     let (url, revision) = repository()?;

@@ -12,7 +12,7 @@ use spinglass_testbed::Agent;
 use super::downloads::{archive_name, folder};
 use super::{Release, done, done_soon};
 
-/// A name that only the `/etc/hosts` of the trial contains.
+/// A host name that only the `/etc/hosts` of the test's chroot contains, to check name resolution.
 const NAME: &str = "first.spinglass.example";
 
 /// Runs a program with the folder `$0` as its root. The host's random devices are all that it gets
@@ -93,7 +93,7 @@ fn has_all(folder: &Path, files: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Checks that the program finds the laboratory's beside it, which lists its scenarios.
+/// Checks that `program` finds `spinglass-lab` in its own folder, by listing the lab's scenarios.
 pub(super) fn starts_laboratory(program: &Path) -> Result<()> {
     let mut command = Command::new(program);
     let scenarios = done_soon(command.args(["lab", "run", "--json"]).env("PATH", ""))?.concat();

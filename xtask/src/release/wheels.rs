@@ -19,7 +19,7 @@ pub(super) fn library(release: &Release) -> Result<String> {
     Ok(format!("{}: {}", describe(&wheel)?, environment.test("tests")?))
 }
 
-/// Runs the programs of the other wheel.
+/// Builds and installs the `spinglass-cli` wheel, and checks that its programs run.
 pub(super) fn programs(release: &Release) -> Result<String> {
     let wheel = build(release, "spinglass-cli", release.profile())?;
     let environment = Environment::new(release, "programs")?;

@@ -20,15 +20,16 @@ const PATIENCE: Duration = Duration::from_secs(30);
 pub(super) struct Settings {
     /// The agent's name in the table, and the stem of its files.
     pub(super) name: String,
-    /// The agent's region.
+    /// The zone that directly contains the agent, such as `/usa`.
     pub(super) region: String,
     /// The agent's UDP address.
     pub(super) bind: SocketAddr,
-    /// The group's key or the member's certificates, and further options.
+    /// Extra command-line arguments for the agent, including those for the group key or its
+    /// certificates.
     pub(super) options: Vec<String>,
 }
 
-/// A running agent of one version. It is killed with this value.
+/// A running agent process of the released or the current version. It is killed on drop.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) settings: Settings,
@@ -71,7 +72,7 @@ impl Member {
         &self.agent.socket
     }
 
-    /// Ends the agent as a supervisor does, and waits for it.
+    /// Stops the agent with SIGTERM, waits for it to exit, and returns its settings for a restart.
     pub(super) fn stop(mut self) -> Result<Settings> {
         self.agent.process.signal(Signal::TERM);
         let ended = self.agent.process.wait_within(PATIENCE)?;
@@ -79,12 +80,14 @@ impl Member {
         Ok(self.settings)
     }
 
-    /// Runs a command about this agent with the agent's own program. Returns its output.
+    /// Runs a `spinglass` command against this agent, using the binary of the agent's own version.
+    /// Returns its output.
     pub(super) fn command(&self, programs: &Programs, words: &[&str]) -> Result<String> {
         self.command_of(programs, self.version, words)
     }
 
-    /// Does the same with the program of either version.
+    /// Runs a `spinglass` command against this agent, using the binary of the given version.
+    /// Returns its output.
     pub(super) fn command_of(
         &self,
         programs: &Programs,
@@ -106,7 +109,7 @@ impl Member {
     }
 }
 
-/// The number of agents in the fleet, as the table behind a door has it.
+/// Reads from an agent's HTTP API how many agents its table counts in the fleet.
 pub(super) fn members(door: &Door) -> Result<u64> {
     let zones = door.json("/v1/zones")?;
     zones[0]["summary"]["nmembers"].as_u64().context("the root has no nmembers")

@@ -29,7 +29,7 @@ const REPEAT: Duration = Duration::from_millis(500);
 /// The regions of the fleet.
 const REGIONS: [&str; 2] = ["/usa", "/eu"];
 
-/// Runs all checks.
+/// Runs all feature checks on a fleet that mixes released and current agents.
 pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.check("commands", || both(|from| commands(fleet, from)));
     report.check("table", || both(|from| table(fleet, from)));
@@ -49,7 +49,7 @@ pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     }
 }
 
-/// Runs a check from each version to the other.
+/// Runs a check in both directions: from the released version to the current one, and back.
 fn both(check: impl Fn(Version) -> Result<()>) -> Result<()> {
     Version::BOTH
         .into_iter()
@@ -67,8 +67,8 @@ fn pairs<'a>(fleet: &'a Fleet<'_>, from: Version) -> Result<Vec<(&'a Member, &'a
     Ok(pairs)
 }
 
-/// A machine's commands change with its package, its agent at the next start: each program's
-/// commands understand agents of the other version.
+/// Checks that one version's commands work with an agent of the other: a package upgrade replaces
+/// the commands at once, but the agent only at its next start.
 fn commands(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let agent = fleet.agent(from.other(), "/usa")?;
     let run = |words: &[&str]| agent.command_of(fleet.programs, from, words);
@@ -93,7 +93,8 @@ fn commands(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     Ok(())
 }
 
-/// A function that one version installs sums up the rows of both, everywhere.
+/// Checks that a summary function installed by one version aggregates the table rows of both
+/// versions, at every agent.
 fn table(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let agent = fleet.agent(from, "/eu")?;
     let name = format!("sum_{from:?}").to_lowercase();
@@ -113,7 +114,8 @@ fn table(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     agent.command(fleet.programs, &["summary", "remove", &name]).map(drop)
 }
 
-/// Items cross regions whose representatives include released agents.
+/// Checks that item writes and deletions cross between regions whose representatives include agents
+/// of the earlier release.
 fn items(fleet: &Fleet<'_>) -> Result<()> {
     let [writer, reader] = REGIONS.map(|region| fleet.agent(Version::Today, region));
     let (writer, reader) = (writer?, reader?);
@@ -131,8 +133,8 @@ fn items(fleet: &Fleet<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Requests and queue groups cross such regions, too. A released agent sends a request, or asks
-/// for an upgrade if it is too old for that.
+/// Checks that requests and queue groups work across mixed-version regions, and that a released
+/// agent either sends a request or, if too old, asks to be upgraded.
 fn requests(fleet: &Fleet<'_>) -> Result<()> {
     let [sender, worker] = REGIONS.map(|region| fleet.agent(Version::Today, region));
     let (sender, worker) = (sender?, worker?);
@@ -173,7 +175,8 @@ fn requests(fleet: &Fleet<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Each version finds all hosts, with what they say.
+/// Checks that an SQL query at an agent of version `from` finds all hosts by an attribute that they
+/// have set.
 fn queries(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let agent = fleet.agent(from, "/usa")?;
     let names: BTreeSet<&str> = fleet.agents().map(|agent| agent.settings.name.as_str()).collect();
@@ -190,7 +193,8 @@ fn queries(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     })
 }
 
-/// A message with a header reaches subscribers to its topic by a condition, or to a pattern.
+/// Checks that a message with headers reaches subscribers of the other version, by a filtered
+/// subscription or by a wildcard pattern.
 fn topics(fleet: &Fleet<'_>, from: Version, by_pattern: bool) -> Result<()> {
     for (sender, receiver) in pairs(fleet, from)? {
         let (from, to) = (&sender.settings.name, &receiver.settings.name);
@@ -211,8 +215,8 @@ fn topics(fleet: &Fleet<'_>, from: Version, by_pattern: bool) -> Result<()> {
     Ok(())
 }
 
-/// A member that takes a share of a topic gets about that share without gaps, and all messages that
-/// are for all.
+/// Checks that a subscriber of the other version that asks for a quarter of a topic gets about
+/// that, without gaps, plus all `for_all` messages.
 fn ratings(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     const MESSAGES: usize = 400;
     let sender = fleet.agent(from, "/usa")?;
@@ -248,14 +252,15 @@ fn ratings(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     Ok(())
 }
 
-/// The options by which a further member takes part.
+/// Issues credentials for an extra member, and returns the command-line options with which it joins
+/// the fleet.
 fn member(fleet: &Fleet<'_>, issuer: Version, name: &str) -> Result<Vec<String>> {
     let mut options = fleet.credentials.issue(fleet.programs, issuer, name, "/usa")?;
     options.extend(["--identity".to_owned(), fleet.credentials.path(&format!("{name}.key"))]);
     Ok(options)
 }
 
-/// The last messages of a topic reach a subscriber that comes later.
+/// Checks that a topic's retained messages reach a later subscriber of the other version.
 fn kept(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     for (sender, receiver) in pairs(fleet, from)? {
         let (from, to) = (&sender.settings.name, &receiver.settings.name);
@@ -272,7 +277,8 @@ fn kept(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     Ok(())
 }
 
-/// An object that one version puts into its row is fetched by the other, in both regions.
+/// Checks that a file that one version attaches to its table row can be fetched by the other
+/// version, in both regions.
 fn objects(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let owner = fleet.agent(from, "/usa")?;
     let name = format!("object_{from:?}").to_lowercase();
@@ -300,7 +306,7 @@ fn objects(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     owner.command(fleet.programs, &["summary", "remove", &name]).map(drop)
 }
 
-/// A further agent of a version.
+/// Starts an extra agent of the given version in `/usa`, with the fleet's agents as its seeds.
 pub(super) fn guest(
     fleet: &Fleet<'_>,
     version: Version,
@@ -315,7 +321,8 @@ pub(super) fn guest(
     fleet.start_agent(version, Settings { name, region, bind, options })
 }
 
-/// An agent of the other version takes part through a relay, which knows nothing of versions.
+/// Checks that an agent can join and exchange messages through a relay of the other version; relays
+/// are unaware of versions.
 fn relay(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let relay = Relay::start(fleet, from)?;
     let name = format!("relayed_{from:?}").to_lowercase();
@@ -335,14 +342,14 @@ fn relay(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     fleet.settle(4)
 }
 
-/// The epoch of the link key that an agent seals under.
+/// Returns the generation number (epoch) of the group key with which an agent encrypts its traffic.
 fn epoch(fleet: &Fleet<'_>, agent: &Member) -> Result<u64> {
     let shown = agent.command(fleet.programs, &["keys", "show", "--json"])?;
     let shown: Value = serde_json::from_str(&shown)?;
     shown["epoch"].as_u64().context("no epoch")
 }
 
-/// One version has the group change its link key, and all agents follow.
+/// Checks that all agents adopt the new group key when an agent of version `from` rotates it.
 fn rotation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let agent = fleet.agent(from, "/eu")?;
     let next = epoch(fleet, agent)? + 1;
@@ -359,8 +366,8 @@ fn rotation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     fleet.settle(4)
 }
 
-/// One version bans an agent of the other, and lifts the ban. The agent would come back with its
-/// next row, up to a minute later.
+/// Checks that one version can ban an agent of the other and lift the ban. It does not wait for the
+/// agent to return, which can take a minute, until its next table row.
 fn quarantine(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let name = format!("banned_{from:?}").to_lowercase();
     let banned = guest(fleet, from.other(), &name, &[])?;
@@ -373,7 +380,7 @@ fn quarantine(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     agent.command(fleet.programs, &["respond", "release", &who]).map(drop)
 }
 
-/// One version has the group revoke the certificate of an agent of the other.
+/// Checks that an agent is removed from the fleet when the other version revokes its certificate.
 fn revocation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let name = format!("revoked_{from:?}").to_lowercase();
     let _revoked = guest(fleet, from.other(), &name, &[])?;
@@ -384,11 +391,12 @@ fn revocation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     fleet.settle(4)
 }
 
-/// The events that `recv --json` prints. The process ends with this value.
+/// A `recv --json` process whose output is read as events. The process is ended on drop.
 struct Lines(Process);
 
 impl Lines {
-    /// Reads events until one is the last. Returns `false` if it does not come within `limit`.
+    /// Reads events until `is_last` accepts one. Returns `false` if none is accepted within
+    /// `limit`.
     fn next(&mut self, limit: Duration, mut is_last: impl FnMut(&Value) -> bool) -> Result<bool> {
         let end = Instant::now() + limit;
         loop {

@@ -10,9 +10,9 @@ use super::Mode;
 use super::programs::{Programs, Version};
 use crate::shell::run_within;
 
-/// The longest time that making a key takes.
+/// The timeout for a command that generates a key or certificate.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// Rules that allow everything, so that each action depends on one.
+/// Access rules that explicitly allow every action, so that each action goes through a rule check.
 const POLICY: &str = "\
 [[rule]]
 who = \"spiffe://upgrade.example/**\"
@@ -20,7 +20,7 @@ allow = [\"join /**\", \"publish **\", \"subscribe **\", \"write * in /**\", \"i
          \"rotate\", \"respond\", \"govern\", \"door relay\"]
 ";
 
-/// The folder with the group's key or authority.
+/// The folder that holds the test fleet's shared key or certificate authority.
 #[derive(Debug)]
 pub(super) struct Credentials {
     pub(super) mode: Mode,
@@ -28,7 +28,8 @@ pub(super) struct Credentials {
 }
 
 impl Credentials {
-    /// Makes the group's key, or its authority and rules.
+    /// Creates the fleet's shared key, or its certificate authority and access rules, using the
+    /// released program.
     pub(super) fn new(programs: &Programs, mode: Mode, folder: &Path) -> Result<Self> {
         let credentials = Self { mode, folder: folder.to_owned() };
         let issuer = Version::Released;
@@ -42,7 +43,7 @@ impl Credentials {
         Ok(credentials)
     }
 
-    /// Runs a command in the folder.
+    /// Runs a `spinglass` command of the given version in the credentials folder.
     pub(super) fn run(&self, programs: &Programs, version: Version, words: &str) -> Result<()> {
         let mut command = programs.command(version);
         command.args(words.split(' ')).current_dir(&self.folder);
@@ -74,7 +75,7 @@ impl Credentials {
         }
     }
 
-    /// A file of the folder, as an argument.
+    /// Returns the path of a file in the credentials folder, as a command-line argument.
     pub(super) fn path(&self, name: &str) -> String {
         self.folder.join(name).display().to_string()
     }

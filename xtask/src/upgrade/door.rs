@@ -7,12 +7,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
-/// Longer than any answer takes.
+/// The timeout for HTTP connections and responses, longer than any response should take.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The interval at which a reader of a stream looks at its limit.
+/// The read timeout on an event stream, and so the interval at which the reader checks its
+/// deadline.
 const GLANCE: Duration = Duration::from_millis(200);
 
-/// The door of a running agent, and the token that opens it for changes.
+/// A client for a running agent's HTTP API: its address, and the bearer token that authorizes
+/// writes.
 #[derive(Debug, Clone)]
 pub(super) struct Door {
     pub(super) address: SocketAddr,
@@ -84,7 +86,7 @@ impl Door {
         Ok(Some(HeldLock { fence, lines }))
     }
 
-    /// Reads JSON.
+    /// Sends a GET request for `path`, and parses the response as JSON.
     pub(super) fn json(&self, path: &str) -> Result<Value> {
         Ok(serde_json::from_str(&self.ask("GET", path, "", "")?)?)
     }
@@ -126,7 +128,8 @@ pub(super) struct HeldLock {
 }
 
 impl HeldLock {
-    /// Whether the agent has neither reported the loss nor closed the connection.
+    /// Whether the lock is still held: the agent has neither reported its loss nor closed the
+    /// connection.
     pub(super) fn is_held(&mut self) -> bool {
         self.lines.fill_buf().is_err_and(|error| error.kind() == std::io::ErrorKind::WouldBlock)
     }
@@ -135,7 +138,7 @@ impl HeldLock {
 /// An event of a topic's stream.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Heard {
-    /// A message.
+    /// The text of a message received on the topic.
     Message(String),
     /// A gap: the agent reports lost or unread messages, and how many.
     Missed(String),

@@ -16,12 +16,13 @@ use super::{Mode, until};
 
 /// The agents' names and regions.
 const AGENTS: [(&str, &str); 4] = [("a1", "/usa"), ("a2", "/usa"), ("b1", "/eu"), ("b2", "/eu")];
-/// The secret that lets requests change something; anything long will do.
+/// The bearer token that authorizes writes through the agents' HTTP API; any long string will do.
 const TOKEN: &str = "only-for-this-fleet-on-loopback";
-/// The time for all tables to list every agent after a start: many rounds of the table.
+/// The time limit for every agent's table to list all agents after a start: many gossip rounds.
 const SETTLED: Duration = Duration::from_secs(60);
 
-/// The fleet. Its agents end with it.
+/// The four agents of an upgrade test, with their background traffic and membership monitor. They
+/// are killed on drop.
 #[derive(Debug)]
 pub(super) struct Fleet<'a> {
     pub(super) programs: &'a Programs,
@@ -148,7 +149,8 @@ impl<'a> Fleet<'a> {
         self.settle(AGENTS.len())
     }
 
-    /// Has every agent publish and receive, and watches their tables.
+    /// Starts background publishing and receiving at every agent, and starts monitoring their
+    /// membership tables.
     pub(super) fn begin_traffic(&mut self) {
         for (place, agent) in self.agents.iter().enumerate() {
             if let Some(agent) = agent {
@@ -158,12 +160,14 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Ends the traffic once everything has arrived, or did not in time.
+    /// Stops the background traffic, waits a bounded time for delivery, and returns the received
+    /// count and the gaps.
     pub(super) fn end_traffic(&mut self) -> Tally {
         self.traffic.end()
     }
 
-    /// Members that were missing in tables for too long.
+    /// Stops monitoring the membership tables, and reports the periods in which an agent was
+    /// missing from one for too long.
     pub(super) fn missing(&mut self) -> Missing {
         self.watch.end(&AGENTS.map(|(name, _)| name))
     }

@@ -27,12 +27,12 @@ const ARRIVAL: Duration = Duration::from_secs(60);
 /// The topic of the queue group, and the file to which its workers append each job.
 const JOBS: &str = "jobs";
 
-/// The clients of one run of an agent.
+/// The test clients and MQTT subscriber attached to one agent between two of its restarts.
 #[derive(Debug)]
 struct Users {
     clients: Option<Clients>,
     subscriber: Subscriber,
-    /// The first operation that began after the subscription.
+    /// The number of the first client operation that began after the MQTT subscription took effect.
     since: usize,
 }
 
@@ -41,7 +41,8 @@ struct Upgrade<'a, 'b> {
     fleet: &'a mut Fleet<'b>,
     recorder: Arc<Recorder>,
     users: BTreeMap<usize, Users>,
-    /// Workers outlive a restart of their agent, so those of the release also serve new agents.
+    /// The `serve` worker processes. They outlive a restart of their agent, so workers of the
+    /// earlier release also serve upgraded agents.
     workers: Vec<Process>,
 }
 

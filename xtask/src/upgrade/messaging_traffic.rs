@@ -13,12 +13,13 @@ use super::mqtt;
 
 /// The pause of each client between two operations.
 const INTERVAL: Duration = Duration::from_millis(200);
-/// The topic of the items.
+/// The topic on which the test clients put items (keyed records that expire).
 pub(super) const ITEMS: &str = "ships";
-/// The topic of the requests.
+/// The topic on which the test clients send requests, which workers echo back.
 pub(super) const ECHO: &str = "echo";
 
-/// The operations of all clients. Each has a name of its own, which is also its content.
+/// The outcomes of all clients' operations. Each operation has a unique name, which is also its
+/// payload.
 #[derive(Debug, Default, Clone)]
 pub(super) struct History {
     pub(super) items: Vec<String>,
@@ -26,11 +27,12 @@ pub(super) struct History {
     /// Acknowledged MQTT messages that are not retained, with the number of each operation.
     pub(super) live: Vec<(usize, String)>,
     pub(super) retained: Vec<String>,
-    /// Operations that failed. Their agents were ready, so none may.
+    /// The errors of failed operations. There must be none, since clients use only agents that are
+    /// ready.
     pub(super) failures: Vec<String>,
 }
 
-/// The record that all clients share.
+/// The operation counter and result history that all test clients share.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
     /// The number of operations that have begun.
@@ -52,7 +54,7 @@ impl Recorder {
     }
 }
 
-/// One run of an agent, as its clients reach it.
+/// The HTTP and MQTT endpoints of a running agent, with the recorder for its clients' results.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
     pub(super) name: String,
@@ -95,7 +97,8 @@ impl Target {
     }
 }
 
-/// The clients of one agent. They end with this value, after their last operations.
+/// The client threads that send traffic to one agent. Dropping this stops them after their current
+/// operations.
 #[derive(Debug)]
 pub(super) struct Clients {
     is_over: Arc<AtomicBool>,

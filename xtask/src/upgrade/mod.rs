@@ -40,10 +40,10 @@ use programs::{Programs, Version};
 
 /// The agents to upgrade first: one of each region.
 const FIRST: [usize; 2] = [0, 2];
-/// The remaining agents.
+/// The indices of the agents that are upgraded after those in `FIRST`.
 const REST: [usize; 2] = [1, 3];
 
-/// The protection of a fleet.
+/// How the test fleet authenticates its members: by a shared key or by certificates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
     /// A group key that all members share.
@@ -52,7 +52,7 @@ enum Mode {
     Certified,
 }
 
-/// Prints the results.
+/// Prints the result of each upgrade check, and tracks whether all have passed.
 #[derive(Debug)]
 struct Report {
     /// The release and the scenario, with which the name of each check begins.
@@ -82,14 +82,15 @@ impl Report {
         line.passes
     }
 
-    /// Prints a number that must be 0.
+    /// Prints a count of violations, as a check that passes only if the count is 0.
     fn count(&mut self, name: &str, measured: usize, context: String) {
         let measured = measured as f64;
         self.print(&Line::at_most(self.name(name), measured, 0.0, context));
     }
 }
 
-/// Runs mixed fleets. Returns `false` if a check fails.
+/// Runs the rolling upgrade scenarios on fleets that mix released and current agents. Returns
+/// `false` if a check fails.
 ///
 /// # Errors
 /// A program does not build, or a fleet does not even start.
@@ -152,7 +153,8 @@ fn upgrade_and_downgrade(fleet: &mut Fleet<'_>, report: &mut Report) {
     }
 }
 
-/// Restarts agents with another program, one by one.
+/// Restarts the given agents one by one with the binary of `version`, and reports that as the check
+/// `name`.
 fn move_to(
     fleet: &mut Fleet<'_>,
     report: &mut Report,
@@ -163,7 +165,7 @@ fn move_to(
     report.check(name, || agents.iter().try_for_each(|agent| fleet.restart(*agent, version)))
 }
 
-/// A summary with the first faults.
+/// Appends the first three fault descriptions to a summary line.
 fn told(summary: String, faults: &[String]) -> String {
     const SHOWN: usize = 3;
     faults.iter().take(SHOWN).fold(summary, |text, fault| text + "; " + fault)

@@ -17,7 +17,7 @@ use crate::shell::run_within;
 
 /// The options that make an agent a broker.
 pub(super) const OPTIONS: [&str; 3] = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
-/// Longer than a starting broker makes its clients wait.
+/// The timeout for an MQTT publish, longer than a starting broker makes its clients wait.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 fn client(program: &str, broker: SocketAddr) -> Command {
@@ -35,7 +35,7 @@ pub(super) fn publish(broker: SocketAddr, topic: &str, is_retained: bool) -> Res
     Ok(())
 }
 
-/// A subscriber of all topics. It ends with this value.
+/// A `mosquitto_sub` process that collects the messages on all test topics. It is ended on drop.
 #[derive(Debug)]
 pub(super) struct Subscriber {
     payloads: Arc<Mutex<BTreeSet<String>>>,

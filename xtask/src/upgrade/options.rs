@@ -15,13 +15,14 @@ const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] 
 /// An upgrade of one fleet from the released program to the current one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scenario {
-    /// Topics and the table, with a group key.
+    /// Tests topics and the fleet-wide table across the upgrade, with a shared group key.
     Plain,
-    /// Topics and the table, with certificates and rules.
+    /// Tests topics and the fleet-wide table across the upgrade, with certificates and access
+    /// rules.
     Certified,
-    /// The store, locks and services.
+    /// Tests the key-value store, locks and service discovery across the upgrade.
     Store,
-    /// Items, requests, queue groups and MQTT.
+    /// Tests items, requests, queue groups and MQTT across the upgrade.
     Messaging,
 }
 
@@ -38,12 +39,12 @@ impl Scenario {
     }
 }
 
-/// The scenarios to run, and the programs that need no build.
+/// The parsed arguments of `cargo xtask upgrade`: the scenarios to run, and any prebuilt binaries.
 #[derive(Debug, Default)]
 pub(super) struct Options {
     /// Each release with its scenarios, of which it has at least one.
     pub(super) runs: Vec<(Release, Vec<Scenario>)>,
-    /// Programs by the name of their release.
+    /// The paths of prebuilt binaries given with `--released`, by release name.
     pub(super) released: BTreeMap<&'static str, PathBuf>,
     pub(super) today: Option<PathBuf>,
 }

@@ -29,22 +29,22 @@ pub(crate) const RELEASES: [Release; 3] = [
     },
 ];
 
-/// A released commit.
+/// An earlier release from which upgrades are tested, identified by its git commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Release {
     /// The release's short hash.
     pub(super) name: &'static str,
     commit: &'static str,
-    /// The scenarios whose features it has.
+    /// The upgrade scenarios whose features this release supports.
     pub(super) scenarios: &'static [Scenario],
 }
 
-/// The version of a program.
+/// Selects one of the two `spinglass` binaries in an upgrade test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Version {
-    /// The released commit's.
+    /// The binary built from the earlier release's commit.
     Released,
-    /// This tree's.
+    /// The binary built from the current working tree.
     Today,
 }
 
@@ -59,7 +59,7 @@ impl Version {
     }
 }
 
-/// Both programs.
+/// The paths of the released and the current `spinglass` binary.
 #[derive(Debug)]
 pub(super) struct Programs {
     pub(super) release: Release,
@@ -85,12 +85,14 @@ impl Programs {
         Ok(Self { release, released, today })
     }
 
-    /// A command line of a version, without settings from this process's environment.
+    /// Creates a command for the given version's binary, with all `SPINGLASS_` environment
+    /// variables removed.
     pub(super) fn command(&self, version: Version) -> Command {
         without_settings(Command::new(self.program(version)))
     }
 
-    /// A command line of a version, for a process that runs until it is stopped.
+    /// Creates a command for a long-running process of the given version, which is terminated when
+    /// the spawning thread ends.
     pub(super) fn lasting_command(&self, version: Version) -> Command {
         lasting(self.program(version))
     }
@@ -151,24 +153,25 @@ fn build_released(target: &Path, release: Release) -> Result<PathBuf> {
     Ok(program)
 }
 
-/// The folders of the released commit.
+/// The source and build folders for compiling an earlier release.
 #[derive(Debug)]
 pub(crate) struct Released {
-    /// The release's sources.
+    /// The folder into which the release's sources are unpacked.
     pub(crate) source: PathBuf,
-    /// The release's target folder.
+    /// The cargo target directory for the release's build.
     pub(crate) target: PathBuf,
     commit: &'static str,
 }
 
 impl Released {
-    /// Names the folders, which are below this tree's target folder. They need not exist.
+    /// Computes a release's source and build paths below this tree's target folder, without
+    /// creating them.
     pub(crate) fn below(target: &Path, Release { commit, .. }: Release) -> Self {
         let folder = target.join("released").join(commit);
         Self { source: folder.join("source"), target: folder.join("target"), commit }
     }
 
-    /// Writes the sources, as git has them. Present files are replaced.
+    /// Extracts the release's sources from git into the source folder, replacing existing files.
     pub(crate) fn unpack(&self) -> Result<()> {
         fs::create_dir_all(&self.source)?;
         let archive = self.source.with_extension("tar");

@@ -11,7 +11,7 @@ use super::Mode;
 use super::fleet::Fleet;
 use super::programs::Version;
 
-/// A running relay. It is killed with this value.
+/// A running relay process, which is killed on drop.
 #[derive(Debug)]
 pub(super) struct Relay {
     _process: Process,

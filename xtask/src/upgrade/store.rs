@@ -22,16 +22,17 @@ use super::programs::Version;
 use super::store_traffic::{History, SERVICE, StoreTraffic, usable_instances};
 use super::{FIRST, REST, Report, told, until};
 
-/// The time in which the store must serve again.
+/// The time limit for the store to serve requests again after an agent starts or restarts.
 const RECOVERY: Duration = Duration::from_secs(60);
-/// The time for which a fleet is observed in one state: longer than a lock's lease, and than a
-/// released agent waits before it founds a store.
+/// How long the fleet is observed in one state: longer than a lock's lease, and than an agent of
+/// the earlier release waits before it creates a store.
 const OBSERVATION: Duration = Duration::from_secs(15);
 /// A key that the released agents write, and that never changes.
 const CONSTANT: (&str, &str) = ("before/constant", "Zürich");
-/// Keys that only the released agents write.
+/// The prefix of the keys that are written only before the upgrade.
 const BEFORE: &str = "before/";
-/// Keys that late agents try to write.
+/// The prefix of the keys that agents of the earlier release try to write after the fleet's
+/// upgrade.
 const LATE: &str = "late/";
 
 /// Keys with their values, revisions and TTLs, as `/v1/kv` lists them.
@@ -86,7 +87,8 @@ fn create_other_store(fleet: &Fleet<'_>) -> Result<Settings> {
     agent.stop()
 }
 
-/// Gives the released fleet keys, work that is done, and services. Returns the keys.
+/// Before the upgrade, writes keys, completes a `--once` job and registers services. Returns the
+/// keys.
 fn fill(fleet: &Fleet<'_>) -> Result<Listing> {
     let first = fleet.at(0)?;
     until("the store serves", RECOVERY, || first.door.put(CONSTANT.0, CONSTANT.1))?;
@@ -137,7 +139,7 @@ fn progress(fleet: &Fleet<'_>, traffic: &StoreTraffic) -> Result<()> {
     })
 }
 
-/// Waits until every agent finds both instances of its region.
+/// Waits until every agent finds both instances of the test service in its region.
 fn all_offer_the_service(fleet: &Fleet<'_>) -> Result<()> {
     fleet.agents().try_for_each(|agent| {
         until(&format!("{} finds its region's instances", agent.settings.name), RECOVERY, || {
@@ -216,7 +218,8 @@ fn run_once(fleet: &Fleet<'_>, agent: &Member, label: &str) -> Result<bool> {
     if Path::new(&file).exists() { Ok(true) } else { result.map(|_| false) }
 }
 
-/// Checks that an agent does not repeat the work. An error is allowed unless `must_answer`.
+/// Checks that an agent does not rerun the completed `--once` job. An error is allowed unless
+/// `must_answer`.
 fn work_is_done(fleet: &Fleet<'_>, agent: &Member, must_answer: bool) -> Result<()> {
     let name = &agent.settings.name;
     let has_run = match run_once(fleet, agent, name) {
@@ -227,8 +230,8 @@ fn work_is_done(fleet: &Fleet<'_>, agent: &Member, must_answer: bool) -> Result<
     Ok(())
 }
 
-/// Uses a released agent in the upgraded fleet, which meanwhile uses commands that the release does
-/// not know.
+/// Checks that an agent of the earlier release gives no wrong answers in an upgraded fleet, while
+/// the fleet uses store commands that the release does not know.
 fn probe(fleet: &Fleet<'_>, late: &Member) -> Result<()> {
     let (upgraded, name) = (fleet.at(0)?, &late.settings.name);
     let held = until("an upgraded agent takes a lock", RECOVERY, || {
@@ -272,7 +275,8 @@ fn late_agent(fleet: &Fleet<'_>) -> Result<()> {
     same(&before, &agreed_listing(fleet)?)
 }
 
-/// Among released agents the older of two stores continues. It must not replace an upgraded one.
+/// Checks that an agent of the earlier release that joins with an older store gives it up. In that
+/// release the older store wins, but it must not replace an upgraded one.
 fn late_store(fleet: &Fleet<'_>, mut settings: Settings) -> Result<()> {
     let before = agreed_listing(fleet)?;
     settings.options.extend(["--seeds".to_owned(), fleet.at(0)?.settings.bind.to_string()]);
@@ -292,7 +296,8 @@ fn late_store(fleet: &Fleet<'_>, mut settings: Settings) -> Result<()> {
     same(&before, &agreed_listing(fleet)?)
 }
 
-/// One machine runs the released program on its upgraded files, and is then upgraded again.
+/// Rolls one agent back to the earlier release on its upgraded files, upgrades it again, and checks
+/// that the store's keys are unchanged.
 fn rollback(fleet: &mut Fleet<'_>) -> Result<()> {
     let (before, index) = (agreed_listing(fleet)?, REST[1]);
     fleet.restart(index, Version::Released)?;

@@ -19,7 +19,7 @@ const LOCKS: [(&str, Duration); 2] =
 /// The service that every agent offers.
 pub(super) const SERVICE: &str = "web";
 
-/// The observations of all clients.
+/// The results and consistency violations that the store's test clients have recorded.
 #[derive(Debug, Default, Clone)]
 pub(super) struct History {
     /// Acknowledged writes, with their revisions. Each key is written once; its value is its name.
@@ -39,7 +39,7 @@ pub(super) struct History {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The agents that clients use now, by index.
+    /// The HTTP clients of the agents that currently receive test traffic, by agent index.
     doors: BTreeMap<usize, Door>,
     /// The locks that clients hold, by name and agent.
     held: BTreeMap<(&'static str, usize), HeldLock>,
@@ -50,12 +50,14 @@ struct State {
 }
 
 impl State {
-    /// Whether clients still use this run of the agent.
+    /// Whether `door` is still the agent's active HTTP endpoint: the agent has not been paused or
+    /// restarted.
     fn uses(&self, agent: usize, door: &Door) -> bool {
         self.doors.get(&agent).is_some_and(|current| current.address == door.address)
     }
 
-    /// Records a grant, and checks it against the earlier ones.
+    /// Records a lock grant, and notes a violation if the lock is still held elsewhere or its
+    /// fencing token did not rise.
     fn grant(&mut self, name: &'static str, agent: usize, lock: HeldLock) {
         let fence = lock.fence;
         for ((_, other), held) in self.held.iter_mut().filter(|((other, _), _)| *other == name) {
@@ -156,7 +158,7 @@ pub(super) fn usable_instances(service: &serde_json::Value) -> usize {
     instances.filter(|instance| instance["used"] == true).count()
 }
 
-/// The running clients. They end with this value.
+/// The client threads that use the store, locks and services during an upgrade. They stop on drop.
 #[derive(Debug)]
 pub(super) struct StoreTraffic {
     shared: Shared,

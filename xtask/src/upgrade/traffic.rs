@@ -20,7 +20,7 @@ use anyhow::{Result, anyhow};
 use super::door::{Door, Heard, Subscription};
 use super::programs::Version;
 
-/// The topic of the traffic.
+/// The URL-encoded topic on which every agent publishes numbered test messages.
 const TOPIC: &str = "upgrade%2Ftraffic";
 /// The interval between two messages of an agent.
 const INTERVAL: Duration = Duration::from_millis(50);
@@ -32,7 +32,8 @@ const KNOWN: Duration = Duration::from_secs(10);
 /// An incarnation of an agent: its index in the fleet, and a number.
 type Life = (usize, usize);
 
-/// The messages of one incarnation.
+/// The number of messages that one incarnation of an agent published, and when it began and
+/// stopped.
 #[derive(Debug)]
 struct Sent {
     begun: Instant,
@@ -46,7 +47,8 @@ struct Stream {
     first: u64,
     next: u64,
     heard: u64,
-    /// Numbers that were skipped or came twice.
+    /// The number of times that a message arrived out of sequence, after a skipped or repeated
+    /// number.
     faults: u64,
 }
 
@@ -68,7 +70,8 @@ struct Ledger {
     sent: BTreeMap<Life, Sent>,
     sessions: Vec<Session>,
     faults: Vec<String>,
-    /// Gaps that released agents reported soon after their start.
+    /// The number of gaps that agents of the earlier release reported soon after their start, which
+    /// are tolerated.
     early: usize,
 }
 
@@ -83,21 +86,23 @@ struct Client {
     receiver: JoinHandle<()>,
 }
 
-/// The traffic of a fleet.
+/// Background publishers and subscribers at every agent, which detect message loss during an
+/// upgrade.
 #[derive(Debug)]
 pub(super) struct Traffic {
     ledger: Arc<Mutex<Ledger>>,
     clients: Vec<Option<Client>>,
 }
 
-/// The result.
+/// The outcome of the background traffic: the number of messages received, and the gaps found.
 #[derive(Debug)]
 pub(super) struct Tally {
     /// Messages that were received, by all receivers together.
     pub(super) heard: u64,
-    /// Each gap and each refused message.
+    /// A description of each delivery gap and each refused publish.
     pub(super) gaps: Vec<String>,
-    /// Gaps that released agents reported soon after their start.
+    /// The number of gaps that agents of the earlier release reported soon after their start, which
+    /// are tolerated.
     pub(super) early: usize,
 }
 
@@ -139,7 +144,8 @@ impl Traffic {
         publisher.join().map_err(|_| anyhow!("a publisher panicked"))
     }
 
-    /// Stops publishing, waits until everything has arrived, and counts.
+    /// Stops publishing, waits up to `ARRIVAL` for all messages, and returns the received count and
+    /// the gaps.
     pub(super) fn end(&mut self) -> Tally {
         for client in self.clients.iter().flatten() {
             client.is_silent.store(true, Ordering::Relaxed);
@@ -169,7 +175,8 @@ impl Traffic {
 }
 
 impl Ledger {
-    /// Finds the gaps so far.
+    /// Describes all message losses and faults so far, by comparing what each subscriber received
+    /// with what was sent.
     fn gaps(&self) -> Vec<String> {
         let mut gaps = self.faults.clone();
         for session in &self.sessions {
@@ -209,7 +216,8 @@ impl Session {
     }
 }
 
-/// Publishes until told to stop.
+/// Publishes numbered messages at one agent, recording them in the ledger, until `is_silent` is
+/// set.
 fn publish(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_silent: &AtomicBool) {
     let life = {
         let mut ledger = lock(ledger);
@@ -236,7 +244,8 @@ fn publish(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_silent: &Atomic
     }
 }
 
-/// Receives until the agent ends, or the fleet does.
+/// Subscribes at one agent and records its messages in the ledger, until the agent stops or
+/// `is_over` is set.
 fn receive(
     place: usize,
     version: Version,

@@ -8,17 +8,18 @@ use std::time::{Duration, Instant};
 use super::agent::members;
 use super::door::Door;
 
-/// The interval between two questions.
+/// The interval between polls of the agents' member counts.
 const INTERVAL: Duration = Duration::from_millis(100);
 /// The time that a table needs, beyond the restart itself, to list an agent again in the other
 /// region: some rounds of the table for the agent's row, and some for its zone's.
 const SPREAD: Duration = Duration::from_secs(10);
 
-/// An observer: an agent whose table is read.
+/// An agent whose membership table is polled for missing members.
 #[derive(Debug, Default)]
 struct Observer {
     door: Option<Door>,
-    /// The time from which its table has lacked an agent.
+    /// Since when this agent's membership table has been missing an agent; `None` while it is
+    /// complete.
     lacks: Option<Instant>,
 }
 
@@ -31,7 +32,7 @@ struct State {
     absences: Vec<(usize, Duration, Instant)>,
 }
 
-/// A thread that watches the fleet's tables.
+/// A thread that polls every agent's membership table, and records how long members are missing.
 #[derive(Debug)]
 pub(super) struct Watch {
     state: Arc<Mutex<State>>,
@@ -39,7 +40,7 @@ pub(super) struct Watch {
     thread: Option<JoinHandle<()>>,
 }
 
-/// The result.
+/// A report of how long agents were missing from membership tables during an upgrade.
 #[derive(Debug, Default)]
 pub(super) struct Missing {
     /// The longest time that an agent was missing after its restart.
@@ -81,7 +82,7 @@ impl Watch {
         }
     }
 
-    /// Notes that an agent is back, after this time.
+    /// Records that an agent's restart took `took`, and resumes polling its membership table.
     pub(super) fn restarted(&self, place: usize, door: Door, took: Duration) {
         lock(&self.state).restarts.push((Instant::now(), took));
         self.watch(place, door);
@@ -113,7 +114,7 @@ impl Watch {
     }
 }
 
-/// Reads every table once.
+/// Polls each agent's member count once, and records when a shortfall begins or ends.
 fn look(state: &Mutex<State>, agents: usize) {
     for place in 0..agents {
         let door = lock(state).observers.get(place).and_then(|observer| observer.door.clone());

@@ -11,11 +11,12 @@ use super::wire::{ClientKey, RunId, Stamp};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Call {
-    /// Asks for a [`Position`] in each stream.
+    /// Asks for the other broker's delivery [`Position`] in each message stream.
     List,
-    /// Asks for a [`Page`] of a stream.
+    /// Asks for a [`Page`] of messages that the caller has missed in one broker's stream.
     Fetch(Fetch),
-    /// Asks for a [`SessionCopy`], if the session's last connection is in this range.
+    /// Asks for a [`SessionCopy`] of this client's session, if the timestamp of its last connection
+    /// is in this range.
     Copy(ClientKey, Range<Stamp>),
     /// Asks the other agent to copy these sessions, given with their last connections. The answer
     /// lists those that it has, once they are on its disk.
@@ -43,17 +44,19 @@ impl Codec for Call {
     }
 }
 
-/// How far an agent has delivered the stream of one run.
+/// How far an agent has delivered the message stream of one broker process (run).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
     pub(super) run: RunId,
     pub(super) next: u64,
-    /// The age of the message before `next`.
+    /// The age in milliseconds of the last delivered message, the one before sequence number
+    /// `next`.
     pub(super) age_ms: u64,
 }
 codec!(Position { run, next, age_ms });
 
-/// A range of missing messages.
+/// A request for a range of sequence numbers that the caller has missed in one broker's message
+/// stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Fetch {
     pub(super) run: RunId,
@@ -67,12 +70,15 @@ codec!(Fetch { run, from, until, age_ms });
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Page {
-    /// The start of the requested range, and the age of the message before it.
+    /// The first sequence number of the requested range. `previous_age_ms` is the age of the
+    /// message before it.
     pub(super) start: u64,
     pub(super) previous_age_ms: Option<u64>,
-    /// The answering agent's positions in this stream, and in the same agent's earlier ones.
+    /// The answering agent's delivery positions in the requested stream, and in the streams of the
+    /// publishing agent's earlier runs.
     pub(super) positions: Vec<Position>,
-    /// The first consecutive batches that the answering agent has of the range, with their ages.
+    /// The first consecutive message batches of the requested range that the answering agent holds,
+    /// each with its age in milliseconds.
     pub(super) batches: Vec<(u64, Bytes)>,
     /// Whether the answering agent expects further messages of the stream, by multicast or by a
     /// fetch of its own.
@@ -83,9 +89,10 @@ codec!(Page { start, previous_age_ms, positions, batches, is_pending });
 /// All that one agent knows of a client's session.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct SessionCopy {
-    /// The last connection of any copy at an agent that the answering agent can reach.
+    /// The newest connection timestamp among the session's copies at agents that the answering
+    /// agent can reach.
     pub(super) latest: Stamp,
-    /// Copies whose last connection precedes this stamp have ended.
+    /// A cutoff timestamp: copies of the session whose last connection is earlier have ended.
     pub(super) ended: Stamp,
     /// Whether no other agent has copied the session since its last connection.
     pub(super) is_current: bool,
@@ -95,7 +102,7 @@ pub(super) struct SessionCopy {
 codec!(SessionCopy { latest, ended, is_current, records });
 
 impl SessionCopy {
-    /// The last connection of the enclosed session.
+    /// Returns the timestamp of the last connection of the session in `records`, if there is one.
     pub(super) fn connection(&self) -> Option<Stamp> {
         match self.records.first()? {
             SessionRecord::Head(head) => Some(head.connection),

@@ -13,14 +13,17 @@ use super::native::Outgoing;
 use super::state::Link;
 use super::{Delivery, Message, Refusal, Rights, SubscribeOptions};
 
-/// Deliveries that one batch of a client's packets should cause.
+/// The number of deliveries to subscribers after which a batch of one client's packets counts as
+/// full.
 pub(super) const FAN_OUT_MAX: usize = 16_384;
 
-/// A client with fewer unsent bytes does not wait behind others, up to this size of the outbox.
+/// A publisher with at most this many unsent bytes is exempt from backpressure, unless the outbox
+/// exceeds `SHARED_BYTES_MAX`.
 const LIGHT_BYTES_MAX: u64 = 64 << 10;
 const SHARED_BYTES_MAX: u64 = 8 << 20;
 
-/// A connection. Dropping it disconnects, and publishes the will unless that was discarded.
+/// An MQTT client's connection to the broker. Dropping it disconnects, and publishes the client's
+/// will unless that was discarded.
 pub struct Client {
     host: Arc<Host>,
     link: Arc<Link>,
@@ -30,7 +33,8 @@ pub struct Client {
     unsent: (u64, u64),
 }
 
-/// The unfinished work of the messages since the last commit.
+/// The sending, saving and forwarding still pending for the messages that a client has published
+/// since its last `commit`.
 #[derive(Default)]
 struct Batch {
     /// The outbox's position after the batch's messages; 0 if they need not wait for the network.
@@ -51,7 +55,7 @@ impl Client {
         &self.link.id
     }
 
-    /// Whether an earlier session continues.
+    /// Whether this connection resumed an existing MQTT session.
     #[must_use]
     pub fn session_present(&self) -> bool {
         self.link.session_present
@@ -134,7 +138,8 @@ impl Client {
         self.host.lock().release(&self.link, packet_id)
     }
 
-    /// Announces a message of quality of service 2 that the client does not mark as a repeat.
+    /// Declares that `packet_id` now belongs to a new `QoS` 2 message, because the client did not
+    /// mark it as a duplicate.
     pub fn reuse_packet_id(&mut self, packet_id: u16) {
         self.host.lock().reuse_packet_id(&self.link, packet_id);
     }
@@ -176,12 +181,12 @@ impl Client {
         Ok(())
     }
 
-    /// Ends a subscription. Returns whether it has existed.
+    /// Removes the subscription to `filter`. Returns whether it existed.
     pub fn unsubscribe(&mut self, filter: &str) -> bool {
         self.host.lock().unsubscribe(&self.link, filter)
     }
 
-    /// Notes that the client has a delivery of quality of service 2, which is then released and
+    /// Records the client's PUBREC for a `QoS` 2 delivery, which is then released and
     /// [acknowledged](Self::acknowledge). Returns whether the packet id is in use.
     ///
     /// # Errors
@@ -190,7 +195,7 @@ impl Client {
         self.host.lock().mark_received(&self.link, packet_id)
     }
 
-    /// Completes a delivery.
+    /// Completes the in-flight delivery with this packet id, which the client has acknowledged.
     pub fn acknowledge(&mut self, packet_id: u16) {
         self.host.lock().acknowledge(&self.link, packet_id);
     }
@@ -218,12 +223,12 @@ impl Client {
         self.host.lock().register(&self.link, cx.waker()).err().map_or(Poll::Pending, Poll::Ready)
     }
 
-    /// Prepares for a normal disconnect.
+    /// Discards the client's will, so that a normal disconnect does not publish it.
     pub fn discard_will(&mut self) {
         self.host.lock().discard_will(&self.link);
     }
 
-    /// Changes the session expiry.
+    /// Sets how many seconds the session is kept after the client disconnects.
     pub fn set_session_expiry(&mut self, seconds: u32) {
         self.host.lock().set_session_expiry(&self.link, seconds);
     }

@@ -14,7 +14,7 @@ pub(super) trait Codec: Sized {
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed>;
 
-    /// Encodes the value as a variant of an enum.
+    /// Writes the enum tag `variant`, followed by the encoded value.
     fn encode_as(&self, variant: u8, out: &mut Vec<u8>) {
         out.put_u8(variant);
         self.encode(out);
@@ -26,7 +26,8 @@ pub(super) trait Codec: Sized {
         out
     }
 
-    /// Ignores bytes behind the value, so that later releases can append fields.
+    /// Decodes a value from `bytes`. Trailing bytes are ignored, so that later releases can append
+    /// fields.
     fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         Self::read(&mut Reader::new(bytes))
     }
@@ -139,7 +140,7 @@ macro_rules! lists {
                 self.iter().for_each(|it| it.encode(out));
             }
 
-            /// Collecting results reserves nothing for the announced length.
+            /// Decodes a length-prefixed list, without preallocating for the untrusted length.
             fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
                 (0..reader.varint()?).map(|_| T::read(reader)).collect()
             }

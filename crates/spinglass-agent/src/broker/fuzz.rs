@@ -10,7 +10,7 @@ use super::state::{Answer, Link, Rules, State};
 use super::wire::{Envelope, Heartbeat, Presence};
 use super::{Connect, Limits, Message, Rights, SubscribeOptions, log};
 
-/// A fleet without rules.
+/// Access rules that allow publishing and subscribing on every topic.
 pub(super) struct AllowAll;
 
 impl Rules for AllowAll {
@@ -23,7 +23,8 @@ impl Rules for AllowAll {
     }
 }
 
-/// Reads each line as an operation, an argument and a body. Panics at a broken invariant.
+/// Fuzzes the broker's state: runs each line of `input` as an operation byte, an argument byte and
+/// a body. Panics if an invariant breaks.
 #[doc(hidden)]
 pub fn exercise(input: &[u8]) {
     let mut state = start(log::parse(input).0);
@@ -100,7 +101,8 @@ fn start(saved: Vec<log::Record>) -> State {
     State::new(0, Box::new(AllowAll), Limits::DEFAULT, 1_800_000_000_000, saved)
 }
 
-/// Encodes a value, applies pairs of a place and a new byte, and parses the result.
+/// Encodes `value`, overwrites bytes according to the (offset, byte) pairs in `patch`, and parses
+/// the result.
 fn patched<T: Codec + std::fmt::Debug>(value: &T, patch: &[u8]) -> Option<T> {
     let mut bytes = value.to_bytes();
     assert_eq!(T::parse(&bytes).map(|it| it.to_bytes()).as_ref(), Ok(&bytes), "{value:?}");
@@ -111,7 +113,8 @@ fn patched<T: Codec + std::fmt::Debug>(value: &T, patch: &[u8]) -> Option<T> {
     T::parse(&bytes).ok()
 }
 
-/// Feeds calls, answers and stored sessions: arbitrary ones, and altered ones of the broker itself.
+/// Feeds the broker a peer's call, a response or stored sessions, made from arbitrary bytes or by
+/// mutating the broker's own output.
 fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body: &[u8]) {
     let may_publish = &|_: &str| agent > 0;
     match operation % 6 {

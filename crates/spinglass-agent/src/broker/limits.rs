@@ -2,7 +2,7 @@
 
 use super::PACKET_BYTES_MAX;
 
-/// The limits of one broker.
+/// The configurable resource limits of one agent's MQTT broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limits {
@@ -10,17 +10,18 @@ pub struct Limits {
     pub packet_bytes: usize,
     /// The maximum number of subscriptions per session.
     pub subscriptions: usize,
-    /// The distinct shared subscriptions at this agent.
+    /// The maximum number of distinct shared subscriptions at this agent.
     pub shared_subscriptions: usize,
-    /// The bytes of its clients' latest messages that the agent keeps for other agents. It keeps as
-    /// many bytes of the other agents' messages.
+    /// How many bytes of its clients' latest messages the agent keeps so that other agents can
+    /// catch up. It keeps the same amount of the other agents' messages.
     pub history_bytes: usize,
 }
 
 impl Limits {
-    /// A packet must fit into one message between agents, together with its headers.
+    /// The upper bound for `packet_bytes`: an MQTT packet and its headers must fit into one message
+    /// between agents.
     pub const PACKET_BYTES_CEILING: usize = 15 << 20;
-    /// The limits of a broker without settings.
+    /// The limits that apply unless the operator configures others.
     pub const DEFAULT: Self = Self {
         packet_bytes: PACKET_BYTES_MAX,
         subscriptions: 65_536,
@@ -41,14 +42,14 @@ impl Default for Limits {
 pub struct UserLimits {
     /// The maximum number of connected clients.
     pub connections: Option<usize>,
-    /// Sessions, connected or not.
+    /// The maximum number of the user's sessions, whether connected or not.
     pub sessions: Option<usize>,
-    /// Subscriptions of all kinds.
+    /// The maximum number of the user's subscriptions, shared or not.
     pub subscriptions: Option<usize>,
-    /// Memberships in shared subscriptions.
+    /// The maximum number of memberships that the user's clients may have in shared subscriptions.
     pub shared_subscriptions: Option<usize>,
-    /// The sum of the sessions' queues.
+    /// The maximum total size of the messages queued in the user's sessions.
     pub queued_bytes: Option<usize>,
-    /// The size of the retained messages on the topics that the user may publish on.
+    /// The maximum total size of the retained messages on the topics that the user may publish on.
     pub retained_bytes: Option<usize>,
 }

@@ -11,11 +11,13 @@ use super::codec::Codec;
 use super::wire::{self, ClientKey, Envelope};
 use crate::atomic_file;
 
-/// The records of one kind of file.
+/// The record type of one of the broker's log files, with that file's header and snapshot
+/// threshold.
 pub(super) trait Format: Codec + Send + 'static {
-    /// The file's first line.
+    /// The file's first line, which identifies its format and version.
     const MAGIC: &[u8];
-    /// A new snapshot is due when the changes exceed the last one by this much.
+    /// A new snapshot is due when the appended changes exceed the size of the last snapshot by this
+    /// many bytes.
     const SLACK_BYTES: usize;
 }
 
@@ -29,7 +31,7 @@ const UNRETAINED: u8 = 0xff;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Record {
     Retained(Envelope),
-    /// A client's will, or that it has none.
+    /// A client's pending will message, or `None` to record that it has none.
     Will(ClientKey, Option<Envelope>),
 }
 
@@ -63,7 +65,7 @@ impl Codec for Record {
     }
 }
 
-/// Appends a record behind its length and its hash.
+/// Appends the encoded record to `out`, prefixed with its length and its hash.
 pub(super) fn append(record: &impl Codec, out: &mut Vec<u8>) {
     let body = record.to_bytes();
     out.put_u32(body.len() as u32);
@@ -72,7 +74,8 @@ pub(super) fn append(record: &impl Codec, out: &mut Vec<u8>) {
     out.put(&body);
 }
 
-/// The intact records, and whether any was damaged. An interrupted last write is no damage.
+/// Returns the intact records in `bytes`, and whether any record was damaged. A truncated last
+/// record does not count as damage.
 pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
     let (mut reader, mut records, mut is_damaged) = (Reader::new(bytes), Vec::new(), false);
     while let (Ok(length), Ok(inverse), Ok(hash)) = (reader.u32(), reader.u32(), reader.u64()) {
@@ -92,9 +95,9 @@ pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
 #[derive(Debug)]
 pub(super) struct Log {
     path: PathBuf,
-    /// The open file, and the range that may still be appended to it.
+    /// The open file, and the byte range left for appending before a new snapshot is due.
     open: Option<(Box<dyn File>, Range<usize>)>,
-    /// The copy of a damaged file.
+    /// The path of the backup copy that was made if the file was found damaged on opening.
     pub(super) damaged: Option<PathBuf>,
 }
 

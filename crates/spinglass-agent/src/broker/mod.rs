@@ -44,7 +44,8 @@ pub use self::types::{
 pub const PACKET_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of user properties in one packet.
 pub const USER_PROPERTIES_MAX: usize = 256;
-/// The unacknowledged messages that a client is asked to keep to. More are accepted.
+/// The MQTT Receive Maximum: how many unacknowledged messages a client is asked to stay within.
+/// More are accepted.
 pub const RECEIVE_MAX: u16 = 1024;
 
 /// A handle to the broker, which runs until its last clone is dropped.
@@ -79,7 +80,7 @@ impl Broker {
         Ok(Self { host, limits, _tasks: Arc::new(tasks) })
     }
 
-    /// The limits in force.
+    /// Returns the resource limits that this broker enforces.
     #[must_use]
     pub const fn limits(&self) -> Limits {
         self.limits
@@ -103,8 +104,8 @@ impl Broker {
         self.host.has_stalled()
     }
 
-    /// Ends all connections, publishes their wills, hands persistent sessions over to other
-    /// agents, and sends and saves the rest. That takes 11 s at most, and the last write.
+    /// Ends all connections, publishes their wills, hands persistent sessions to other agents, and
+    /// flushes pending messages and state. Takes at most 11 s plus the last disk write.
     pub async fn stop(&self) {
         self.host.stop().await;
     }
@@ -119,8 +120,8 @@ impl Broker {
         self.connect(connect)
     }
 
-    /// The first step of [`admit`](Self::admit), for a front end that checks afterwards whether the
-    /// client still waits.
+    /// Fetches the client's session from other agents. This is the first step of
+    /// [`admit`](Self::admit), for a front end that then checks whether the client still waits.
     ///
     /// # Errors
     /// Those of [`admit`](Self::admit).
@@ -153,17 +154,18 @@ impl Broker {
         self.host.with(|state| state.end_sessions_of(is_removed));
     }
 
-    /// Raises the alarm that a client was refused at the limit which this text names.
+    /// Raises the `mqtt_limit` alarm for a refused client. `text` names the limit that was reached.
     pub fn report_limit(&self, text: &str) {
         self.host.report(Problem::Limit, text);
     }
 
-    /// Counts a refusal, by the broker or by the front end.
+    /// Increments the `refused` counter after the broker or the MQTT front end has refused a
+    /// client's request.
     pub fn count_refusal(&self) {
         self.host.lock().stats.refused += 1;
     }
 
-    /// The gauges and counters.
+    /// Returns a snapshot of the broker's gauges and counters.
     #[must_use]
     pub fn stats(&self) -> BrokerStats {
         self.host.lock().stats()

@@ -11,10 +11,11 @@ use super::wire::{self, AgentId, Envelope};
 use super::{Message, Properties, USER_PROPERTIES_MAX, topic};
 use crate::json::to_json;
 
-/// Marks a forwarded message, which brokers have received already. Its value depends on the topic
-/// and the sender, so a program that republishes it elsewhere with all headers still reaches them.
+/// The header on MQTT messages forwarded to native subscribers, which brokers skip as duplicates.
+/// Its value depends on topic and sender, so a message republished elsewhere with all headers still
+/// reaches brokers.
 const FORWARDED: &str = "mqtt.forwarded";
-/// Marks a job whose payload is an envelope.
+/// The header that marks a queue-group job whose payload is an encoded `Envelope`.
 const ENCODED: &str = "&mqtt";
 
 pub(super) const fn agent_id(member: MemberId) -> AgentId {
@@ -29,7 +30,7 @@ fn row(name: &str, value: Value) -> Row {
     Name::new(name).map(|name| (name, value)).into_iter().collect()
 }
 
-/// A message, and the agent that forwards it.
+/// An MQTT message to forward to native Spinglass subscribers, and the id of the forwarding agent.
 pub(super) struct Outgoing(pub(super) Envelope, pub(super) AgentId);
 
 impl Forward for Outgoing {
@@ -61,7 +62,8 @@ fn is_internal(header: &str) -> bool {
     header == FORWARDED || header.starts_with('&')
 }
 
-/// A number or a boolean if that converts back to the same text, so that filters can compare it.
+/// Parses a user property as a number or boolean, so that filters can compare it. It stays text
+/// unless the conversion round-trips.
 fn typed(value: &str) -> Value {
     let number = value.parse().map(Value::Int).or_else(|_| value.parse().map(Value::float));
     let typed = number.ok().filter(|_| value.ends_with(|it: char| it.is_ascii_digit()));
@@ -76,7 +78,8 @@ fn text(value: &Value) -> String {
     }
 }
 
-/// A subscription's message for MQTT clients, unless it has come from one.
+/// Converts a native Spinglass message for MQTT subscribers. Returns `None` if it came from an MQTT
+/// client or its topic is not allowed in MQTT.
 pub(super) fn of_message(topic: Arc<str>, message: &spinglass::Message) -> Option<Message> {
     let sender = agent_id(message.stream.sender);
     if message.headers.get(FORWARDED).is_some_and(|it| *it == mark(&topic, sender)) {

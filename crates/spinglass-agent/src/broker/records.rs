@@ -24,15 +24,18 @@ pub(super) enum SessionRecord {
     Message(u64, Option<MessageId>, Envelope),
     Queue(Box<QueueChange>),
     Ended(ClientKey),
-    /// A batch of an agent's history, and the wall clock's time of its publication.
+    /// A message batch from the history: the publishing agent, the wall-clock time of publication
+    /// in milliseconds, and the encoded batch.
     Batch(AgentId, u64, Bytes),
-    /// Ends a write. Queues and positions only fit together, so records without it are ignored.
+    /// Marks the end of a write. Records that no commit follows are ignored, because queues are
+    /// valid only with the matching stream positions.
     Commit(Commit),
 }
 
 impl Format for SessionRecord {
     const MAGIC: &[u8] = b"spinglass mqtt sessions 1\n";
-    /// The history passes through the file, and each snapshot writes it again.
+    /// How much the file may grow, beyond twice its last snapshot, before the next one. It is large
+    /// because each snapshot rewrites the message history.
     const SLACK_BYTES: usize = 32 << 20;
 }
 
@@ -67,19 +70,22 @@ impl Codec for SessionRecord {
     }
 }
 
-/// Identifies the copies of one session among the sessions that a client id has had.
+/// The ancestry of a session copy. It identifies the copies of one session among all the sessions
+/// that a client id has had.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Lineage {
-    /// The connection that created the session.
+    /// The timestamp of the client connection that created the session.
     pub(super) created: Stamp,
-    /// Sessions created up to this stamp have been discarded.
+    /// The client's earlier sessions that were created at or before this timestamp have been
+    /// discarded.
     pub(super) replaces: Stamp,
-    /// The creation of each session that was merged into this one, or 0.
+    /// The creation timestamp of each session that was merged into this one. Unused slots are 0.
     merged: [Stamp; MERGED_MAX],
     /// A version vector (Parker and others, 1983): the last connection that this copy reflects at
     /// each of a few agents. If a client continues an older copy, neither branch covers the other.
     connections: [(AgentId, Stamp); VECTOR_AGENTS],
-    /// The latest connection that has left the vector. All earlier ones count as reflected.
+    /// The timestamp of the latest connection evicted from `connections`. This copy is assumed to
+    /// reflect all connections up to it.
     forgotten: Stamp,
 }
 codec!(Lineage { created, replaces, merged, connections, forgotten });
@@ -89,7 +95,8 @@ impl Lineage {
         Self { created, replaces, ..Self::default() }
     }
 
-    /// Whether the copy reflects what its client has done in a connection at an agent.
+    /// Whether this session copy reflects the client's connection at `agent` with timestamp
+    /// `stamp`.
     pub(super) fn has_connection(self, (agent, stamp): (AgentId, Stamp)) -> bool {
         stamp <= self.forgotten || self.connections.iter().any(|it| it.0 == agent && it.1 >= stamp)
     }
@@ -104,7 +111,7 @@ impl Lineage {
         }
     }
 
-    /// The creation stamps of the sessions whose messages this copy has.
+    /// Returns the creation timestamps of this session and of all sessions merged into it.
     pub(super) fn parts(self) -> impl Iterator<Item = Stamp> {
         self.merged.into_iter().filter(|it| *it > 0).chain([self.created])
     }
@@ -113,14 +120,16 @@ impl Lineage {
         part <= self.replaces || self.parts().any(|it| it == part)
     }
 
-    /// Whether an earlier copy of the other lineage has nothing that this session needs.
+    /// Whether this session supersedes an earlier copy with lineage `other`, so that nothing needs
+    /// merging from that copy.
     pub(super) fn covers(self, other: Self) -> bool {
         other.parts().all(|part| self.has(part))
             && (other.parts().all(|part| part <= self.replaces) && other.created != self.created
                 || other.connections.iter().all(|it| self.has_connection(*it)))
     }
 
-    /// Records a merge. In a full list, the oldest part and all before it count as discarded.
+    /// Records that a session with lineage `other` was merged into this one. If `merged` is full,
+    /// its oldest session and all earlier ones count as discarded.
     pub(super) fn absorb(&mut self, other: Self) {
         self.replaces = self.replaces.max(other.replaces);
         self.forgotten = self.forgotten.max(other.forgotten);
@@ -134,12 +143,14 @@ impl Lineage {
     }
 }
 
-/// The item by which an agent announces its copy of a persistent session.
+/// The replicated record by which an agent announces that it holds a copy of a persistent MQTT
+/// session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Claim {
     pub(super) run: Stamp,
     pub(super) connection: Stamp,
-    /// `None` says that the session has ended, and with it all earlier copies.
+    /// The ancestry of the announced session copy. `None` is a tombstone: the session has ended,
+    /// and with it all earlier copies.
     pub(super) lineage: Option<Lineage>,
 }
 codec!(Claim { run, connection, lineage });
@@ -176,11 +187,13 @@ codec!(Head {
     was_restored
 });
 
-/// A queue, relative to its last record. Lists of [`Entry`] stay encoded, since they can be long.
+/// A session's delivery queue, as a delta from its previous saved record. Lists of [`Entry`] stay
+/// encoded, since they can be long.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct QueueChange {
     pub(super) client: ClientKey,
-    /// The waiting entries are `front`, the last `kept` ones of the earlier record, and `back`.
+    /// Encoded entries at the head of the queue. The full queue is `front`, the last `kept` entries
+    /// of the previous record, and `back`.
     pub(super) front: Bytes,
     pub(super) kept: usize,
     pub(super) back: Bytes,
@@ -199,7 +212,8 @@ pub(super) enum Entry {
         is_received: bool,
         identifiers: Vec<u32>,
     },
-    /// The retained messages of a new subscription, after the topic `last`.
+    /// A pending replay of the retained messages that match a new subscription, resuming after the
+    /// topic `last`.
     Replay {
         filter: Arc<str>,
         options: SubscribeOptions,
@@ -235,13 +249,15 @@ impl Codec for Entry {
     }
 }
 
-/// A record of the messages that the sessions saved before it have been offered.
+/// The checkpoint that ends a write of sessions: the stream positions up to which those sessions
+/// have been offered messages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Commit {
     pub(super) wall_ms: u64,
     /// The commit's time by the writer's own clock, without the fleet's correction.
     pub(super) machine_ms: u64,
-    /// The maximum age of the messages that the sessions need from a stream without a position.
+    /// How far back, in milliseconds, the saved sessions need messages from a stream that is not in
+    /// `positions`.
     pub(super) owed_age_ms: u64,
     pub(super) positions: Vec<Position>,
 }
@@ -256,7 +272,7 @@ codec!(UserLimits {
     retained_bytes
 });
 
-/// The retain handling only matters at the time of subscribing, and is left out.
+/// Encodes all options except `retain_handling`, which matters only at the time of subscribing.
 impl Codec for SubscribeOptions {
     fn encode(&self, out: &mut Vec<u8>) {
         let flags = u8::from(self.no_local) << 2 | u8::from(self.retain_as_published) << 3;

@@ -13,14 +13,15 @@ pub struct Rights {
     is_unlimited: bool,
     publish: Arc<[String]>,
     subscribe: Arc<[String]>,
-    /// `publish` for any client id. Only a limit on retained messages needs it.
+    /// The `publish` filters with a wildcard in place of the client id. Set only if the user has a
+    /// limit on retained messages.
     publish_of_user: Arc<[String]>,
     pub(super) limits: UserLimits,
 }
 codec!(Rights { is_unlimited, publish, subscribe, publish_of_user, limits });
 
 impl Rights {
-    /// Allows all that the agent itself may do.
+    /// Returns rights to publish and subscribe on every topic that the agent itself may use.
     #[must_use]
     pub fn all() -> Self {
         Self { is_unlimited: true, ..Self::default() }
@@ -47,13 +48,14 @@ impl Rights {
         }
     }
 
-    /// Limits what all clients of the user take together.
+    /// Sets the resource limits that all of the user's clients share.
     #[must_use]
     pub fn with_limits(self, limits: UserLimits) -> Self {
         Self { limits, ..self }
     }
 
-    /// Fills in the placeholders. A name that is not a single level gets nothing from them.
+    /// Returns these rights with `%u` and `%c` replaced by the user name and client id. A filter is
+    /// dropped if the name that it needs is not a single topic level.
     pub(super) fn of_client(&self, user: &str, client: &str) -> Self {
         let is_level = |name: &&str| topic::is_topic_name(name) && !name.contains('/');
         let expand = |filter: &String| {

@@ -7,17 +7,21 @@ use spinglass::gateway::{Gateway, Reader};
 
 use super::codec::Codec;
 
-/// No envelope begins with this byte, so released agents stop reading at it.
+/// The byte that starts the `Served` list at the end of a batch. No envelope begins with it, so
+/// agents of earlier releases stop reading there.
 const MARKER: u8 = 0xff;
-/// Stands for all groups, while the publisher has yet to ask other regions for theirs.
+/// The group id that matches all queue groups, used while the publisher has not yet learned the
+/// groups of other regions.
 const ANY_GROUP: u32 = 0;
 
-/// For each group, the sequence numbers of the first and the last message that it has a job for.
+/// For each queue group (shared subscription), the first and last sequence numbers of the batch's
+/// messages that were dispatched to it as jobs.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Served(Vec<(u32, (u64, u64))>);
 
 impl Served {
-    /// Records a message's groups; `None` if they are not known yet.
+    /// Records the queue groups to which message `sequence` was dispatched. `None` means that they
+    /// are not known yet, and matches every group.
     pub(super) fn add(&mut self, sequence: u64, groups: Option<&[u32]>) {
         for &group in groups.unwrap_or(&[ANY_GROUP]) {
             match self.0.iter_mut().find(|(it, _)| *it == group) {
@@ -27,7 +31,8 @@ impl Served {
         }
     }
 
-    /// Whether a message that matches a shared subscription has become a job for it.
+    /// Whether message `sequence` was dispatched as a queue-group job for the shared subscription
+    /// `filter`, which it must match.
     pub(super) fn contains(&self, sequence: u64, filter: &str) -> bool {
         let groups = [ANY_GROUP, Gateway::queue_group_id(filter)];
         let mut ranges = self.0.iter().filter(|(group, _)| groups.contains(group));
@@ -38,7 +43,8 @@ impl Served {
         self.0.encode_as(MARKER, out);
     }
 
-    /// `None` if the reader is not at such a list. The batches of released agents have none.
+    /// Decodes the list of served groups at the end of a batch. Returns `None` if the reader is not
+    /// at one; earlier releases send none.
     pub(super) fn read(mut reader: Reader<'_>) -> Option<Self> {
         (reader.u8().ok()? == MARKER).then(|| Codec::read(&mut reader).ok().map(Self))?
     }

@@ -4,10 +4,10 @@ use std::borrow::Cow;
 
 /// The start of the topics on which mosquitto's bridges publish whether they are connected.
 const BRIDGES: &str = "$SYS/broker/connection/";
-/// Replaces the prefix of bridge status topics between agents, since released ones drop a batch
-/// from its first `$SYS` topic on.
+/// The prefix that replaces `BRIDGES` in traffic between agents, since earlier releases drop the
+/// rest of a batch at its first `$SYS` topic.
 const BRIDGES_ON_WIRE: &str = "$BRG/broker/connection/";
-/// Bytes of a topic name, a topic filter or a client id.
+/// The maximum length in bytes of a topic name, a topic filter or a client id.
 pub(super) const NAME_BYTES_MAX: usize = 255;
 
 /// Whether a text has the syntax of a topic name, whatever its length.
@@ -16,12 +16,13 @@ pub fn is_topic_name(text: &str) -> bool {
     !text.is_empty() && !text.chars().any(|it| is_disallowed(it) || it == '+' || it == '#')
 }
 
-/// Whether all clients accept a text.
+/// Whether a string is free of control characters and noncharacters, which MQTT clients may reject.
 pub(super) fn is_text(text: &str) -> bool {
     !text.chars().any(is_disallowed)
 }
 
-/// A client may close its connection when it receives a control character or a noncharacter.
+/// Whether this is a control character or a Unicode noncharacter, on which an MQTT client may close
+/// its connection.
 fn is_disallowed(it: char) -> bool {
     it.is_control() || matches!(it, '\u{fdd0}'..='\u{fdef}') || it as u32 & 0xfffe == 0xfffe
 }
@@ -36,7 +37,8 @@ pub fn is_topic_filter(text: &str) -> bool {
         && (filter == "#" || filter.strip_suffix("/#").unwrap_or(filter).split('/').all(is_level))
 }
 
-/// The group of a shared subscription, if it is one, and the filter itself.
+/// Splits `$share/GROUP/FILTER` into group and filter. Any other filter is returned whole, without
+/// a group.
 pub(super) fn split_share(text: &str) -> (Option<&str>, &str) {
     let Some(rest) = text.strip_prefix("$share/") else { return (None, text) };
     let (group, filter) = rest.split_once('/').unwrap_or((rest, ""));
@@ -56,7 +58,8 @@ pub(super) fn is_bridge_state(topic: &str) -> bool {
     topic.strip_prefix(BRIDGES).is_some_and(|rest| rest.ends_with("/state"))
 }
 
-/// The name of a topic in batches, items and files.
+/// Returns the topic name as it is replicated and stored, with the `$SYS` prefix of bridge status
+/// topics replaced.
 pub(super) fn to_wire(topic: &str) -> Cow<'_, str> {
     replace_prefix(topic, BRIDGES, BRIDGES_ON_WIRE)
 }
@@ -101,12 +104,13 @@ pub(super) fn overlaps(one: &str, other: &str) -> bool {
     }
 }
 
-/// A wildcard does not match a first level that begins with `$`.
+/// Whether `topic` begins with `$` and `filter` with a wildcard, in which case MQTT forbids a
+/// match.
 fn hides(filter: &str, topic: &str) -> bool {
     topic.starts_with('$') && filter.starts_with(['+', '#'])
 }
 
-/// A text with which all matching topics begin.
+/// Returns the part of `filter` before its first wildcard, with which every matching topic begins.
 pub(super) fn literal_prefix(filter: &str) -> &str {
     let prefix = filter.strip_suffix("/#").unwrap_or(filter);
     prefix.split(['+', '#']).next().unwrap_or_default()

@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 
 use super::Rights;
 
-/// An application message.
+/// An MQTT application message: a topic, a payload and the options that it was published with.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Message {
-    /// The topic name.
+    /// The name of the topic that the message is published on.
     pub topic: Arc<str>,
-    /// The message's payload.
+    /// The application data, which the broker passes to subscribers unchanged.
     pub payload: Bytes,
     /// The quality of service that the message was published with: 0, 1 or 2.
     pub qos: u8,
@@ -22,7 +22,7 @@ pub struct Message {
     pub retain: bool,
     /// The message's lifetime in seconds, from its publication.
     pub expiry: Option<u32>,
-    /// The message's other properties, if it has any.
+    /// The MQTT 5 properties that are passed on to subscribers, if the message has any.
     pub properties: Option<Box<Properties>>,
 }
 
@@ -30,11 +30,12 @@ pub struct Message {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Properties {
-    /// The payload format indicator.
+    /// MQTT 5's Payload Format Indicator: whether the publisher declares the payload to be UTF-8
+    /// text.
     pub is_utf8: Option<bool>,
-    /// The content type.
+    /// The publisher's description of the payload's format, such as a MIME type.
     pub content_type: Option<String>,
-    /// The topic for a response.
+    /// The topic on which the publisher asks receivers to send their response.
     pub response_topic: Option<String>,
     /// Identifies the request that a response belongs to.
     pub correlation_data: Option<Vec<u8>>,
@@ -60,15 +61,15 @@ pub struct Connect {
     pub receive_maximum: Option<u16>,
     /// Whether the front end can deliver with quality of service 2. Otherwise 1 is granted.
     pub supports_qos_2: bool,
-    /// Published if the connection ends abnormally.
+    /// The will message, which the broker publishes if the connection ends abnormally.
     pub will: Option<Message>,
     /// Seconds for which the will waits for the client to return.
     pub will_delay: u32,
-    /// The client's address.
+    /// The network address that the client connects from, if known.
     pub address: Option<SocketAddr>,
     /// The protocol version, such as `3.1.1`.
     pub version: &'static str,
-    /// `tcp`, `tls`, `ws` or `wss`.
+    /// The connection's transport protocol: `tcp`, `tls`, `ws` or `wss`.
     pub transport: &'static str,
 }
 
@@ -85,23 +86,25 @@ pub enum RetainHandling {
     Never,
 }
 
-/// The options of a subscription.
+/// The options that an MQTT client sets for one topic filter when it subscribes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SubscribeOptions {
-    /// The highest quality of service.
+    /// The maximum quality of service (0, 1 or 2) at which matching messages are delivered.
     pub qos: u8,
     /// Whether the client's own messages are left out.
     pub no_local: bool,
     /// Whether live messages keep their retain flag.
     pub retain_as_published: bool,
-    /// When retained messages are sent.
+    /// Whether the matching retained messages are sent at the time of subscribing.
     pub retain_handling: RetainHandling,
-    /// The subscription identifier.
+    /// The MQTT 5 subscription identifier, which the client chooses and which accompanies each
+    /// matching delivery.
     pub identifier: Option<u32>,
 }
 
-/// A message to send to a client. Its fields take the place of the message's own.
+/// A message to send to one client. The `qos`, `retain` and `expiry` here override those of the
+/// shared message.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Delivery {
@@ -111,11 +114,11 @@ pub struct Delivery {
     pub packet_id: Option<u16>,
     /// The quality of service of this delivery.
     pub qos: u8,
-    /// Whether the client has the message already, and is only sent the release of its packet id.
+    /// Whether to send only PUBREL, because the client has already received this `QoS` 2 message.
     pub is_release: bool,
     /// Whether an earlier connection may have received the message.
     pub is_duplicate: bool,
-    /// The retain flag.
+    /// The RETAIN flag to set on the PUBLISH packet sent to the client.
     pub retain: bool,
     /// The remaining lifetime in seconds.
     pub expiry: Option<u32>,
@@ -153,25 +156,25 @@ pub enum Refusal {
     SessionUnavailable,
 }
 
-/// A session at this agent.
+/// The status of one MQTT client's session at this agent, whether connected or not.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ClientInfo {
-    /// The client id.
+    /// The MQTT client id, chosen by the client or assigned by the broker.
     pub id: String,
     /// The authenticated user.
     pub user: Option<String>,
     /// The address of the last connection.
     pub address: Option<String>,
-    /// The connection's protocol version.
+    /// The MQTT version of the last connection, such as `3.1.1`.
     pub version: String,
-    /// The connection's transport.
+    /// The transport protocol of the last connection: `tcp`, `tls`, `ws` or `wss`.
     pub transport: String,
     /// Whether the connection is still open.
     pub connected: bool,
-    /// When the connection was opened or else closed, in seconds since 1970.
+    /// When the client connected or, if it is offline, disconnected, in seconds since 1970.
     pub since: f64,
-    /// The number of subscriptions.
+    /// The number of subscriptions in the client's session, including shared ones.
     pub subscriptions: u64,
     /// Messages that wait to be sent or acknowledged.
     pub queued: u64,
@@ -186,13 +189,13 @@ pub struct ClientInfo {
 pub struct BrokerStats {
     /// Reachable agents that serve MQTT, including this one.
     pub agents: u64,
-    /// Connected clients.
+    /// The number of MQTT clients currently connected to this agent.
     pub clients: u64,
-    /// Sessions, also those of disconnected clients.
+    /// The number of sessions at this agent, including those of disconnected clients.
     pub sessions: u64,
     /// The number of subscriptions in all sessions.
     pub subscriptions: u64,
-    /// Memory of their queues.
+    /// The memory used by the delivery queues of all sessions, in bytes.
     pub queued_bytes: u64,
     /// The number of retained messages.
     pub retained: u64,
@@ -204,9 +207,10 @@ pub struct BrokerStats {
     pub received: u64,
     /// Counts messages to this agent's clients.
     pub sent: u64,
-    /// Counts messages dropped at a limit, or because a session or a right has ended elsewhere.
+    /// Counts messages dropped because a limit was reached, their session ended at another agent,
+    /// or the client lost the right to them.
     pub dropped: u64,
-    /// Counts gaps in the messages of other members.
+    /// Counts the times that messages from another member were reported as lost or possibly lost.
     pub gaps: u64,
     /// Counts the wills that this agent has published.
     pub wills: u64,

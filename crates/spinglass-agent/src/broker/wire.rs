@@ -14,11 +14,12 @@ use super::{Message, Properties, USER_PROPERTIES_MAX};
 pub(super) type Stamp = u64;
 /// The hash of a user and a client id.
 pub(super) type ClientKey = u64;
-/// The front of a member id.
+/// A compact agent identifier: the first 64 bits of its member id.
 pub(super) type AgentId = u64;
-/// An agent and the stamp of its start. Each run has one stream of messages.
+/// Identifies one run of an agent's broker, from start to stop, by agent id and start timestamp.
+/// Each run has one message stream.
 pub(super) type RunId = (AgentId, Stamp);
-/// A stream, and a sequence number in it.
+/// Identifies a message by its publishing broker's stream and its sequence number in that stream.
 pub(super) type MessageId = (RunId, u64);
 /// The sequence number of the next message in each stream.
 pub(super) type Positions = BTreeMap<RunId, u64>;
@@ -30,12 +31,14 @@ const RETAIN: u8 = 4;
 const HAS_EXPIRY: u8 = 8;
 const HAS_PROPERTIES: u8 = 16;
 const HAS_VERSION: u8 = 32;
-/// Ends the item of a connection without a clean start. No will has such a delay.
+/// The trailer of an encoded `Presence` whose connection was made without a clean start. It cannot
+/// be mistaken for a will delay.
 const RESUMES: u32 = u32::MAX;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Cause {
-    /// A will, after this run of the client's agent has become silent.
+    /// A will published on behalf of the client's agent, after that agent's process with this start
+    /// timestamp went silent.
     AgentLost(Stamp),
     Will,
     #[default]
@@ -60,14 +63,15 @@ impl Version {
     }
 }
 
-/// A published message.
+/// An MQTT message with its publication time and version, as brokers exchange and store it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Envelope {
     pub(super) message: Arc<Message>,
-    /// When the message was published. It is sent only with a version or an expiry. A will on the
-    /// disk has its delay here.
+    /// The wall-clock time of publication, encoded only if the message has a version or an expiry.
+    /// For a will saved on disk, this holds the will delay.
     pub(super) wall_ms: u64,
-    /// The default for a message that is neither retained nor a will.
+    /// The version that orders retained messages and wills. All other messages have the default
+    /// value.
     pub(super) version: Version,
 }
 
@@ -216,13 +220,13 @@ impl Properties {
     }
 }
 
-/// Begins each batch of messages.
+/// The header of each batch of messages that a broker multicasts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Header {
-    /// When the sender started.
+    /// The start timestamp of the sending broker, which identifies its message stream.
     pub(super) run: Stamp,
     pub(super) stamp: Stamp,
-    /// The number of messages that this run has sent before.
+    /// The sequence number of the batch's first message, counted from the sender's start.
     pub(super) sequence: u64,
 }
 
@@ -233,13 +237,14 @@ impl Header {
         out
     }
 
-    /// A batch's header, and its messages up to the first malformed one.
+    /// Decodes a batch into its header and an iterator over its messages, which stops at the first
+    /// malformed one.
     pub(super) fn parse(bytes: &[u8]) -> Result<(Self, impl Iterator<Item = Envelope>), Malformed> {
         let (header, mut reader) = Self::split(bytes)?;
         Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
     }
 
-    /// A batch's header, and a reader of the rest.
+    /// Decodes a batch's header, and returns it with a reader of the remaining bytes.
     pub(super) fn split(bytes: &[u8]) -> Result<(Self, Reader<'_>), Malformed> {
         let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
         let header = Self { run: reader.u64()?, stamp: reader.u64()?, sequence: reader.u64()? };
@@ -247,16 +252,19 @@ impl Header {
     }
 }
 
-/// Shows that an agent runs, and what a new agent has to fetch.
+/// A broker's periodic liveness message, which also shows how many messages other agents should
+/// have from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Heartbeat {
     pub(super) run: Stamp,
     pub(super) stamp: Stamp,
-    /// The number of the sender's retained messages that have an item.
+    /// The number of the sender's retained messages that are already replicated as items.
     pub(super) replicated: u64,
-    /// The oldest stamp of the sender's retained messages that have no item yet.
+    /// The oldest timestamp among the sender's retained messages that are not yet replicated as
+    /// items.
     pub(super) oldest_pending: Stamp,
-    /// Released agents send none, and answer no calls.
+    /// The sender's stream length and other status. `None` from earlier releases, which also answer
+    /// no broker-to-broker calls.
     pub(super) status: Option<Status>,
 }
 
@@ -264,13 +272,15 @@ pub(super) struct Heartbeat {
 pub(super) struct Status {
     /// The number of messages that have left the sender's outbox.
     pub(super) sent: u64,
-    /// A digest of the sender's positions in the streams of the runs that it cannot reach.
+    /// A digest of the sender's delivery positions in the streams of the broker processes that it
+    /// cannot reach.
     pub(super) orphans: u32,
-    /// The hash of the sender's address. Without a disk, it has a new id at each start.
+    /// The hash of the sender's network address. It identifies a restarted agent that has no disk,
+    /// and so gets a new id at each start.
     pub(super) address: u32,
     /// The hash of the sender's region.
     pub(super) region: u32,
-    /// Whether the sender saves sessions and its history.
+    /// Whether the sender saves its sessions and message history to disk.
     pub(super) is_durable: bool,
     pub(super) is_stopping: bool,
 }
@@ -297,7 +307,7 @@ impl Heartbeat {
     }
 }
 
-/// A client's latest connection at one agent.
+/// The replicated record of a client's latest connection at one agent, including its will.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Presence {
     pub(super) run: Stamp,
@@ -335,7 +345,7 @@ pub(super) fn client_key(user: Option<&str>, id: &str) -> ClientKey {
     hash(&[user.unwrap_or_default().as_bytes(), id.as_bytes()])
 }
 
-/// A hash of several parts.
+/// Returns a 64-bit BLAKE3 hash of `parts`, each prefixed with its length.
 pub(super) fn hash(parts: &[&[u8]]) -> u64 {
     let mut hasher = blake3::Hasher::new();
     for part in parts {
@@ -356,7 +366,8 @@ pub(super) fn read_bytes<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malfor
     reader.bytes(length)
 }
 
-/// Bytes that fit a field of an MQTT packet.
+/// Reads length-prefixed bytes, and rejects more than the 65,535 that fit a field of an MQTT
+/// packet.
 fn read_field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
     Some(read_bytes(reader)?).filter(|it| it.len() <= u16::MAX.into()).ok_or(Malformed)
 }

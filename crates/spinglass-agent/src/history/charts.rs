@@ -8,12 +8,13 @@ use spinglass::{Row, Stats, Value};
 
 use crate::types::iso_8601;
 
-/// The interval between two values.
+/// The sampling interval of the chart series.
 pub(super) const EVERY: Duration = Duration::from_secs(10);
 /// Maximum number of values of each series: an hour.
 const VALUES_MAX: usize = 360;
 
-/// A counter whose rate is a series: the series' name, and the function that reads the counter.
+/// A counter whose rate is charted: the name of the series, and the function that reads the
+/// counter.
 type Counted = (&'static str, fn(&Stats) -> u64);
 
 const COUNTED: [Counted; 6] = [
@@ -26,14 +27,16 @@ const COUNTED: [Counted; 6] = [
 ];
 const SERIES: usize = COUNTED.len() + 2;
 
-/// Values for charts.
+/// Time series for the last hour: this agent's traffic rates, and its region's mean load and memory
+/// use.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ChartsInfo {
-    /// Seconds between two values.
+    /// The sampling interval of the series, in seconds.
     pub every: u64,
     /// The time of the last value, in ISO 8601.
     pub ends: String,
-    /// The values of each series, oldest first; `None` where the agent slept.
+    /// The samples of each series by name, oldest first. `None` marks a missing sample, as when the
+    /// agent was suspended.
     pub series: BTreeMap<String, Vec<Option<f64>>>,
 }
 
@@ -45,7 +48,8 @@ type Moment = [f32; SERIES];
 pub(super) struct Charts {
     ends: SystemTime,
     moments: VecDeque<Moment>,
-    /// The counters at the end, once there has been a poll.
+    /// The counter values at the latest sample, from which the next rates are computed. `None`
+    /// before the first sample.
     counts: Option<[u64; COUNTED.len()]>,
 }
 
@@ -59,7 +63,8 @@ pub(super) struct Usage {
 }
 
 impl Usage {
-    /// Sums up agents' rows. Machines that publish no facts don't count.
+    /// Sums load, CPUs and memory over agents' table rows. Machines that do not publish these
+    /// attributes are skipped.
     pub(super) fn of<'a>(rows: impl Iterator<Item = &'a Row>) -> Self {
         let mut usage = Self::default();
         for row in rows {
@@ -85,8 +90,8 @@ impl Charts {
         Self { ends: now, moments: VecDeque::new(), counts: None }
     }
 
-    /// Adds the values of the time since the last call, which should be [`EVERY`]. After a longer
-    /// time, the values between are missing.
+    /// Appends a sample for the time since the last call, which should be [`EVERY`]. After a longer
+    /// time, the skipped samples are marked as missing.
     pub(super) fn add(&mut self, now: SystemTime, stats: &Stats, usage: Usage) {
         let counts = COUNTED.map(|(_, count)| count(stats));
         let Some(before) = self.counts.replace(counts) else {

@@ -15,36 +15,38 @@ use crate::types::iso_8601;
 
 /// Maximum number of events that are kept: some 2 MB if all their texts are long.
 const EVENTS_MAX: usize = 4096;
-/// Maximum number of lost machines that are kept, with their last rows of up to 700 bytes.
+/// The maximum number of failed machines that are remembered, each with its last table row of up to
+/// 700 bytes.
 const LOST_MAX: usize = 256;
-/// The age at which both are dropped.
+/// How long events and records of failed machines are kept.
 const KEPT_FOR: Duration = Duration::from_secs(24 * 3600);
 /// A machine that comes back within this time has restarted. A reboot takes a minute or so.
 const RESTART_WITHIN: Duration = Duration::from_secs(120);
 /// Maximum length of an event's detail, in characters: members choose some of these texts.
 const DETAIL_MAX: usize = 200;
 
-/// The kind of an event.
+/// The type of an event in the agent's history of machines, zones and alarms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EventKind {
     /// A machine joined the region.
     Joined,
-    /// A machine said good-bye.
+    /// A machine announced its departure and left gracefully.
     Left,
-    /// A machine fell silent.
+    /// A machine stopped responding without announcing its departure.
     Failed,
     /// A machine left or failed, and came back within two minutes.
     Restarted,
     /// Other agents cannot reach a machine.
     Doubtful,
-    /// A member was proven to sign two different things under one number.
+    /// A member was proven to have signed two different packets or table rows with the same
+    /// sequence number.
     Equivocated,
-    /// A zone's summary does not match its rows.
+    /// A zone's published summary row does not match the table rows that it aggregates.
     FalseSummary,
-    /// An alarm began.
+    /// An agent raised an alarm about a fault that it has detected.
     Alarm,
-    /// An alarm ended.
+    /// An alarm that an agent had raised was cleared.
     AlarmOver,
     /// A zone outside the own region has more machines than before.
     Grew,
@@ -52,25 +54,27 @@ pub enum EventKind {
     Shrank,
 }
 
-/// An event, as programs get it.
+/// One event in the agent's history of machines, zones and alarms, as returned to API clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EventInfo {
     /// The time at which this agent noticed the event, in ISO 8601.
     pub at: String,
-    /// The kind of the event.
+    /// The type of the event, such as a machine joining or failing.
     pub kind: EventKind,
-    /// The machine's region, or the zone that it is about.
+    /// The region of the affected machine, or the affected zone for an event about a zone.
     pub zone: String,
-    /// The machine's name, or again the zone.
+    /// The name of the affected machine, or the zone's path for an event about a zone.
     pub name: String,
-    /// The machine's id, if it is about one.
+    /// The member id of the affected machine. `None` for an event about a zone's size.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
-    /// The cause, an alarm's text, or a number of machines.
+    /// Details that depend on `kind`: the cause, the alarm's text, or the number of machines by
+    /// which a zone grew or shrank.
     pub detail: String,
 }
 
-/// The recorded events.
+/// The agent's recorded events about machines, zones and alarms, and the time since which they are
+/// complete.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryInfo {
     /// Events since this time are complete, in ISO 8601.
@@ -82,17 +86,17 @@ pub struct HistoryInfo {
 /// A machine of the region that failed and has not come back.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FailedMachineInfo {
-    /// The machine's name.
+    /// The name that the failed machine had in the membership table.
     pub name: String,
-    /// The machine's region.
+    /// The path of the zone that directly contained the failed machine (its region).
     pub zone: String,
     /// The machine's member id.
     pub member: String,
     /// The time at which this agent learned of the failure, in ISO 8601.
     pub since: String,
-    /// The kind of the event: `failed`.
+    /// Why the machine is listed; always `EventKind::Failed`.
     pub reason: EventKind,
-    /// The machine's last row.
+    /// The attributes in the machine's last known membership table row.
     pub attributes: Map<String, Json>,
 }
 
@@ -121,13 +125,13 @@ struct Lost {
     row: Row,
 }
 
-/// The log and the lost machines.
+/// The bounded log of recent fleet events, and the machines that failed and have not returned.
 #[derive(Debug)]
 pub(super) struct Log {
-    /// All events since this time are here.
+    /// The time since which the log is complete. Earlier events may be missing.
     begins: SystemTime,
     entries: VecDeque<Entry>,
-    /// The number of the last event.
+    /// The sequence number of the most recently added event.
     last: u64,
     lost: VecDeque<Lost>,
 }
@@ -160,12 +164,13 @@ impl Log {
         Self { begins: now, entries: VecDeque::new(), last: 0, lost: VecDeque::new() }
     }
 
-    /// The number of the last event.
+    /// Returns the sequence number of the most recently added event.
     pub(super) const fn last(&self) -> u64 {
         self.last
     }
 
-    /// Adds an event.
+    /// Appends an event with the next sequence number, and drops the oldest one if the log exceeds
+    /// `EVENTS_MAX`.
     pub(super) fn add(&mut self, now: SystemTime, kind: EventKind, of: Subject, detail: &str) {
         self.last += 1;
         let detail = detail.chars().take(DETAIL_MAX).collect();
@@ -175,8 +180,8 @@ impl Log {
         }
     }
 
-    /// A machine appeared. If it was gone for a short time only, one event takes the place of two.
-    /// `is_new` says whether its arrival is an event at all.
+    /// Records that a machine came up. A recent `Left` or `Failed` event for it is replaced by
+    /// `Restarted`; otherwise `Joined` is logged if `is_new` is set.
     pub(super) fn on_up(&mut self, now: SystemTime, who: Subject, is_new: bool) {
         self.lost.retain(|lost| !lost.subject.is_same(&who));
         let is_end = |kind| matches!(kind, EventKind::Left | EventKind::Failed);
@@ -195,8 +200,8 @@ impl Log {
         self.add(now, EventKind::Left, who, "it said good-bye");
     }
 
-    /// A machine fell silent. `successor` is another member of its name that is up: if that one has
-    /// just joined, it is this machine's next incarnation.
+    /// Records that a machine failed. If `successor`, a live member with the same name, has just
+    /// joined, this is logged as a restart instead.
     pub(super) fn on_failed(
         &mut self,
         now: SystemTime,
@@ -222,14 +227,15 @@ impl Log {
         self.add(now, EventKind::Failed, who, "no observer hears it");
     }
 
-    /// Removes the latest entry that `is_it` selects, if it is recent.
+    /// Removes and returns the latest entry that matches `is_it`, if it is no older than
+    /// `RESTART_WITHIN`.
     fn take(&mut self, now: SystemTime, is_it: impl Fn(&Entry) -> bool) -> Option<Entry> {
         let recent = |entry: &&Entry| since(entry.at, now) <= RESTART_WITHIN;
         let recent = self.entries.iter().rev().take_while(recent).position(is_it)?;
         self.entries.remove(self.entries.len() - 1 - recent)
     }
 
-    /// Drops what is too old.
+    /// Drops events and records of failed machines that are older than `KEPT_FOR`.
     pub(super) fn tidy(&mut self, now: SystemTime) {
         while self.entries.front().is_some_and(|entry| since(entry.at, now) > KEPT_FOR) {
             self.drop_first();
@@ -251,13 +257,14 @@ impl Log {
         HistoryInfo { begins: iso_8601(self.begins), events: events.map(Entry::info).collect() }
     }
 
-    /// The first event after the one of this number, with its own number.
+    /// Returns the first event with a sequence number above `number`, together with its sequence
+    /// number.
     pub(super) fn after(&self, number: u64) -> Option<(u64, EventInfo)> {
         let at = self.entries.partition_point(|entry| entry.number <= number);
         self.entries.get(at).map(|entry| (entry.number, entry.info()))
     }
 
-    /// The lost machines, the latest first.
+    /// Returns the machines that failed and have not come back, most recent failure first.
     pub(super) fn lost(&self) -> Vec<FailedMachineInfo> {
         let info = |lost: &Lost| FailedMachineInfo {
             name: lost.subject.name.clone(),
@@ -276,26 +283,27 @@ impl Log {
     }
 }
 
-/// The time between two moments; none if the clock was set back.
+/// Returns the time elapsed from `from` to `now`, or zero if the clock was set back.
 fn since(from: SystemTime, now: SystemTime) -> Duration {
     now.duration_since(from).unwrap_or_default()
 }
 
-/// The numbers of machines in zones outside the own region.
+/// Tracks the machine count of each zone outside this agent's region, to report when it grows or
+/// shrinks.
 #[derive(Debug, Default)]
 pub(super) struct Sizes(BTreeMap<String, Size>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Size {
-    /// The number at the last poll.
+    /// The zone's machine count at the last poll.
     seen: i64,
-    /// The number that events have reported.
+    /// The zone's machine count as of the last reported size change.
     reported: i64,
 }
 
 impl Sizes {
-    /// Notes the current numbers. Returns zones whose numbers have changed, and by how much.
-    /// Without `is_news`, the numbers are what a new agent finds, and no changes.
+    /// Records each zone's current machine count, and returns the zones whose count changed, with
+    /// the difference. If `is_news` is false, the counts only set the baseline.
     ///
     /// A number counts once it has stayed the same for two polls. So the loss of many machines is
     /// one event, and a machine that restarts is none.

@@ -25,23 +25,23 @@ pub use self::log::{EventInfo, EventKind, FailedMachineInfo, HistoryInfo};
 use self::log::{Log, Sizes, Subject};
 use crate::events;
 
-/// The time that a new agent takes to find its fleet. Until then, members that it meets have been
-/// there before, unless they started later.
+/// The time allowed for a new agent to discover its fleet. Members found within it are not logged
+/// as joining, unless they started after this agent.
 const SETTLED_AFTER: Duration = Duration::from_secs(60);
-/// The time between two copies of the region's rows. A failure takes longer to detect, so the last
-/// row of a failed machine has been copied when it is removed.
+/// The interval between snapshots of the region's table rows. Failure detection takes longer, so a
+/// failed machine's last row is copied before it is removed.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
-/// Digits of a member's id in place of an unknown name.
+/// The number of leading digits of a member's id that are shown if its name is unknown.
 const ID_DIGITS: usize = 8;
-/// The number of agents that must fail to reach another one for it to be doubtful. One alone may
-/// itself be cut off. In a region of two, one is enough.
+/// How many agents must fail to reach a machine before it is logged as `Doubtful`. A single one may
+/// itself be cut off, but suffices in a region of two.
 const WITNESSES: usize = 2;
 /// The attribute with an agent's number of alarms.
 const ALARMS: &str = "alarms";
 /// The attribute with the names of agents that an agent cannot reach.
 const UNHEARD: &str = "unheard";
 
-/// An agent's record of the recent past. Clones share it.
+/// An agent's in-memory history of fleet events, failed machines and chart data. Clones share it.
 #[derive(Debug, Clone)]
 pub struct Recorder(Arc<watch::Sender<Record>>);
 
@@ -60,13 +60,14 @@ impl Default for Recorder {
 }
 
 impl Recorder {
-    /// The events since this time, or all.
+    /// Returns the recorded events at or after `since`, or all events if it is `None`.
     #[must_use]
     pub fn history(&self, since: Option<SystemTime>) -> HistoryInfo {
         self.0.borrow().log.info(since)
     }
 
-    /// Rates and means of the last hour.
+    /// Returns chart series for the last hour: this agent's traffic rates, and its region's mean
+    /// load and memory use.
     #[must_use]
     pub fn charts(&self) -> ChartsInfo {
         self.0.borrow().charts.info()
@@ -85,14 +86,15 @@ impl Recorder {
         self.0.borrow().log.lost_within(env::wall(), within)
     }
 
-    /// Follows the events from now on.
+    /// Returns a stream of the events that are recorded from now on.
     pub fn follow(&self) -> EventStream {
         let record = self.0.subscribe();
         let seen = record.borrow().log.last();
         EventStream { record, seen }
     }
 
-    /// Records until the node is gone. Call it once.
+    /// Records fleet events and chart samples until `node` is dropped. Call this only once per
+    /// recorder.
     pub async fn record(&self, node: Weak<Node>) {
         let Some(begun) = node.upgrade() else { return };
         let (mut members, mut watcher) = (events::subscribe(&begun), Watcher::new(&begun));
@@ -142,7 +144,7 @@ impl Recorder {
         });
     }
 
-    /// Changes the log, and wakes followers if there are new events.
+    /// Applies `change` to the event log, and wakes `EventStream` readers if it added events.
     fn change(&self, change: impl FnOnce(&mut Log)) {
         self.0.send_if_modified(|record| {
             let last = record.log.last();
@@ -152,7 +154,7 @@ impl Recorder {
     }
 }
 
-/// A reader of new events.
+/// A stream of the events that are added to an agent's history, created by `Recorder::follow`.
 #[derive(Debug)]
 pub struct EventStream {
     record: watch::Receiver<Record>,
@@ -173,22 +175,25 @@ impl EventStream {
     }
 }
 
-/// A zone of the path, and its rows.
+/// One zone on the path from the root to this agent's region, with that zone's table rows.
 type PathRows = (ZonePath, Vec<Arc<TableRow>>);
 
-/// The state at the last poll, to compare the next one with.
+/// Derives history events by comparing table rows, alarms and zone sizes with those of the previous
+/// poll.
 struct Watcher {
     table: Table,
     own: MemberId,
     begun: SystemTime,
-    /// The last rows of the region's agents, this one included.
+    /// The table rows of the region's agents as last polled, including this agent's own.
     known: BTreeMap<MemberId, Arc<TableRow>>,
-    /// The agents that were missing at the last poll. The events that say why may still be on their
-    /// way.
+    /// The last rows of agents that had vanished from the table at the last poll. Their leave or
+    /// failure events may still be on their way.
     missing: BTreeMap<MemberId, Arc<TableRow>>,
-    /// The newest rows, also of agents that have failed since the last poll.
+    /// The most recent table row of each agent in the region, including agents that have failed
+    /// since the last poll.
     latest: BTreeMap<MemberId, Arc<TableRow>>,
-    /// The member that has just restarted: the next event says that it is up.
+    /// The member whose restart was just logged, so that the `MemberUp` event that follows is not
+    /// logged too.
     restarted: Option<MemberId>,
     alarms: Vec<Alarm>,
     sizes: Sizes,
@@ -213,28 +218,31 @@ impl Watcher {
         self.known.contains_key(&member)
     }
 
-    /// Whether the fleet is known, so that a change is one.
+    /// Whether `SETTLED_AFTER` has passed since the start, so that newly seen members are real
+    /// changes rather than initial discovery.
     fn is_settled(&self) -> bool {
         env::wall().duration_since(self.begun).is_ok_and(|passed| passed >= SETTLED_AFTER)
     }
 
-    /// Whether a member started after this recorder. Incarnations are the seconds at a start.
+    /// Whether a member started after this recorder. An incarnation number is the member's start
+    /// time in seconds since 1970.
     fn is_later(&self, incarnation: Incarnation) -> bool {
         let begun = self.begun.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         incarnation.0 >= begun.as_secs()
     }
 
-    /// Adds the rows of the region's agents.
+    /// Adds the table rows of the region's agents to the set of known members.
     fn meet(&mut self, rows: &[PathRows]) {
         self.known.extend(agents(rows));
     }
 
-    /// The last row of a member.
+    /// Returns a member's last known table row, even if it vanished at the last poll.
     fn row(&self, member: MemberId) -> Option<&Arc<TableRow>> {
         self.known.get(&member).or_else(|| self.missing.get(&member))
     }
 
-    /// The machine of a member of the region, or of another one in `zone`.
+    /// Builds the event subject for `member` from its table row, falling back to `zone` and an id
+    /// prefix if the row is unknown.
     fn machine(&self, member: MemberId, zone: &str) -> Subject {
         let row = self.row(member);
         let digits = || member.to_string().chars().take(ID_DIGITS).collect();
@@ -286,7 +294,8 @@ impl Watcher {
         }
     }
 
-    /// Notes this agent's own alarms, once its own row has its name.
+    /// Logs this agent's alarms that began or ended since the last poll. Does nothing until the
+    /// agent's own table row, which has its name, is known.
     fn on_alarms(&mut self, log: &mut Log, alarms: Vec<Alarm>) {
         if !self.knows(self.own) {
             return;
@@ -302,7 +311,8 @@ impl Watcher {
         }
     }
 
-    /// Notes the sizes of the zones beside the path.
+    /// Logs changes in the machine counts of the zones that are siblings of this agent's region or
+    /// of its ancestors.
     fn on_zones(&mut self, log: &mut Log, path: &[PathRows]) {
         let mut sizes = BTreeMap::new();
         for ((zone, rows), (below, _)) in path.iter().zip(path.iter().skip(1)) {
@@ -320,7 +330,8 @@ impl Watcher {
         }
     }
 
-    /// Notes what the region's agents report about themselves and each other.
+    /// Compares the region's table rows with the last poll, and logs other agents' alarm changes
+    /// and newly unreachable machines.
     fn on_region(&mut self, log: &mut Log, rows: &[Arc<TableRow>]) {
         let now = env::wall();
         let before = std::mem::take(&mut self.known);
@@ -350,7 +361,7 @@ impl Watcher {
     }
 }
 
-/// The rows of the region's agents.
+/// Returns the member id and table row of each agent in this agent's region.
 fn agents(rows: &[PathRows]) -> impl Iterator<Item = (MemberId, Arc<TableRow>)> {
     let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
     region.filter(|row| row.kind() == RowKind::Agent).map(|row| (row.member(), Arc::clone(row)))
@@ -361,7 +372,7 @@ fn alarms(row: &Arc<TableRow>) -> i64 {
     row.attributes().get(ALARMS).and_then(Value::as_int).unwrap_or(0)
 }
 
-/// The names of agents that others cannot reach, with the names of these others.
+/// Maps the name of each agent that enough peers report as unreachable to the names of those peers.
 fn doubted(rows: &BTreeMap<MemberId, Arc<TableRow>>) -> BTreeMap<&str, Vec<&str>> {
     let mut doubted = BTreeMap::<&str, Vec<&str>>::new();
     for row in rows.values() {

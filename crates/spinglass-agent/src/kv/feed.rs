@@ -8,9 +8,10 @@ use tokio::task::yield_now;
 
 use crate::types::EntryInfo;
 
-/// Bytes that are encoded before other tasks get a turn. One large value may exceed this.
+/// The bytes of store entries that are encoded before yielding to other tasks. One large value may
+/// exceed this.
 const BATCH_BYTES: usize = 64 << 10;
-/// Bytes that an entry counts for besides its key and value.
+/// The overhead in bytes that each store entry adds to a batch's size, besides its key and value.
 const ENTRY_OVERHEAD: usize = 64;
 
 fn weight(key: &str, entry: Option<&Entry>) -> usize {
@@ -32,11 +33,11 @@ pub fn batches(snapshot: Snapshot) -> impl Stream<Item = Vec<EntryInfo>> + Send 
     })
 }
 
-/// Where a [`Feed`] begins.
+/// The point in the store's history from which a [`Feed`] starts reporting keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Start {
-    /// Begin with the current state.
+    /// Begin with a snapshot of the current keys and values, followed by their changes.
     Current,
     /// Begin with the first change after this revision.
     After(Position),
@@ -45,8 +46,8 @@ pub enum Start {
 }
 
 impl Start {
-    /// Waits for the store, and returns the start with that store's id. It is a reset if the client
-    /// has its revision from a store with another id.
+    /// Waits for the store, and returns the effective start and the store's id. The start becomes
+    /// `Reset` if the client's `known` store id differs.
     ///
     /// # Errors
     /// The agent is leaving, or may not use the store.
@@ -62,25 +63,25 @@ impl Start {
     }
 }
 
-/// One event of a [`Feed`].
+/// One event of a [`Feed`]: a key change or a reset, with the revision to resume from, if any.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Update {
     /// The change that this event reports.
     pub kind: UpdateKind,
     /// The revision after which a client may resume once it has this update. Only the last update
-    /// of a revision or of a state has one, so that resuming never skips a part of either.
+    /// of a revision or snapshot has one, so that resuming never skips part of either.
     pub resume: Option<u64>,
 }
 
-/// The content of an [`Update`].
+/// The change that an [`Update`] reports: a key set or deleted, a reset, or only progress.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum UpdateKind {
     /// Changes are missing: the client must forget all keys. The current state follows.
     Reset,
-    /// A key was set, or is part of the state.
+    /// A key was set, or is reported as part of a snapshot.
     Set(EntryInfo),
     /// A key was deleted.
     Deleted {
@@ -89,11 +90,11 @@ pub enum UpdateKind {
         /// The revision of the deletion.
         revision: u64,
     },
-    /// A state or a revision without keys: only the point to resume from advances.
+    /// A snapshot or revision without matching keys. It only advances the revision to resume from.
     Progress,
 }
 
-/// A [`Watch`], one key at a time.
+/// An adapter for a store [`Watch`] that yields its snapshots and revisions one key at a time.
 #[derive(Debug)]
 pub struct Feed {
     watch: Watch,
@@ -102,7 +103,7 @@ pub struct Feed {
     revision: Option<Position>,
     /// The keys of the current event that are still to be returned.
     pending: std::vec::IntoIter<(String, Option<Entry>)>,
-    /// Bytes delivered since other tasks had a turn.
+    /// The bytes delivered since the feed last yielded to other tasks.
     bytes: usize,
 }
 
@@ -115,7 +116,7 @@ impl Feed {
         Self { watch, must_reset, revision: None, pending: Vec::new().into_iter(), bytes: 0 }
     }
 
-    /// The next update. Cancel-safe.
+    /// Waits for the next update of the watched keys. Cancel-safe.
     ///
     /// # Errors
     /// The watch has ended: the agent is leaving, or the store was replaced.

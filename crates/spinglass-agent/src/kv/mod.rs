@@ -23,11 +23,11 @@ pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a snapshot may take while the store is available: it may come from another agent.
 pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The advice after a write that was not confirmed.
+/// The advice appended to the error message of a store write that was not confirmed.
 pub const UNKNOWN_OUTCOME: &str = "the write may still take effect, so check before you repeat it";
 
 impl Agent {
-    /// Reads a key.
+    /// Reads a key from the fleet's consistent store. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// The store refuses the call, or is unavailable.
@@ -100,7 +100,7 @@ impl Agent {
         write(store, store.delete_prefix(prefix)).await
     }
 
-    /// The locks that are held.
+    /// Lists the distributed locks that are currently held in the fleet's store.
     ///
     /// # Errors
     /// The store refuses the call, or is unavailable.
@@ -109,9 +109,9 @@ impl Agent {
         read(store, store.locks()).await.map(describe_locks)
     }
 
-    /// Takes a lock, as [`Store::lock`] does. Without a `limit`, a caller that waits for other
-    /// holders waits for ever, and one that does not for [`TIMEOUT`]. The lock is [`Locked::Busy`]
-    /// if the limit passes while the store is available.
+    /// Acquires a lock, like [`Store::lock`]. `limit` defaults to no limit if `waits` is set,
+    /// otherwise to [`TIMEOUT`]. A waiting caller gets [`Locked::Busy`] if it passes while the
+    /// store is available.
     ///
     /// # Errors
     /// The call is denied or refused, or the store is unavailable when the limit passes.
@@ -133,7 +133,8 @@ impl Agent {
         }
     }
 
-    /// Releases a lock, and records whether its one-time work is done.
+    /// Releases a lock. `is_done` records that the run-once task which the lock guards has
+    /// completed.
     ///
     /// # Errors
     /// The lock was lost, or the release was not confirmed.
@@ -161,7 +162,7 @@ impl Agent {
     }
 }
 
-/// Whether the store serves calls, or would begin to at the first one.
+/// Whether the store is available, or is still unused and would start with the first call.
 #[must_use]
 pub const fn is_usable(availability: &Availability) -> bool {
     matches!(availability, Availability::Available | Availability::Unused)
@@ -184,7 +185,7 @@ fn timeout_reason(store: &Store) -> String {
     })
 }
 
-/// Runs a call that changes nothing.
+/// Awaits a read-only store call for at most `TIMEOUT`.
 ///
 /// # Errors
 /// The store refuses it, or does not answer within [`TIMEOUT`].
@@ -195,7 +196,8 @@ pub(crate) async fn read<T>(
     Ok(timeout(TIMEOUT, call).await.ok_or_else(|| unavailable(store))??)
 }
 
-/// Runs a call that changes something.
+/// Awaits a store write for at most `TIMEOUT`, and reports an unconfirmed one as
+/// `ErrorKind::UnknownOutcome`.
 ///
 /// # Errors
 /// The store refuses it, or its outcome is unknown.

@@ -7,15 +7,15 @@ use spinglass::Store;
 use super::{Feed, Start, UpdateKind};
 use crate::types::ChangeInfo;
 
-/// Every change of the keys with a prefix, for clients that cannot resume. Where a [`Feed`] has a
-/// reset, this reports the current state, and then deletes the keys that are no longer in it.
+/// Watches the keys with a prefix, for clients that cannot resume from a revision. Instead of a
+/// [`Feed`] reset, it reports all current keys, then deletions for those that are gone.
 #[derive(Debug)]
 pub struct Watch {
     store: Store,
     prefix: String,
-    /// Begins with the first call of `next`.
+    /// The underlying feed of store updates, created by the first call of `next`.
     feed: Option<Feed>,
-    /// The keys that the client knows.
+    /// The keys that have been reported to the client as set, and not since as deleted.
     known: BTreeSet<String>,
     /// The keys that the client knew before a reset, and that have not been in the new state.
     stale: BTreeSet<String>,
@@ -23,7 +23,8 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Begins with the present values, as if they were set now.
+    /// Creates a watch of the keys with `prefix`. It first reports their current values, as if they
+    /// had just been set.
     #[must_use]
     pub fn new(store: Store, prefix: String) -> Self {
         let (known, stale) = Default::default();

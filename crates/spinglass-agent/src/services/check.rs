@@ -13,16 +13,19 @@ use spinglass::Health;
 use super::definition::Span;
 use super::http_check::{HttpCheck, HttpOptions};
 
-/// The usual time between two checks: of a port, and by a program, which costs more.
+/// The default interval between network health probes. Checks that run a program cost more, and use
+/// `RUN_EVERY`.
 const EVERY: Duration = Duration::from_secs(1);
 const RUN_EVERY: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(1);
 const RUN_TIMEOUT: Duration = Duration::from_secs(5);
-/// Checks in a row that must differ from the state for it to change.
+/// The default number of consecutive failed probes after which a service counts as failing. `RISE`
+/// is the number for recovering.
 const FALL: u8 = 2;
 const RISE: u8 = 2;
 
-/// A check, and how often it runs.
+/// A service's health check: the probe, its schedule, and the thresholds for failing and
+/// recovering.
 ///
 /// The released [`Check`](crate::compat::Check) converts to and from it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,7 +37,8 @@ pub(crate) struct Check {
     pub(crate) rise: Option<u8>,
 }
 
-/// The thing that a check probes. The released [`Kind`](crate::compat::Kind) describes each.
+/// The kind of probe that a health check runs. The public [`Kind`](crate::compat::Kind) documents
+/// each variant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Kind {
     Http(HttpCheck),
@@ -76,7 +80,7 @@ impl fmt::Display for Check {
     }
 }
 
-/// Reads the short form, such as `http:/healthz`.
+/// Parses a health check from its short form, such as `http:/healthz`.
 impl FromStr for Check {
     type Err = String;
 
@@ -104,7 +108,8 @@ impl FromStr for Check {
     }
 }
 
-/// The long form, a table.
+/// The serialized long form of a health check: a TOML table or JSON object with one field per
+/// option.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Form {
@@ -207,7 +212,7 @@ impl Form {
     }
 }
 
-/// The result of one probe.
+/// The result of one health probe: the observed health and the reason for it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Finding {
     pub(super) health: Health,
@@ -231,7 +236,7 @@ impl Finding {
 }
 
 impl Check {
-    /// A check at the usual pace.
+    /// Creates a health check with the default interval, timeout and thresholds.
     pub(crate) const fn new(kind: Kind) -> Self {
         Self { kind, every: None, timeout: None, fall: None, rise: None }
     }
@@ -261,7 +266,8 @@ impl Check {
         self.timeout.map_or_else(|| usual.min(self.every()), |timeout| timeout.0)
     }
 
-    /// Probes that must differ from the state before it changes to `health`.
+    /// Returns how many consecutive probes must disagree with the current state before it changes
+    /// to `health`.
     pub(super) fn needed(&self, health: Health) -> u8 {
         let (fall, rise) = (self.fall.unwrap_or(FALL), self.rise.unwrap_or(RISE));
         if health == Health::Failing { fall } else { rise }

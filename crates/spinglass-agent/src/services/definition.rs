@@ -24,21 +24,22 @@ use super::pack::Pack;
 use super::partitioned::{Moves, Spread};
 use super::{Check, Kind, check};
 
-/// The time for which clients may still come to a drained service.
+/// The default time for which a drained service may still receive clients.
 const DRAIN: Duration = Duration::from_secs(5);
 /// Minimum similarity of an unknown setting and a known one for the latter to be suggested.
 const LIKENESS_MIN: f64 = 0.7;
 
-/// A user's description of a service.
+/// The user's configuration of one service instance: its port, health check, weight, and failover
+/// or partitioning settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Declaration {
-    /// The service's port.
+    /// The port on which the service instance listens for clients.
     pub port: u16,
     /// The service's address, if that is not the agent's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<IpAddr>,
-    /// Marks by which clients choose.
+    /// Labels by which clients can select among the service's instances.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
     /// The instance's share of the clients, relative to other instances; 100 by default.
@@ -60,7 +61,7 @@ pub struct Declaration {
     /// How the copies of a partition are spread over the fleet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spread: Option<Spread>,
-    /// Hooks that move a partition.
+    /// The shell commands that run when a partition moves to or from this instance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moves: Option<Moves>,
     /// The health check. By default the service's port must accept connections.
@@ -72,7 +73,7 @@ pub struct Declaration {
 }
 
 impl Declaration {
-    /// A service at a port, with the usual settings.
+    /// Creates a declaration for a service on `port`, with default settings.
     #[must_use]
     pub const fn new(port: u16) -> Self {
         Self {
@@ -91,7 +92,7 @@ impl Declaration {
         }
     }
 
-    /// The service as others will see it.
+    /// Builds the `Service` record that is published to other agents under `name`.
     #[must_use]
     pub fn service(&self, name: &str) -> Service {
         let mut service = Service::new(name, self.port);
@@ -129,7 +130,8 @@ impl Declaration {
         })
     }
 
-    /// Whether the agent runs commands for the service.
+    /// Whether the declaration contains shell commands for the agent to run: as a health check, a
+    /// load probe or hooks.
     #[must_use]
     pub fn runs_commands(&self) -> bool {
         matches!(self.check().kind, Kind::Run(_))
@@ -137,7 +139,8 @@ impl Declaration {
             || self.has_hooks()
     }
 
-    /// Whether hooks must run before the service is withdrawn.
+    /// Whether the service has failover or partition hooks, which must run before it is
+    /// deregistered.
     pub(super) const fn has_hooks(&self) -> bool {
         self.pack.is_some() || self.moves.is_some()
     }
@@ -173,7 +176,7 @@ impl Span {
     const UNITS: [(&'static str, u64); 4] =
         [("ms", 1), ("s", 1000), ("m", 60_000), ("h", 3_600_000)];
 
-    /// Reads a duration from 10 ms to a day.
+    /// Parses a duration such as `2s`, which must be between 10 ms and one day.
     ///
     /// # Errors
     /// The text is invalid; the error says how to write one.
@@ -206,7 +209,8 @@ impl<'de> Deserialize<'de> for Span {
     }
 }
 
-/// One declaration, or several for instances on one machine.
+/// The declarations under one service name in a TOML file: a single table, or an array for several
+/// instances on this machine.
 #[derive(Debug)]
 struct Declarations(Vec<Declaration>);
 
@@ -240,7 +244,8 @@ struct File {
     service: BTreeMap<String, Declarations>,
 }
 
-/// Reads a file's declarations.
+/// Parses and validates the text of a TOML service file, and returns each declaration with its
+/// service name.
 ///
 /// # Errors
 /// The text is malformed, or declares what can't be. The error names the line and the cure.
@@ -269,7 +274,7 @@ pub fn read(text: &str) -> Result<Vec<(String, Declaration)>, String> {
     Ok(all)
 }
 
-/// Says an error of the parser in this program's words.
+/// Rewrites a TOML parser error for users, suggesting the closest known setting for an unknown one.
 fn explained(message: &str) -> String {
     let mut quoted = message.split('`').skip(1).step_by(2);
     let first = quoted.next();

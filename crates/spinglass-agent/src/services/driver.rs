@@ -15,7 +15,8 @@ use super::reconciler::{Action, Key, Reconciler, Snapshot, Target};
 use super::saved;
 
 const ALARM: &str = "services";
-/// The reconciler's time at the start: later than the longest TTL.
+/// The initial value of the reconciler's clock. It exceeds the longest TTL, so that restored times
+/// from before the start can be represented.
 const START: Duration = Duration::from_secs(1 << 32);
 const SAVE_RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -24,10 +25,10 @@ pub(super) struct Driver {
     pub(super) context: Context,
     file: Option<PathBuf>,
     started: Instant,
-    /// Lets threads outside of the runtime report.
+    /// The Tokio runtime to spawn tasks on, so that threads outside it can also report changes.
     runtime: Option<Handle>,
     state: Mutex<State>,
-    /// The file's content. Held while it is written.
+    /// The registry state that the state file currently holds. Locked while the file is written.
     on_disk: Arc<tokio::sync::Mutex<Snapshot>>,
 }
 
@@ -36,12 +37,14 @@ pub(super) struct State {
     pub(super) reconciler: Reconciler,
     pub(super) outcomes: BTreeMap<Key, Outcome>,
     targets: BTreeMap<Key, watch::Sender<Target>>,
-    /// The publisher of each instance, including withdrawn ones that are still stepping down.
+    /// The task that publishes each service instance, including removed instances that are still
+    /// running their step-down hooks.
     publishers: BTreeMap<Key, Scoped>,
     checks: BTreeMap<Key, Scoped>,
     timer: Option<Scoped>,
     saver: Option<Scoped>,
-    /// Why the file could not be read. It is not overwritten then.
+    /// The error from reading the registry's state file, if any. While it is set, the file is not
+    /// overwritten.
     read_error: Option<String>,
     write_error: Option<String>,
     is_closed: bool,
@@ -66,7 +69,8 @@ impl Driver {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state, and carries out what follows from it.
+    /// Applies `change` to the state, then runs the reconciler and starts the resulting health
+    /// checks, publications and withdrawals.
     pub(super) fn update<T>(self: &Arc<Self>, change: impl FnOnce(&mut State) -> T) -> T {
         let _runtime = self.runtime.as_ref().map(Handle::enter);
         let state = &mut *self.state();
@@ -170,7 +174,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Writes the file, if it is out of date.
+    /// Writes the registry's state file if its content is out of date.
     pub(super) async fn save(self: &Arc<Self>) -> Result<(), String> {
         let Some(file) = self.file.clone() else { return Ok(()) };
         let mut on_disk = Arc::clone(&self.on_disk).lock_owned().await;
@@ -191,7 +195,8 @@ impl Driver {
         result
     }
 
-    /// Changes the reconciler, and saves it in the background until that succeeds.
+    /// Applies `change` to the reconciler, then saves the state file in the background, retrying
+    /// until that succeeds.
     pub(super) fn change<T>(self: &Arc<Self>, change: impl FnOnce(&mut Reconciler) -> T) -> T {
         let driver = Arc::downgrade(self);
         let save = async move {
@@ -208,7 +213,8 @@ impl Driver {
         })
     }
 
-    /// Stops all changes, and waits until the instances with hooks have stepped down.
+    /// Stops reconciling, and waits until the service instances with failover or partition hooks
+    /// have stepped down.
     pub(super) async fn close(self: &Arc<Self>) {
         let stepping_down = self.update(|state| {
             state.is_closed = true;

@@ -12,22 +12,25 @@ use super::registry::Registry;
 use spinglass::env::sleep;
 
 const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
-/// A change must last this long, since editors and `cp` empty or remove a file for a moment.
+/// How long a change to the service files must be stable before it is applied, since editors and
+/// `cp` briefly empty or remove a file.
 const DEBOUNCE: Duration = Duration::from_millis(300);
-/// Scans after which a folder that keeps changing is applied anyway.
+/// The number of rescans after which service files that keep changing are applied anyway.
 const DEBOUNCES_MAX: usize = 5;
 /// The maximum size of a file of declarations.
 const FILE_BYTES_MAX: u64 = 256 << 10;
-/// The most files in the folder.
+/// The maximum number of service declaration files that are read from the folder.
 const FILES_MAX: usize = 200;
 
-/// Reads a text file as users save it.
+/// A function that reads a user-edited text file into a string.
 pub type Read = fn(&Path) -> io::Result<String>;
 
-/// Each file's text or error, or the folder's error.
+/// The result of scanning the services folder: each file's text or read error, or an error for the
+/// whole folder.
 type Texts = Result<BTreeMap<PathBuf, Result<String, String>>, String>;
 
-/// Keeps offering what the files declare, until the node is gone.
+/// Polls the TOML files in `folder` and keeps `registry` in sync with the services that they
+/// declare, until the node is dropped.
 pub async fn keep_reading(registry: Registry, folder: PathBuf, read: Read) {
     let mut texts = scan(&folder, read);
     loop {
@@ -66,7 +69,8 @@ fn scan(folder: &Path, read: Read) -> Texts {
     Ok(paths.into_iter().enumerate().map(text).collect())
 }
 
-/// Reads a file of declarations. They may name commands to run, so nobody else may write there.
+/// Reads a service declaration file. It must not be writable by group or others, since it may name
+/// commands to run.
 ///
 /// # Errors
 /// It can't be read, is too large, or others may write to it.

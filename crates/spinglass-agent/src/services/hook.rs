@@ -21,12 +21,13 @@ pub(super) enum Failure {
     Late(Duration),
 }
 
-/// Gives a command these variables, whose names get the prefix `SPINGLASS_`.
+/// Sets environment variables on `command`, prefixing each name with `SPINGLASS_`.
 pub(super) fn set_variables(command: &mut Command, variables: &[(&str, String)]) {
     command.envs(variables.iter().map(|(name, value)| (format!("SPINGLASS_{name}"), value)));
 }
 
-/// Runs a hook with this standard input and these [variables](set_variables).
+/// Runs the shell command `hook` with the given standard input and environment
+/// [variables](set_variables), and kills it after `within`.
 pub(super) async fn run(
     hook: &str,
     input: Stdio,

@@ -24,7 +24,7 @@ const BODY_BYTES_MAX: usize = 4096;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HttpOptions {
-    /// The method; `GET` by default.
+    /// The HTTP method of the health check's request; `GET` by default.
     pub method: Option<String>,
     /// Request headers. `Host` is also the name that the certificate must have.
     pub headers: BTreeMap<String, String>,
@@ -34,10 +34,11 @@ pub struct HttpOptions {
     pub verify: Option<bool>,
 }
 
-/// The request of a check.
+/// The target and request options of an HTTP or HTTPS health check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct HttpCheck {
-    /// `/PATH`, `https:/PATH` or a URL.
+    /// The resource to request: `/PATH` or `https:/PATH` at the service's own address, or a full
+    /// URL.
     pub(crate) target: String,
     pub(crate) options: HttpOptions,
 }
@@ -53,7 +54,8 @@ impl Response {
         self.inner.status()
     }
 
-    /// The body of a successful response, if it is short.
+    /// Reads the response body as text. Returns `None` unless the status is 2xx and the body fits
+    /// in `BODY_BYTES_MAX`.
     pub(super) async fn text(self) -> Option<String> {
         self.status().is_success().then_some(())?;
         let body = Limited::new(self.inner.into_body(), BODY_BYTES_MAX).collect().await.ok()?;

@@ -6,23 +6,23 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use spinglass::{Catalogue, Closed, Contact, Health, Instance, Services, TableError, ZonePath};
 
-/// A service, and how many of its instances work.
+/// A summary of one service: its name, its tags, and how many of its instances are usable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceInfo {
-    /// The service's name.
+    /// The name under which the service is registered and looked up.
     pub name: String,
     /// The number of instances of the service.
     pub instances: usize,
     /// The number of instances that new clients may use.
     pub usable: usize,
-    /// Tags that any instance has.
+    /// The union of the tags of the service's instances, sorted.
     pub tags: Vec<String>,
 }
 
-/// An instance of a service.
+/// The location and health of one service instance, and whether this agent sends clients to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstanceInfo {
-    /// The service's name.
+    /// The name of the service that this instance belongs to.
     pub service: String,
     /// The name of the agent on the instance's machine.
     pub agent: String,
@@ -30,26 +30,26 @@ pub struct InstanceInfo {
     pub zone: String,
     /// Where clients reach the instance.
     pub address: String,
-    /// `passing`, `warning`, `draining` or `failing`.
+    /// The instance's health: `passing`, `warning`, `draining` or `failing`.
     pub state: String,
     /// The instance's share of the clients, relative to the others'.
     pub weight: u8,
-    /// The instance's tags.
+    /// The labels by which clients can select this instance.
     pub tags: Vec<String>,
-    /// Whether clients at this agent are sent there.
+    /// Whether this agent currently directs its clients to this instance.
     pub used: bool,
     /// The reason why the instance is or is not used.
     pub why: String,
 }
 
-/// A service of the agent itself.
+/// The status of a service instance that is registered at this agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalServiceInfo {
-    /// The service's name.
+    /// The name under which the service is registered and looked up.
     pub name: String,
-    /// The service's port.
+    /// The port on which the local instance listens for clients.
     pub port: u16,
-    /// `passing`, `warning`, `draining` or `failing`.
+    /// The local instance's health: `passing`, `warning`, `draining` or `failing`.
     pub state: String,
     /// The reason, if the service is not passing.
     pub reason: String,
@@ -60,7 +60,7 @@ pub struct LocalServiceInfo {
     pub declared: Option<String>,
 }
 
-/// The services of the agent's region.
+/// Lists the services in the agent's region, with their instance counts and tags.
 ///
 /// # Errors
 /// The node is gone.
@@ -92,7 +92,8 @@ fn summarize(catalogue: &Catalogue, zone: &ZonePath) -> Vec<ServiceInfo> {
     catalogue.iter().map(describe).filter(|it| it.instances > 0).collect()
 }
 
-/// The instances of a service that clients at this agent should know, or those in a zone.
+/// Lists the instances of service `name`: those that discovery finds for this agent's clients or,
+/// if `zone` is given, those in that zone.
 ///
 /// # Errors
 /// The node is gone.
@@ -117,7 +118,8 @@ pub async fn all_instances(services: &Services) -> Result<Vec<InstanceInfo>, Clo
     Ok(near.iter().flat_map(|(_, instances)| describe(instances)).collect())
 }
 
-/// Describes the instances of one service.
+/// Converts the instances of one service to `InstanceInfo`, marking which ones clients are sent to
+/// and why.
 #[must_use]
 pub fn describe(instances: &[Arc<Instance>]) -> Vec<InstanceInfo> {
     let used = spinglass::usable(instances);

@@ -14,22 +14,23 @@ pub(super) const HOLDS_FOR: Duration = Duration::from_secs(5);
 /// The wait before a lease is taken over: `HOLDS_FOR`, the time limit of `demote`, and a tenth more
 /// for clock drift.
 const TAKEN_AFTER: Duration = Duration::from_secs(10);
-/// The most that counts of the time between two reads: while the store does not answer, the holder
-/// can't write either.
+/// The most time between two lease reads that counts towards a takeover: while the store does not
+/// answer, the holder cannot renew either.
 const GAP_MAX: Duration = Duration::from_secs(2);
 
-/// The lease's key, as it was read.
+/// The state of a failover group's lease, as read from its key in the store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Lease {
     #[default]
     Missing,
     Held(Position),
-    /// The lease's last holder was demoted.
+    /// The last holder was demoted and released the lease at this revision.
     Released(Position),
 }
 
 impl Lease {
-    /// The revision that a write must expect.
+    /// Returns the revision that a compare-and-swap of the lease key must expect; 0 if the key is
+    /// missing.
     pub(super) const fn revision(self) -> Position {
         match self {
             Self::Missing => Position(0),
@@ -38,13 +39,15 @@ impl Lease {
     }
 }
 
-/// An instance that waits for the lease.
+/// A standby instance's observations of the primary's lease, from which it decides when it may take
+/// over.
 #[derive(Debug, Default)]
 pub(super) struct Rival {
     lease: Lease,
     read_at: Duration,
     unchanged: Duration,
-    /// Whether there is or was a primary, so that a missing key is not the pack's first election.
+    /// Whether a primary is known to exist or to have existed. If so, a missing lease key does not
+    /// mean that this is the group's first election.
     knows_of_primary: bool,
     /// Whether the store was replaced, and nobody has written the key since. A release in this
     /// store says nothing about the holder in the previous one.
@@ -52,18 +55,20 @@ pub(super) struct Rival {
 }
 
 impl Rival {
-    /// Notes that an instance is the primary, whatever the key says.
+    /// Records that a primary exists, so that a missing lease key is no longer treated as free.
     pub(super) const fn note_primary(&mut self) {
         self.knows_of_primary = true;
     }
 
-    /// Notes that `lease` was read from another store than the one before.
+    /// Restarts the takeover timer because the store was replaced and `lease` was read from the new
+    /// one.
     pub(super) const fn note_new_store(&mut self, now: Duration, lease: Lease) {
         let unchanged = Duration::ZERO;
         *self = Self { lease, read_at: now, unchanged, is_store_new: true, ..*self };
     }
 
-    /// Notes the key's state. Returns whether it may be taken.
+    /// Records the lease as read at `now`. Returns whether it may be taken, because it is free or
+    /// has been unchanged for `TAKEN_AFTER`.
     pub(super) fn may_take(&mut self, now: Duration, lease: Lease) -> bool {
         if lease == self.lease {
             self.unchanged += now.saturating_sub(self.read_at).min(GAP_MAX);
@@ -81,7 +86,7 @@ impl Rival {
     }
 }
 
-/// The instance that has the lease.
+/// The primary's record of its last successful lease write, from which the lease's expiry follows.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Holder {
     /// The revision of the holder's last write.
@@ -109,7 +114,8 @@ mod tests {
     struct Instance {
         rival: Rival,
         holder: Option<Holder>,
-        /// A write on its way: the revision that it expects, and its outcome once it has one.
+        /// An in-flight lease write: the revision that it expects, and its outcome once the store
+        /// has applied it.
         call: Option<(Holder, Option<Option<Position>>)>,
         /// The tick until which the service may take writes, unless the instance is paused.
         serves_until: u32,
@@ -118,7 +124,8 @@ mod tests {
     }
 
     impl Instance {
-        /// Takes one step of a call. Returns the term if this instance is promoted.
+        /// Advances this instance's simulated lease write by one step. Returns the new term if the
+        /// instance becomes primary.
         fn step(&mut self, now: Duration, stored: &mut Position) -> Option<Position> {
             match self.call.take() {
                 Some((call, None)) => {
@@ -143,7 +150,8 @@ mod tests {
         }
     }
 
-    /// The number of reads, one per second, before a rival may take a lease.
+    /// Returns how many reads of an unchanged `lease`, one per second, pass before the standby
+    /// `rival` may take it over.
     fn reads_before_taking(rival: &mut Rival, lease: Lease) -> Option<u64> {
         let start = rival.read_at;
         (0..60).find(|second| rival.may_take(start + Duration::from_secs(*second), lease))

@@ -25,19 +25,22 @@ const SMOOTHED: f64 = 3.0;
 /// How strongly a weight follows. Loads are published late, and clients learn weights late. With
 /// 0.1 they settle within 20 s, also if both take 10 s, when 0.2 would swing for ever.
 const POWER: f64 = 0.1;
-/// The least and the greatest multiple of the declared weight.
+/// The smallest factor by which load balancing scales an instance's declared weight. `GREATEST` is
+/// the largest.
 const LEAST: f64 = 0.05;
 const GREATEST: f64 = 4.0;
-/// Below this mean load, differences are chance, and no weight moves.
+/// The mean load below which weights are not adjusted, because differences between instances are
+/// noise.
 const BUSY: f64 = 0.05;
-/// The smallest change that is published: a tenth of the value, or some percent.
+/// The minimum relative change of a weight or load that is published. A load must also change by
+/// `CHANGE_PERCENT_MIN` points.
 const CHANGE_FRACTION_MIN: f64 = 0.1;
 const CHANGE_PERCENT_MIN: f64 = 3.0;
 
 /// A way to find out how busy a service is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Load {
-    /// The share of its machine's processors that is in use.
+    /// The CPU utilization of the instance's whole machine.
     Cpu,
     /// An HTTP path whose body is a number, from 0 for idle to 1 for fully busy.
     Http(String),
@@ -80,14 +83,15 @@ impl<'de> Deserialize<'de> for Load {
     }
 }
 
-/// Moves an instance's weight.
+/// Samples a service instance's load and adjusts its published weight, so that all instances become
+/// equally busy.
 #[derive(Debug)]
 pub(super) struct Balance {
     source: Load,
-    /// The declared weight.
+    /// The weight from the service's declaration, before it is scaled by load.
     base: f64,
     rule: Rule,
-    /// The processors' times at the last sample: busy, and all.
+    /// The cumulative busy and total CPU times from `/proc/stat` at the last sample.
     times: Option<(u64, u64)>,
     published: (f64, f64),
 }
@@ -152,7 +156,8 @@ impl Balance {
         text.trim().parse().ok().filter(|load: &f64| load.is_finite() && *load >= 0.0)
     }
 
-    /// The share of the processors' time since the last sample in which they worked.
+    /// Returns the fraction of CPU time that was busy since the last sample, or `None` on the first
+    /// call.
     fn processors(&mut self) -> Option<f64> {
         let text = fs::read_to_string("/proc/stat").ok()?;
         let times = text.lines().next()?.strip_prefix("cpu ")?.split_whitespace();
@@ -166,11 +171,12 @@ impl Balance {
     }
 }
 
-/// The rule by which a weight follows the load.
+/// The feedback controller that scales an instance's weight by comparing its load with the mean of
+/// all instances.
 #[derive(Debug, Clone)]
 struct Rule {
     factor: f64,
-    /// The smoothed load.
+    /// The exponential moving average of the instance's load, where 1 is fully busy.
     load: f64,
 }
 
@@ -181,7 +187,8 @@ impl Default for Rule {
 }
 
 impl Rule {
-    /// The new multiple of the declared weight, given the own load and the mean of all instances.
+    /// Updates and returns the factor that scales the declared weight, given this instance's `load`
+    /// and the `mean` of all instances.
     fn step(&mut self, load: f64, mean: f64) -> f64 {
         self.load += (load - self.load) / SMOOTHED;
         if mean >= BUSY {
@@ -196,8 +203,8 @@ impl Rule {
 mod tests {
     use super::*;
 
-    /// Twenty servers, half of them half as fast, share requests by weight. Returns the greatest
-    /// load over the mean one in the last minute of five.
+    /// Simulates five minutes of weighted balancing over twenty servers, half of them half as fast.
+    /// Returns the worst ratio of a load to the mean in the last minute.
     fn spread(delay_s: usize, demand: f64) -> f64 {
         let speeds: Vec<f64> = (0..20).map(|it| if it % 2 == 0 { 1.0 } else { 0.5 }).collect();
         let mut rules = vec![Rule::default(); speeds.len()];

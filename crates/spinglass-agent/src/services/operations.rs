@@ -22,7 +22,8 @@ impl Agent {
         })
     }
 
-    /// The instances of a service that clients at this agent should know, or all in a zone.
+    /// Lists the instances of service `name`: those that discovery finds for this agent's clients
+    /// or, if `zone` is given, all in that zone.
     ///
     /// # Errors
     /// The zone is invalid.
@@ -32,7 +33,7 @@ impl Agent {
         Ok(info::instances(&services, name, zone.as_ref()).await?)
     }
 
-    /// The services of this machine.
+    /// Lists the service instances registered at this agent, with their health.
     ///
     /// # Errors
     /// The agent has no registry.
@@ -74,7 +75,8 @@ impl Agent {
         Ok(self.registry()?.remove(name, port).await?)
     }
 
-    /// Starts or stops draining a service. Returns the time after which all clients know.
+    /// Starts or stops draining a local service. Returns how long to wait until all clients have
+    /// learned of the change.
     ///
     /// # Errors
     /// The change is denied, or there is no such service here.
@@ -105,7 +107,7 @@ impl Agent {
         Ok(self.registry()?.report_and_wait(name, port, health, reason).await?)
     }
 
-    /// The servers for a key of a partitioned service.
+    /// Looks up the servers responsible for `key` in the partitioned service `name`.
     ///
     /// # Errors
     /// The service has no partitions, or the store is unavailable.
@@ -129,7 +131,8 @@ impl Agent {
         Ok(self.registry()?.owned(name, port).await?)
     }
 
-    /// Gives up a failed server of a partitioned service.
+    /// Removes a failed server from the assignment of the partitioned service `name`, so that it is
+    /// no longer waited for.
     ///
     /// # Errors
     /// The call is denied, or the server is not down.

@@ -31,22 +31,26 @@ use super::watchdog::{Slots, Watchdog};
 /// The tag of the instance that is the primary.
 pub(super) const PRIMARY: &str = "primary";
 const ALARM: &str = "pack";
-/// The time limits of hooks. `follow` may have to copy a large database.
+/// The time limit of the `promote` hook. `follow` gets much longer, since it may have to copy a
+/// large database.
 const PROMOTE_TIMEOUT: Duration = Duration::from_secs(120);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
-/// The pause after a failed hook, and after a term so that others have their turn.
+/// The delay before retrying a failed hook, and before a former primary campaigns again, so that
+/// other instances get a chance.
 const AGAIN: Duration = Duration::from_secs(3);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 const READ_EVERY: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Minimum number of keepers for a quorum to survive the loss of this agent.
+/// The minimum number of voting replicas for the store's quorum to survive the loss of this agent.
 const MAJORITY_OF: usize = 3;
 
-/// The hooks of a pack: shell commands.
+/// The shell commands that change an instance's role in a failover group (pack), which has one
+/// elected primary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Pack {
-    /// Makes the local instance the primary. If it fails, another instance has its turn.
+    /// The shell command that makes the local instance the primary. If it fails, another instance
+    /// gets to try.
     pub promote: String,
     /// Stops the local instance from being the primary: it must take no more writes.
     pub demote: String,
@@ -55,16 +59,17 @@ pub struct Pack {
     pub follow: Option<String>,
 }
 
-/// Whether an instance may be elected.
+/// Whether a service instance is currently eligible to be elected primary of its failover group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Work {
     Works,
     Fails,
-    /// The instance leaves the pack.
+    /// The instance is being withdrawn and leaves its failover group.
     Ends,
 }
 
-/// The part that an instance plays in its pack.
+/// The configuration and channels with which one service instance takes part in its failover
+/// group's elections.
 pub(super) struct Player {
     pub(super) name: String,
     /// The instance's name in the fleet.
@@ -81,7 +86,8 @@ pub(super) struct Player {
 }
 
 impl Player {
-    /// Runs until the instance leaves the pack. A primary is demoted first.
+    /// Takes part in primary elections until the instance leaves its failover group. A primary is
+    /// demoted before this returns.
     pub(super) async fn play(self) {
         let variables = vec![("NAME", self.agent.clone())];
         let watchdog = Watchdog::new(&self.own, &self.pack.demote, Slots::Primary, variables);
@@ -96,17 +102,19 @@ impl Player {
     }
 }
 
-/// The key of a pack's lease. Its value is the holder's name, or empty after a release.
+/// The store key that holds a failover group's lease. Its value is the primary's name, or empty
+/// after a release.
 #[derive(Clone)]
 struct LeaseKey {
     store: Store,
     name: String,
     own: Bytes,
-    /// The origin of the lease's times.
+    /// The instant from which the lease's timestamps are measured.
     epoch: Instant,
 }
 
-/// A lease that this instance has taken.
+/// The state of this instance's term as primary: its lease, and whether it was revoked or the
+/// instance demoted.
 #[derive(Debug, Clone, Copy)]
 struct Tenure {
     holder: Holder,
@@ -175,18 +183,20 @@ impl LeaseKey {
     }
 }
 
-/// An instance's state between elections.
+/// The state that a service instance keeps across its campaigns to become primary.
 struct Candidate {
     rival: Rival,
-    /// The store from which `rival` has read.
+    /// The id of the store from which the lease was last read, to detect that the store was
+    /// replaced.
     store: Option<StoreId>,
-    /// The earliest time of its next term.
+    /// The earliest time at which this instance may try to become primary again.
     from: Instant,
-    /// The task that [keeps](LeaseKey::keep) the lease of its last term.
+    /// The task that [renews or releases](LeaseKey::keep) the lease of this instance's last term as
+    /// primary.
     keeping: Vec<Scoped>,
 }
 
-/// An instance while it is in its pack.
+/// The runtime state of a service instance in a failover group: its lease key, watchdog and alarm.
 struct Member {
     player: Player,
     key: LeaseKey,
@@ -244,7 +254,8 @@ impl Member {
         }
     }
 
-    /// Reads the lease until this instance has taken it. Reports other holders to `leader`.
+    /// Polls the lease until this instance acquires it. Meanwhile sends the name of any other
+    /// holder to `leader`.
     async fn campaign(
         &self,
         Candidate { rival, store, from, keeping }: &mut Candidate,
@@ -282,7 +293,8 @@ impl Member {
         }
     }
 
-    /// Promotes the instance, and demotes it in the end. Returns whether it surely is no primary.
+    /// Serves one term as primary: promotes the instance, waits for the term to end, and demotes
+    /// it. Returns whether it is certainly no longer primary.
     async fn lead(&self, tenure: &watch::Sender<Tenure>) -> bool {
         let Player { name, pack, is_primary, .. } = &self.player;
         let Holder { revision: term, asked } = tenure.borrow().holder;
@@ -346,8 +358,8 @@ impl Member {
         }
     }
 
-    /// Whether the store is paused, and has no quorum without this agent. Then nobody else can take
-    /// the lease, so it goes on.
+    /// Whether the store is paused and cannot form a quorum without this agent. No other instance
+    /// can then take the lease, so the primary keeps it.
     fn store_needs_this_agent(&self) -> bool {
         self.player.store.status().is_some_and(|status| {
             let (members, keepers) = (status.view.members.len(), status.view.keepers.len());
@@ -385,7 +397,8 @@ impl Member {
         }
     }
 
-    /// Notes that a hook has succeeded, so the instance has the role that it should have.
+    /// Clears the failover alarm and any pending demotion, after a successful hook has put the
+    /// instance in its proper role.
     fn clear_alarm(&self) {
         self.undemoted.send_replace(None);
         if self.has_alarm.send_replace(false)

@@ -10,11 +10,12 @@ use spinglass::{Assignment, Duty, PartitionHooks, Role, Step};
 use super::hook;
 use super::watchdog::{STOP_TIMEOUT, Slots, Watchdog};
 
-/// The longest runs of hooks. Others wait for `own`.
+/// The time limit of the `copy` and `drop` hooks. That of `own` is shorter, because others wait for
+/// it.
 const COPY_WITHIN: Duration = Duration::from_secs(6 * 3600);
 const OWN_WITHIN: Duration = Duration::from_secs(120);
 
-/// The places of a partition's copies.
+/// The placement constraint for the replicas of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Spread {
@@ -22,11 +23,12 @@ pub enum Spread {
     Zone,
 }
 
-/// The hooks that move a partition: shell commands.
+/// The shell commands that an agent runs when a partition moves to or from its service instance.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Moves {
-    /// Fetches the data from the owner. Without it, partitions hold no data.
+    /// The hook that fetches a partition's data from its current owner. Without it, partitions are
+    /// treated as holding no data.
     pub copy: Option<String>,
     /// The hook that starts serving a partition.
     pub own: Option<String>,
@@ -95,7 +97,7 @@ impl PartitionHooks for WatchedMoves {
     }
 }
 
-/// The assignment of a service.
+/// The assignment of a partitioned service's partitions to servers, as returned to API clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignmentInfo {
     /// The assignment's number, which rises with each change.
@@ -104,7 +106,7 @@ pub struct AssignmentInfo {
     pub partitions: Vec<Vec<PartitionInfo>>,
 }
 
-/// A server of a partition.
+/// One server that is assigned to a partition, with its address and role.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionInfo {
     /// The name of the partition's server.
@@ -116,7 +118,7 @@ pub struct PartitionInfo {
 }
 
 impl AssignmentInfo {
-    /// Describes an assignment.
+    /// Converts a partition assignment to its API form, which lists the servers of each partition.
     #[must_use]
     pub fn new(plan: &Assignment) -> Self {
         let parts = |partition| {

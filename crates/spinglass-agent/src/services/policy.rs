@@ -12,38 +12,41 @@ use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 /// The longest wait until a change is visible at this agent.
 const VISIBLE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A policy in force.
+/// An active service policy: an SQL expression or a program that sets the weights of a service's
+/// instances.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PolicyInfo {
-    /// The service's name.
+    /// The name of the service whose instances the policy weights.
     pub service: String,
-    /// The zone in which the policy applies; `None` for a program.
+    /// The zone in which the SQL policy applies; `None` if the policy is an external program.
     pub zone: Option<String>,
-    /// The policy's SQL text; `None` for a program.
+    /// The policy's SQL text; `None` if the policy is an external program.
     pub sql: Option<String>,
     /// Seconds until the policy expires.
     pub seconds_left: Option<u64>,
 }
 
-/// The effect of a policy.
+/// The result of a dry run of a weighting policy: the service's instances before and after it is
+/// applied.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Trial {
-    /// The instances without the policy.
+    /// The service's instances and their weights before the policy is applied.
     pub before: Vec<InstanceInfo>,
-    /// The instances with the policy.
+    /// The service's instances with the weights that the policy would give them.
     pub after: Vec<InstanceInfo>,
-    /// Whether the policy leaves an instance that works.
+    /// Whether at least one working instance would still get clients under the policy.
     pub leaves_any: bool,
-    /// Partitions that get another owner, if the service has any.
+    /// The number of partitions that would change owner, or `None` if the service is not
+    /// partitioned.
     pub moves: Option<usize>,
-    /// Columns that the policy reads and no instance has.
+    /// The columns that the SQL policy refers to but that no instance has.
     pub unknown_columns: Vec<String>,
 }
 
 impl Agent {
-    /// The policies in force.
+    /// Lists the active policies that set the weights of services' instances.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -55,7 +58,8 @@ impl Agent {
         Ok(self.registry()?.services().policies().await?.into_iter().map(info).collect())
     }
 
-    /// The input for a policy program.
+    /// Returns the JSON input that a weighting program would receive for the instances of service
+    /// `name`.
     ///
     /// # Errors
     /// No machine offers the service.
@@ -63,7 +67,7 @@ impl Agent {
         Ok(Question::new(name, &self.detailed_instances(name).await?))
     }
 
-    /// The effect that a policy program's output would have.
+    /// Dry-runs `weights`, the output of a policy program, against the instances of service `name`.
     ///
     /// # Errors
     /// No machine offers the service, or the policy is invalid.
@@ -71,7 +75,8 @@ impl Agent {
         self.trial(name, &self.detailed_instances(name).await?, weights).await
     }
 
-    /// The effect that a policy in SQL would have.
+    /// Dry-runs an SQL weighting policy against the instances of service `name`, without installing
+    /// it.
     ///
     /// # Errors
     /// No machine offers the service, or the policy is invalid.
@@ -82,7 +87,8 @@ impl Agent {
         Ok(Trial { unknown_columns, ..self.trial(name, &all, &policy).await? })
     }
 
-    /// Installs a policy in a zone, and returns its effect.
+    /// Installs an SQL weighting policy for service `name` in `zone`, and returns its effect on the
+    /// instances.
     ///
     /// # Errors
     /// The change is denied, or the policy is invalid or leaves no working instance.
@@ -109,7 +115,7 @@ impl Agent {
         Ok(trial)
     }
 
-    /// Removes a service's policy.
+    /// Uninstalls the SQL policy that weights the instances of service `name`.
     ///
     /// # Errors
     /// The change is denied, or no policy is installed.

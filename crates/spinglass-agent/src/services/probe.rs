@@ -18,7 +18,7 @@ use crate::child::{Child, Cleanup, Output};
 
 /// Bytes of a program's output that are kept.
 const OUTPUT_BYTES_MAX: usize = 4096;
-/// Exit code of a program that found something wrong with a service that works.
+/// The exit code by which a health check command reports a warning rather than a failure.
 const WARNS: i32 = 1;
 
 impl Check {
@@ -84,7 +84,8 @@ fn first_line(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim().lines().next().unwrap_or_default().trim().to_owned()
 }
 
-/// A failure, with the program's own explanation.
+/// Builds a failing probe result whose reason is the program's first line of output, or else its
+/// exit status.
 fn failure(output: &Output) -> Finding {
     let lines = [&output.stdout, &output.stderr].map(|bytes| first_line(bytes));
     let status = output.status.map(|status| status.to_string());

@@ -17,16 +17,17 @@ use crate::child::{Child, Cleanup, shell};
 use crate::json::row_to_json;
 
 const ALARM: &str = "policy_program";
-/// The time that a program has, and the least time between two runs.
+/// The time limit for one run of a policy program, and the minimum pause between runs.
 const WITHIN: Duration = Duration::from_secs(1);
 const ANSWER_BYTES_MAX: usize = 1 << 20;
-/// The time between two questions to other regions.
+/// The polling interval for a service's instances when other regions have to be queried too.
 const FAR_EVERY: Duration = Duration::from_secs(5);
 
-/// A service, and the shell command that weighs its instances.
+/// A service policy implemented by a shell command, which computes the weights of the service's
+/// instances.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PolicyProgram {
-    /// The service's name.
+    /// The name of the service whose instances the program weights.
     pub service: String,
     /// The command that runs the policy program.
     pub command: String,
@@ -43,7 +44,8 @@ impl FromStr for PolicyProgram {
     }
 }
 
-/// A program's answer, by the instances' names. An instance that is not in it waits for the next.
+/// The weights that a policy program returned, by instance name. An unlisted instance has weight 0
+/// until the program's next run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Weights(Option<BTreeMap<String, f64>>);
 
@@ -62,7 +64,8 @@ struct Answer {
     weights: Vec<f64>,
 }
 
-/// The input of a program, and the names of the instances in it.
+/// The JSON line passed to a policy program, and the names of the service instances that it
+/// describes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Question {
     line: String,
@@ -70,7 +73,7 @@ pub struct Question {
 }
 
 impl Question {
-    /// The question about these instances.
+    /// Builds a policy program's JSON input from these instances of `service`.
     #[must_use]
     pub fn new(service: &str, instances: &[Arc<Instance>]) -> Self {
         let rows: Vec<_> = instances.iter().map(|it| row_to_json(&it.row())).collect();
@@ -78,7 +81,7 @@ impl Question {
         Self { line, names: instances.iter().map(|it| it.name()).collect() }
     }
 
-    /// Runs a program.
+    /// Runs the policy program `command` with this input, and parses the weights that it prints.
     ///
     /// # Errors
     /// It fails, is too slow, or gives no weight for each instance.

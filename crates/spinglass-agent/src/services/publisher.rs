@@ -16,12 +16,13 @@ use super::pack::{PRIMARY, Pack, Player, Work};
 use super::partitioned::WatchedMoves;
 use super::reconciler::Target;
 
-/// The pause after the row has refused an entry.
+/// The delay before retrying after a service's entry could not be written to the agent's table row.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The time for hooks that demote a primary or release partitions.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(6);
 
-/// The parts of the agent that services use.
+/// Handles to the node, service catalogue, store, partitions and disk, shared by the tasks that
+/// manage local services.
 #[derive(Debug, Clone)]
 pub(super) struct Context {
     pub(super) node: Weak<Node>,
@@ -39,13 +40,15 @@ impl Context {
     }
 }
 
-/// The target that a publisher has handled last, and the entry that it wrote for it.
+/// The desired instance state that a publisher last tried to publish, and the resulting service
+/// entry or error.
 pub(super) type Outcome = (Target, Result<Service, ServiceError>);
 
 pub(super) struct Publisher<F> {
     pub(super) context: Context,
     pub(super) name: String,
-    /// The instance is withdrawn when the sender is dropped.
+    /// The instance's desired declaration and health. The instance is withdrawn when the sender is
+    /// dropped.
     pub(super) target: watch::Receiver<Target>,
     pub(super) on_outcome: F,
 }
@@ -129,8 +132,8 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
         }
     }
 
-    /// Runs the instance's part in a pack or among partitions, until it is withdrawn. It steps
-    /// down and starts again only if its hooks or its layout change.
+    /// Runs the instance's failover or partition role until it is withdrawn. The role steps down
+    /// and restarts only if its hooks or partition layout change.
     async fn keep_roles(&self, offer: &Offer, is_primary: &watch::Sender<bool>) {
         let _ = self.target.clone().wait_for(|it| it.reason != Service::NOT_CHECKED).await;
         while self.target.has_changed().is_ok() {

@@ -15,20 +15,21 @@ use super::info::LocalServiceInfo;
 use super::publisher::Context;
 use super::reconciler::{Instance, Key, Reconciler, Scan, Target};
 
-/// How long a command waits for the first result of a check, which goes on after that.
+/// How long a registry command waits for a health check's first result. The check keeps running
+/// afterwards.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
 /// How long a command waits in total for its change to become visible.
 const VISIBLE_TIMEOUT: Duration = Duration::from_secs(14);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The services of one agent: cheap to clone.
+/// A cheaply cloneable handle for registering, draining and removing this agent's local services.
 #[derive(Debug, Clone)]
 pub struct Registry(Arc<Driver>);
 
 /// The place where a service is declared.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
-    /// A command or a request.
+    /// The service was registered by a CLI command or an API request.
     Command,
     /// The service is declared in this file.
     File(PathBuf),
@@ -41,7 +42,7 @@ pub enum RegistryError {
     /// The declaration is malformed.
     #[error("{0}")]
     Mistake(String),
-    /// A file declares the service.
+    /// The service is declared in this file, and so can only be changed there.
     #[error("{} declares it: change it there", .0.display())]
     Declared(PathBuf),
     /// There is no such service here.
@@ -49,26 +50,27 @@ pub enum RegistryError {
         "this machine offers no service {0:?}: `spinglass service list --own` shows what it does"
     )]
     Nothing(String),
-    /// The service's check expects no reports.
+    /// A health report was sent for a service that has no TTL check.
     #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]
     Reports(String),
     /// No longer returned: a slow first check is no reason to refuse a service.
     #[error("its first check does not end")]
     Late,
-    /// The change is made, but the catalogue does not show it in time.
+    /// The change was accepted, but did not appear in the agent's service catalogue before the
+    /// timeout.
     #[error("the change is accepted, but not visible yet: see `spinglass doctor`")]
     NotVisible,
-    /// The node refuses the service.
+    /// The node refused to publish the service, for example at the limit on the number of services.
     #[error(transparent)]
     Refused(#[from] ServiceError),
-    /// The file of services can't be written.
+    /// The registry's state file cannot be read or written.
     #[error("{0}")]
     File(String),
 }
 
 impl Registry {
-    /// The services of this node. Those that commands declare are kept in `file`, if there is one,
-    /// and offered again after a restart: see [`restore`](Self::restore).
+    /// Creates the registry of this node's services. Those added by commands are saved in `file`,
+    /// if given, and offered again after a restart: see [`restore`](Self::restore).
     #[must_use]
     pub fn new(node: &Arc<Node>, store: Store, file: Option<PathBuf>) -> Self {
         let (partitions, services) = (Partitions::new(node, &store), node.services());
@@ -77,13 +79,14 @@ impl Registry {
         Self(Driver::new(context, Reconciler::new(!node.local_addr().ip().is_loopback()), file))
     }
 
-    /// The services of the whole fleet.
+    /// Returns the handle for discovering services across the whole fleet.
     #[must_use]
     pub fn services(&self) -> &Services {
         &self.0.context.services
     }
 
-    /// The partitions of the fleet's services.
+    /// Returns the handle for looking up the partition assignments of the fleet's partitioned
+    /// services.
     #[must_use]
     pub fn partitions(&self) -> &Partitions {
         &self.0.context.partitions
@@ -94,7 +97,8 @@ impl Registry {
         self.0.context.node.upgrade()
     }
 
-    /// Restores declarations, drains and reports from before a restart. It waits for no check.
+    /// Restores the service declarations, drain flags and TTL reports saved before a restart,
+    /// without waiting for health checks.
     ///
     /// # Errors
     /// The file can't be read. It is left as it is, and nothing will be written there.
@@ -106,7 +110,7 @@ impl Registry {
         self.0.change(|reconciler| reconciler.on_scan(scan));
     }
 
-    /// Offers a service, or changes the one with the same name and port in place.
+    /// Registers a service, or updates the one with the same name and port in place.
     ///
     /// # Errors
     /// The declaration is invalid, another origin declares this service, or the agent's row refuses
@@ -144,8 +148,8 @@ impl Registry {
         self.commit(&keys, Duration::ZERO).await
     }
 
-    /// Sends new clients elsewhere, or lets them come again. Returns the time after which all
-    /// clients know of the change.
+    /// Starts or stops draining a service, which keeps new clients away from it. Returns how long
+    /// to wait until all clients know of the change.
     ///
     /// # Errors
     /// There is no such service here.
@@ -180,7 +184,8 @@ impl Registry {
         Ok(roles.filter(|(server, role)| role.may_serve() && names.contains(&server.name)).count())
     }
 
-    /// Takes a service's own report, without waiting for its effect.
+    /// Records the health that a service with a TTL check reports about itself, without waiting for
+    /// it to be published.
     ///
     /// # Errors
     /// There is no such service here, or it has another check.
@@ -212,7 +217,7 @@ impl Registry {
         }
     }
 
-    /// The services of this agent.
+    /// Lists the service instances registered at this agent, with their health.
     #[must_use]
     pub fn own(&self) -> Vec<LocalServiceInfo> {
         self.0.state().reconciler.instances().iter().map(describe).collect()

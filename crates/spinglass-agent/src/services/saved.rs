@@ -14,14 +14,16 @@ use crate::atomic_file;
 
 /// The version of the file's format.
 const FORMAT: u32 = 1;
-/// Headers of checks may hold secrets.
+/// The state file's permissions: owner only, because the HTTP headers of health checks may hold
+/// secrets.
 const MODE: u32 = 0o600;
 
 #[derive(Serialize, Deserialize)]
 struct Content {
     format: u32,
     services: Vec<SavedService>,
-    /// Released agents ignore this field, and the next.
+    /// The drain flags and TTL reports of instances. Earlier releases ignore this field and
+    /// `files`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     marks: Vec<SavedMarks>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -51,7 +53,8 @@ struct SavedReport {
     reason: String,
 }
 
-/// `to_wall` converts the reconciler's time to the time since 1970.
+/// Serializes the registry's state as JSON. `to_wall` converts the reconciler's time to the time
+/// since 1970.
 pub(super) fn encode(snapshot: &Snapshot, to_wall: impl Fn(Duration) -> Duration) -> String {
     let service = |(key, declaration): (&Key, &Declaration)| SavedService {
         name: key.0.clone(),
@@ -107,7 +110,8 @@ pub(super) fn decode(
     Ok(snapshot)
 }
 
-/// Reads the file. There is none before the first service.
+/// Loads the registry's state file. A missing file, as before the first service is registered,
+/// yields an empty snapshot.
 pub(super) fn read(
     path: &Path,
     from_wall: impl Fn(Duration) -> Duration,

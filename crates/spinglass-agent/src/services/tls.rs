@@ -26,7 +26,8 @@ static SYSTEM_ROOTS: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
     Arc::new(roots)
 });
 
-/// Performs the handshake. The CA file is read each time, so it can be replaced.
+/// Performs the client's TLS handshake for an HTTPS check. The CA file is reread each time, so it
+/// can be replaced.
 pub(super) async fn connect(
     stream: TcpStream,
     host: &str,
@@ -67,7 +68,8 @@ fn read_roots(file: &Path) -> Result<RootCertStore, String> {
     if roots.is_empty() { Err("no certificate in PEM".into()) } else { Ok(roots) }
 }
 
-/// The verifier for `verify = false`. A signature by an unverified key would prove nothing.
+/// The TLS verifier for `verify = false`, which accepts any certificate. It skips signatures too,
+/// since one by an unverified key proves nothing.
 #[derive(Debug)]
 struct AcceptAny;
 

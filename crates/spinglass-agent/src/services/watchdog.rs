@@ -25,17 +25,21 @@ use tokio::process::Command;
 
 use super::hook::{self, Failure};
 
-/// The time limit of a stop hook.
+/// The time limit of a hook that stops serving: `demote` for a primary, or `release` for a
+/// partition.
 pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(4);
-/// The time after the end of a lease in which the agent may start the stop hook itself.
+/// The grace period after a lease ends, in which the agent may run the stop hook itself before the
+/// watchdog does.
 const MARGIN: Duration = Duration::from_millis(500);
-/// A lease that grows by less is not sent, since each message starts a process.
+/// The minimum lease extension that is sent to the watchdog, since each message makes it spawn a
+/// process.
 const STEP: Duration = Duration::from_millis(200);
 /// The number of stop hooks that the watchdog runs at a time.
 const BATCH: u16 = 128;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The kind of a service's slots.
+/// The exclusive roles (slots) that a watchdog guards for a service: the primary role, or its
+/// partitions.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Slots {
     /// A single slot: the role of primary.
@@ -44,34 +48,40 @@ pub(super) enum Slots {
     Partitions(u16),
 }
 
-/// The watchdog of one instance. Dropping it stops the slots that are still active.
+/// Controls a helper process that runs an instance's stop hook if the agent dies or freezes.
+/// Dropping it stops the roles (slots) that are still active.
 #[derive(Debug)]
 pub(super) struct Watchdog {
     stop_hook: String,
     slots: Slots,
-    /// Variables of the stop hook that are the same for all slots.
+    /// The stop hook's environment variables that do not depend on which role or partition is
+    /// stopped.
     variables: Vec<(&'static str, String)>,
-    /// The name of an abstract socket that the process keeps bound, as a lock without a file.
+    /// The name of an abstract Unix socket that the watchdog process keeps bound, as a lock that
+    /// needs no file.
     lock_name: String,
     state: Mutex<State>,
 }
 
 #[derive(Debug)]
 struct State {
-    /// The process's standard input.
+    /// The pipe to the watchdog process's standard input; `None` if no watchdog is active.
     pipe: Option<File>,
     active: BTreeSet<u16>,
     lease_end: Instant,
-    /// The end of the lease as the process knows it.
+    /// The lease expiry that was last sent to the watchdog process.
     sent_lease_end: Option<Instant>,
-    /// Whether a process has fired since the last call of [`Watchdog::extend`].
+    /// Whether the watchdog process has triggered its stop hooks, or was killed, since the last
+    /// call of [`Watchdog::extend`].
     has_fired: bool,
-    /// Until when hooks wait for a process that may be firing.
+    /// The deadline until which new hooks wait for a previous watchdog process that may still be
+    /// running stop hooks.
     busy_until: Instant,
 }
 
 impl Watchdog {
-    /// `instance` names the service's instance, and stays the same when its agent restarts.
+    /// Creates a watchdog without starting its process yet. `instance` names the service instance,
+    /// and must stay the same across agent restarts.
     pub(super) fn new(
         instance: &str,
         stop_hook: &str,
@@ -92,15 +102,16 @@ impl Watchdog {
         Self { stop_hook, slots, variables, lock_name, state: Mutex::new(state) }
     }
 
-    /// Extends the lease. Returns `false` if the watchdog has fired since the last call: then no
-    /// slot can be assumed to be served.
+    /// Extends the watchdog's lease to `lease_end`. Returns `false` if it has fired since the last
+    /// call, in which case no role or partition can be assumed to be served.
     pub(super) fn extend(&self, lease_end: Instant) -> bool {
         let mut state = self.state();
         self.send_lease(&mut state, lease_end);
         !std::mem::take(&mut state.has_fired)
     }
 
-    /// Runs a hook that starts to serve a slot. The slot is active even if the hook fails.
+    /// Runs a hook that starts serving `slot` (the primary role or a partition). The watchdog
+    /// guards the slot even if the hook fails.
     pub(super) async fn start(
         &self,
         (slot, term): (u16, u64),
@@ -116,7 +127,8 @@ impl Watchdog {
         hook::run(&script, pipe.into(), variables, timeout).await
     }
 
-    /// Runs the stop hook. If it succeeds, the slot is not active any more.
+    /// Runs the stop hook for `slot` (the primary role or a partition). If it succeeds, the
+    /// watchdog stops guarding that slot.
     pub(super) async fn stop(
         &self,
         (slot, term): (u16, u64),
@@ -141,7 +153,7 @@ impl Watchdog {
         Ok(())
     }
 
-    /// Notes that a slot is not served, without running the stop hook.
+    /// Stops guarding `slot` (the primary role or a partition), without running the stop hook.
     pub(super) fn deactivate(&self, slot: u16) {
         let mut state = self.state();
         self.send(&mut state, &format!("stopped {slot}\n"));
@@ -151,7 +163,8 @@ impl Watchdog {
         }
     }
 
-    /// Marks a slot as active, and starts the process if there is none. Returns its pipe.
+    /// Marks `slot` as guarded, spawning the watchdog process if none is running. Returns the pipe
+    /// to that process.
     fn activate(&self, slot: u16, lock: Option<UnixDatagram>) -> io::Result<File> {
         let mut state = self.state();
         if state.pipe.is_none() {
@@ -182,7 +195,8 @@ impl Watchdog {
         Ok(sender.into_nonblocking_fd()?.into())
     }
 
-    /// Waits until no earlier process is firing. Returns the lock for a new one.
+    /// Waits until no earlier watchdog process is running its stop hooks. Returns the socket lock
+    /// for a new watchdog process.
     async fn wait_for_previous(&self) -> Option<UnixDatagram> {
         let address = SocketAddr::from_abstract_name(&self.lock_name).ok()?;
         while self.state().pipe.is_none() {
@@ -210,7 +224,8 @@ impl Watchdog {
         }
     }
 
-    /// Sends a message. If the pipe is full, closing it makes the process fire.
+    /// Writes a line to the watchdog process. If that fails, as when the pipe is full, the pipe is
+    /// closed, which makes the watchdog run the stop hooks.
     fn send(&self, state: &mut State, line: &str) {
         if state.pipe.as_mut().is_some_and(|pipe| pipe.write_all(line.as_bytes()).is_err()) {
             tracing::warn!(hook = self.stop_hook, "the watchdog has fired, or was killed");
@@ -231,7 +246,7 @@ impl Watchdog {
 }
 
 impl Slots {
-    /// The longest time for which a watchdog fires.
+    /// Returns the longest time that a triggered watchdog may take to run all of its stop hooks.
     fn time_limit(self) -> Duration {
         match self {
             Self::Primary => STOP_TIMEOUT,
@@ -240,13 +255,14 @@ impl Slots {
     }
 }
 
-/// A script that registers with the watchdog on its standard input, and then runs a command. The
-/// hook does this itself, since the agent may be killed at the moment that it has started it.
+/// Returns a script that registers with the watchdog through its standard input, then runs
+/// `command`. The hook registers itself, since the agent may be killed right after spawning it.
 fn registered((slot, term): (u16, u64), on_failure: &str, command: &str) -> String {
     format!("(echo running {slot} {term} $$ >&0) || {on_failure}; exec </dev/null; {command}")
 }
 
-/// Reports that a slot's hook has exited, or was cancelled.
+/// A guard that, when dropped, notifies the watchdog that a slot's hook has exited or was
+/// cancelled.
 struct HookExit<'a>(&'a Watchdog, u16);
 
 impl Drop for HookExit<'_> {

@@ -3,23 +3,25 @@
 use serde::{Deserialize, Serialize};
 use spinglass::{PathStats, ZonePath};
 
-/// The path to another region, or to a zone that contains other regions.
+/// Measurements of the network path to another region, or to a zone that contains other regions.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PathInfo {
-    /// The region or the zone.
+    /// The name of the region or zone at the far end of the network path.
     pub zone: String,
     /// The smoothed round-trip time in seconds, if a member there has answered.
     pub rtt: Option<f64>,
     /// The minimum round-trip time in seconds. Any time above it is queueing delay.
     pub min_rtt: Option<f64>,
-    /// The share of data that was lost lately, or of probes if there was little data.
+    /// The fraction of data recently lost on this path, from 0 to 1. It is measured on probes if
+    /// little data was sent.
     pub loss: f64,
     /// The highest delivery rate of late, in bytes per second, if data was sent in the last minute.
     pub rate: Option<u64>,
-    /// Whether the path has limited that rate lately. If not, it may carry more.
+    /// Whether the network path was recently the bottleneck for `rate`. If not, it may be able to
+    /// carry more.
     pub full: bool,
-    /// Bytes that wait for the path.
+    /// The bytes queued at this agent for sending over this path.
     pub queued_bytes: u64,
 }
 

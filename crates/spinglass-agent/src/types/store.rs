@@ -5,45 +5,45 @@ use spinglass::{Entry, Lock};
 
 use crate::hex;
 
-/// A key with its value.
+/// The JSON form of an entry in the key-value store: its key, revision, TTL and value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryInfo {
-    /// The entry's key.
+    /// The key under which the value is stored in the fleet's store.
     pub key: String,
     /// The key's revision, which rises with each change.
     pub revision: u64,
     /// The seconds after which the key expires, unless it is set again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl: Option<u64>,
-    /// The entry's value.
+    /// The stored bytes: as text if they are valid UTF-8, otherwise as hexadecimal.
     #[serde(flatten)]
     pub value: ValueInfo,
 }
 
-/// A value. Bytes that are not UTF-8 are in hex.
+/// The JSON form of a byte string: text if it is valid UTF-8, otherwise hexadecimal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ValueInfo {
     /// A value that is valid UTF-8.
     Text(String),
-    /// Other bytes, two digits each.
+    /// A value that is not valid UTF-8, encoded as two hexadecimal digits per byte.
     Hex(String),
 }
 
-/// A lock that is held.
+/// The JSON form of a held distributed lock: its holder, fencing token and number of waiters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LockInfo {
-    /// The lock's name.
+    /// The name by which callers acquire the lock.
     pub name: String,
     /// The agent that holds the lock for one of its callers.
     pub holder: String,
-    /// The fencing token.
+    /// The fencing token, which rises with each new holder so that storage can reject a former one.
     pub fence: u64,
     /// How many callers wait for the lock.
     pub waiting: usize,
 }
 
-/// A change of a key.
+/// A change to a key in the store, as reported by a watch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeInfo {
@@ -54,7 +54,7 @@ pub enum ChangeInfo {
 }
 
 impl ValueInfo {
-    /// Describes bytes.
+    /// Wraps `bytes` as `Text` if they are valid UTF-8, otherwise as `Hex`.
     #[must_use]
     pub fn new(bytes: &[u8]) -> Self {
         match std::str::from_utf8(bytes) {
@@ -65,7 +65,7 @@ impl ValueInfo {
 }
 
 impl EntryInfo {
-    /// Describes a key.
+    /// Converts a store entry and its key to their JSON form.
     #[must_use]
     pub fn new(key: String, entry: &Entry) -> Self {
         let (revision, ttl) = (entry.revision.0, entry.lasts.map(|lasts| lasts.as_secs()));
@@ -73,7 +73,7 @@ impl EntryInfo {
     }
 }
 
-/// Describes the result of [`spinglass::Store::locks`].
+/// Converts the held locks returned by [`spinglass::Store::locks`] to their JSON form.
 #[must_use]
 pub fn describe_locks(locks: Vec<(String, Lock)>) -> Vec<LockInfo> {
     let describe = |(name, lock): (String, Lock)| LockInfo {

@@ -6,23 +6,23 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::{Alarm, Time};
 
-/// Digits of an id that distinguish agents of the same name in messages, and the fewest digits that
-/// are accepted as an id.
+/// The number of member id digits that error messages show to distinguish agents of the same name.
+/// A lookup by id needs at least `ID_DIGITS_MIN`.
 const ID_DIGITS: usize = 8;
 const ID_DIGITS_MIN: usize = 4;
 
 /// A zone of the table, with its rows and summary.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ZoneInfo {
-    /// The zone's path.
+    /// The zone's path in the zone tree, such as `/usa`.
     pub path: String,
     /// Whether the zone's rows are agents, and not zones.
     pub region: bool,
     /// The zone's agents or child zones, by name.
     pub rows: Vec<RowInfo>,
-    /// The zone's summary, computed by the functions in force.
+    /// The zone's aggregate attributes, computed from its rows by the active summary functions.
     pub summary: Map<String, Json>,
-    /// Errors of outputs that the summary lacks.
+    /// An error message for each summary attribute that could not be computed.
     pub errors: Vec<String>,
     /// Whether all rows are there; an answer from another agent has a size limit.
     pub whole: bool,
@@ -38,16 +38,16 @@ pub struct RowInfo {
     pub member: Option<String>,
     /// Whether the row is for the agent itself, or the child zone that contains it.
     pub own: bool,
-    /// Seconds since the last news of the row.
+    /// Seconds since the last update about this table row was received.
     pub age: f64,
-    /// The row's attributes.
+    /// The named values in this row: an agent's own attributes, or a child zone's summary.
     pub attributes: Map<String, Json>,
 }
 
 /// The reason why a name does not select exactly one row.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RowLookupError {
-    /// No row matches.
+    /// No row in the zone has this name or a member id with this prefix.
     #[error("nothing in {zone} has the name {called:?}, nor an id that begins so")]
     Nothing {
         /// The zone that was searched.
@@ -55,7 +55,7 @@ pub enum RowLookupError {
         /// The name, or the start of the id, that was searched for.
         called: String,
     },
-    /// Several rows match.
+    /// The name or id prefix is ambiguous: it matches several rows in the zone.
     #[error(
         "{} agents in {zone} answer to {called:?}; say which by the beginning of its id: {}",
         those.len(), those.join(", ")
@@ -65,7 +65,7 @@ pub enum RowLookupError {
         zone: String,
         /// The name, or the start of the id, that was searched for.
         called: String,
-        /// The ids and addresses of the rows.
+        /// The id prefix and address of each matching agent.
         those: Vec<String>,
     },
 }
@@ -107,7 +107,8 @@ impl RowInfo {
     }
 }
 
-/// An active alarm.
+/// The JSON form of an active alarm: a fault that the agent has detected, with advice for the
+/// operator.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AlarmInfo {
     /// The alarm's kind, such as `clock`.
@@ -138,11 +139,11 @@ pub fn iso_8601(moment: SystemTime) -> String {
 /// The result of a query for hosts, and its completeness.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HostsInfo {
-    /// The columns, as the query writes them.
+    /// The names of the result columns, as written in the query.
     pub columns: Vec<String>,
-    /// The rows, without values that are NULL.
+    /// The result rows, each as a map from column name to value. NULL values are omitted.
     pub rows: Vec<Map<String, Json>>,
-    /// Whether nothing is missing.
+    /// Whether the result is complete: every queried zone answered, and no answer was truncated.
     pub whole: bool,
     /// Upper bound for the age of the oldest row, in seconds.
     pub age: f64,
@@ -152,22 +153,23 @@ pub struct HostsInfo {
     pub answered: u32,
     /// The number of queried zones that did not answer.
     pub silent: u32,
-    /// The number of zones that their summaries ruled out.
+    /// The number of zones that were skipped because their summaries show that no host there can
+    /// match.
     pub ruled_out: u32,
     /// Whether an answer was cut off because of its size.
     pub cut: bool,
 }
 
-/// A summary function in force.
+/// An active summary function: an SQL query that aggregates a zone's rows into the zone's own row.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SummaryInfo {
-    /// The summary function's name.
+    /// The name under which the summary function is installed.
     pub name: String,
     /// The topmost zone in which the function applies; `None` if it is built in.
     pub zone: Option<String>,
     /// The summary function's SQL text.
     pub sql: String,
-    /// Steps of evaluation per row.
+    /// The function's cost, in evaluation steps per input row.
     pub steps_per_row: u32,
     /// Seconds until the function ends; `None` if it stays until it is removed.
     pub seconds_left: Option<u64>,
@@ -184,32 +186,32 @@ pub struct Explained {
     pub inputs: Vec<String>,
     /// Attributes that the function outputs.
     pub outputs: Vec<String>,
-    /// Steps of evaluation per row.
+    /// The function's cost, in evaluation steps per input row.
     pub steps_per_row: u32,
     /// The number of the zone's rows.
     pub rows: usize,
-    /// Steps that the evaluation took.
+    /// The total number of evaluation steps that the function used on the zone's rows.
     pub steps: u32,
-    /// Maximum number of steps.
+    /// The budget of evaluation steps that the function must stay within.
     pub steps_max: u32,
-    /// Bytes of the zone's row that the outputs take.
+    /// The encoded size of the function's outputs in the zone's summary row, in bytes.
     pub bytes: usize,
-    /// Bytes in the zone's row that all functions share.
+    /// The size limit in bytes of the zone's summary row, which the outputs of all functions share.
     pub bytes_max: usize,
     /// The values that the function computes for the zone.
     pub yields: Map<String, Json>,
-    /// Errors of outputs without a value.
+    /// An error message for each output attribute that could not be computed.
     pub errors: Vec<String>,
 }
 
 /// A member of the fleet, as this agent sees it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MemberInfo {
-    /// The member's id.
+    /// The member's unique id, which is the hash of its signing key.
     pub id: String,
     /// The address at which others reach the member.
     pub address: String,
-    /// The member's region.
+    /// The path of the zone that directly contains the member.
     pub region: String,
     /// Bytes sent to the member by this agent.
     #[serde(default)]
@@ -222,10 +224,10 @@ pub struct MemberInfo {
     pub heard: Option<f64>,
 }
 
-/// A topic, as an agent sees it.
+/// One topic's subscription state and traffic counters at this agent.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TopicInfo {
-    /// The topic's text, or its id if no client here has named it.
+    /// The topic's name, or its id if no local client has used the name.
     pub topic: String,
     /// Whether the agent has subscribers for the topic.
     pub subscribed: bool,
@@ -238,7 +240,7 @@ pub struct TopicInfo {
     pub messages_published: u64,
     /// Bytes of the messages published here.
     pub bytes_published: u64,
-    /// Messages delivered here.
+    /// The number of the topic's messages delivered at this agent.
     pub messages_delivered: u64,
     /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,

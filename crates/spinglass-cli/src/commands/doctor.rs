@@ -28,21 +28,24 @@ use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
 const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
-/// Files that an agent with open listeners may need.
+/// The open-file limit below which `doctor` warns. An agent with its listeners enabled may need
+/// this many descriptors.
 const FILES: u64 = 1024;
-/// The name of the check of MTUs, and the kind of the agent's alarm about them.
+/// The label of `doctor`'s MTU check, which is also the kind of the agent's MTU alarm.
 const MTU: &str = "mtu";
 /// The part of the MTU that is reserved for a datagram's headers.
 const HEADER_BYTES: u64 = 80;
-/// A certificate that expires in fewer days should be renewed.
+/// `doctor` warns about a certificate that expires in fewer than this many days.
 const DAYS_LEFT: u64 = 7;
-/// Seconds without news of an agent after which the doctor reports it.
+/// The age in seconds of a peer's table row above which `doctor` reports that peer as silent.
 const SILENT_SECONDS: f64 = 30.0;
-/// Maximum number of agents in the matrix of silent paths, so that it fits a terminal.
+/// The maximum number of agents in the reachability matrix, so that it fits a terminal.
 const MATRIX_MAX: usize = 24;
-/// The loss on a path from which it is reported as weak.
+/// The packet loss fraction at or above which `doctor` warns about the network path to another
+/// region.
 const MUCH_LOSS: f64 = 0.05;
-/// Counters that grow only if something is wrong: the name, the meaning, the advice.
+/// Counters that grow only if something is wrong, each as its name, its meaning, and advice for the
+/// operator.
 const TROUBLES: [(&str, &str, &str); 6] = [
     (
         "packets_lost",
@@ -76,11 +79,14 @@ const TROUBLES: [(&str, &str, &str); 6] = [
     ),
 ];
 
-/// A pace below this, in bytes per second, is reported with its cause: senders begin at it.
+/// The flow-control rate in bytes per second below which `doctor` warns and names the cause. It is
+/// the rate at which senders start.
 const SLOW_PACE: u64 = 1 << 20;
-/// The share of its time for which an agent that does not keep up is reported, in per cent.
+/// The percentage of gossip rounds in which the agent was overloaded, at or above which `doctor`
+/// warns.
 const OVERLOADED_PERCENT: u64 = 10;
-/// Causes of slow receivers: the counter, the cause, the advice.
+/// The reasons why receivers slow a sender down, each as a counter name, a description, and advice
+/// for the operator.
 const OVERLOAD_CAUSES: [(&str, &str, &str); 3] = [
     (
         "pace_strains.unread",
@@ -121,17 +127,17 @@ pub(crate) struct Doctor {
     client: Client,
 }
 
-/// The verdict of a check.
+/// The severity of one `doctor` finding. Only `Bad` makes the command fail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
     Good,
-    /// It works, but could be better.
+    /// A warning: the check found a weakness that does not stop the agent from working.
     Weak,
     Bad,
 }
 
-/// The result of one check.
+/// The result of one `doctor` check: its subject, severity, message and any advice.
 #[derive(Debug, Serialize)]
 struct Finding {
     what: &'static str,
@@ -157,7 +163,8 @@ impl Finding {
     }
 }
 
-/// Runs all checks.
+/// Runs `spinglass doctor`: checks this machine, its agent and any given key files, and prints each
+/// finding with advice.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -215,7 +222,7 @@ async fn versions(client: &Client) -> Option<Finding> {
     Some(Finding::weak("versions", client.mixed_versions().await?, advice))
 }
 
-/// One finding for the path to each other region.
+/// Reports the round-trip time, loss and bandwidth of the network path to each other region.
 async fn paths(client: &Client) -> Vec<Finding> {
     let Ok(Answer::Paths(paths)) = client.call(&Request::Paths).await else { return Vec::new() };
     paths.iter().map(path).collect()
@@ -241,7 +248,8 @@ fn path(path: &PathInfo) -> Finding {
     }
 }
 
-/// The size of the MQTT broker, if there is one. Its faults are among the alarms.
+/// Reports the MQTT broker's client and retained message counts, if MQTT is enabled. The broker's
+/// faults are reported as alarms instead.
 async fn mqtt(client: &Client) -> Option<Finding> {
     let Ok(Answer::Mqtt(stats)) = client.call(&Request::Mqtt).await else { return None };
     let BrokerStats { clients, retained, agents, refused, .. } = stats?;
@@ -312,7 +320,7 @@ fn files() -> Finding {
     }
 }
 
-/// The running agent's `--datagram`.
+/// Asks the running agent for its maximum datagram size, as set by `--datagram`.
 async fn datagram(client: &Client) -> Option<usize> {
     let Ok(Answer::Place(info)) = client.call(&Request::Place).await else { return None };
     info.datagram
@@ -367,7 +375,8 @@ fn offload() -> Finding {
     }
 }
 
-/// Whether an agent's default ports are free.
+/// Checks that the agent's default UDP, SQL and HTTP ports can be bound, and warns about each that
+/// cannot.
 fn free_ports() -> Vec<Finding> {
     let here = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let udp = UdpSocket::bind(here(PORT)).map(drop).map_err(|error| (PORT, error));
@@ -399,8 +408,8 @@ fn troubles(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     found
 }
 
-/// Whether receivers keep up with the agent, and the agent with others. Nothing if it has neither
-/// published much nor fallen behind.
+/// Reports on flow control: whether receivers keep up with this agent, and it with other senders.
+/// Returns nothing if it has been neither throttled nor overloaded.
 fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     const WHAT: &str = "pace";
     let count = |name: &str| counters.get(name).copied().unwrap_or(0);
@@ -466,7 +475,8 @@ async fn store(client: &Client) -> Option<Finding> {
     Some(Finding { more: vec![format!("this agent: {}", status.own_part())], ..finding })
 }
 
-/// The fleet's store, if this agent has a part in it. While it is paused, there is an alarm.
+/// Reports the store's replica count for an older agent that has no store status. Returns `None` if
+/// the agent is not in the store, or the store is paused, which an alarm covers.
 async fn store_of_older_agent(client: &Client) -> Option<Finding> {
     let Ok(Answer::Groups(groups)) = client.call(&Request::Groups).await else { return None };
     let store = groups.iter().find(|group| group.topic == "&store" && !group.paused)?;
@@ -481,7 +491,8 @@ async fn store_of_older_agent(client: &Client) -> Option<Finding> {
     })
 }
 
-/// The agent's peers, and those whose rows are stale.
+/// Checks the membership table: reports zone sizes, peers with stale rows, failed summaries and
+/// blocked network paths.
 async fn peers(client: &Client) -> Vec<Finding> {
     let Ok(Answer::Zones(zones)) = client.call(&Request::Zones { zone: None }).await else {
         return vec![Finding::bad("table", "the agent does not return its table", "restart it")];
@@ -507,7 +518,8 @@ async fn peers(client: &Client) -> Vec<Finding> {
     findings
 }
 
-/// The paths within a region that carry nothing, as its agents report them.
+/// Reports the pairs of agents in a region where one receives nothing from the other, according to
+/// their table rows.
 fn reachability(zone: &ZoneInfo) -> Finding {
     let paths: Vec<(&str, Vec<&str>)> = zone
         .rows
@@ -527,8 +539,8 @@ fn reachability(zone: &ZoneInfo) -> Finding {
     Finding { more: matrix(&paths), ..Finding::weak("reach", says, advice) }
 }
 
-/// The matrix of silent paths. A row and a column stand for an agent each; `x` marks that the row's
-/// agent receives nothing from the column's. A large region shows only agents with a silent path.
+/// Formats a reachability matrix, in which `x` marks that the row's agent receives nothing from the
+/// column's. For a large region it shows only the affected agents.
 fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
     let is_concerned = |name: &str, unheard: &[&str]| {
         !unheard.is_empty() || paths.iter().any(|(_, others)| others.contains(&name))

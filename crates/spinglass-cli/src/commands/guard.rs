@@ -106,7 +106,8 @@ struct Explanation {
     address: String,
     /// The guard's bans; `None` if no guard runs on this machine.
     bans: Option<Vec<BanInfo>>,
-    /// The times of failures, by rule and machine.
+    /// The times of the address's reported failed attempts, in milliseconds since 1970, by rule and
+    /// reporting machine.
     failures_ms: BTreeMap<String, BTreeMap<String, BTreeSet<u64>>>,
     orders: Vec<Order>,
     complete: bool,
@@ -216,7 +217,8 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
     Ok(why)
 }
 
-/// Runs `guard test`. Like `grep`, it fails if no line matches.
+/// Runs `guard test`: prints the failures that rule `name` finds in the log lines on standard
+/// input. Like `grep`, it fails if no line matches.
 async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict> {
     let config = Config::read(&settings.config)?;
     let rule = config.rules.iter().find(|rule| rule.name == name);

@@ -65,7 +65,8 @@ pub(crate) struct Keygen {
     force: bool,
 }
 
-/// The output: paths and an id, never a key's bytes.
+/// The output of `keygen`: the paths of the new key files and the member id, but never key
+/// material.
 #[derive(Debug, Serialize)]
 struct Created {
     group: Option<PathBuf>,
@@ -74,14 +75,15 @@ struct Created {
     member: Option<String>,
 }
 
-/// The epochs in a group key file after a step of a key change.
+/// The key generations (epochs) that a group key file holds after `keygen --next` or `--drop-old`.
 #[derive(Debug, Serialize)]
 struct Changed {
     group: PathBuf,
     epochs: Vec<u8>,
 }
 
-/// Takes one step of a key change: adds the next key, or removes the old one.
+/// Performs one step of rotating a group key file: adds the next key or, if `is_begun`, removes the
+/// old one.
 fn change(path: &Path, is_begun: bool, format: Format) -> Result<Verdict> {
     let epochs =
         if is_begun { vec![GroupKeys::drop_old(path)?] } else { GroupKeys::add_next(path)? };
@@ -103,7 +105,8 @@ fn change(path: &Path, is_begun: bool, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Runs `keygen`.
+/// Runs `spinglass keygen`: creates group, identity or relay keys, rotates a group key file, or
+/// hashes a user's password.
 ///
 /// # Errors
 /// A file exists and `--force` was not given, or can't be written.
@@ -161,14 +164,15 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// A user's entry in a file of users.
+/// A user name and password hash, for the file of SQL or MQTT users.
 #[derive(Debug, Serialize)]
 struct UserEntry {
     user: String,
     password: String,
 }
 
-/// Reads a password: the first line of standard input. A terminal does not show it.
+/// Reads a password from the first line of standard input, without terminal echo, and prints the
+/// user's entry for the `--sql-users` file.
 fn sql_password(user: &str, format: Format) -> Result<Verdict> {
     ensure!(is_bare_key(user), "a user's name has letters, digits, - and _ only");
     let password = read_hidden_line(&format!("password of {user}: "))?;
@@ -181,7 +185,8 @@ fn sql_password(user: &str, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// As [`sql_password`]. The entry allows no topics until it is edited.
+/// Like [`sql_password`], but prints an entry for the `--mqtt-users` file. The entry allows no
+/// topics until it is edited.
 fn mqtt_password(user: &str, format: Format) -> Result<Verdict> {
     let is_valid = mqtt::Users::is_valid_name(user);
     ensure!(is_valid, "a user's name has 1 to 255 bytes and no control characters");

@@ -33,13 +33,14 @@ pub(crate) enum KeysCommand {
     },
 }
 
-/// The epoch of the key with which an agent encrypts.
+/// The output of `keys show`: the generation number of the group key with which the agent encrypts.
 #[derive(Debug, Serialize)]
 struct Epoch {
     epoch: u32,
 }
 
-/// Runs `keys`.
+/// Runs `spinglass keys`: rotates the fleet's encryption key, or prints the generation number of
+/// the one in use.
 ///
 /// # Errors
 /// No agent runs, or it refuses.

@@ -13,7 +13,8 @@ struct Left {
     left: bool,
 }
 
-/// Asks an agent to leave.
+/// Runs `spinglass leave`: asks the local agent to leave the fleet gracefully, and waits for it to
+/// stop.
 ///
 /// # Errors
 /// No agent runs, or it does not answer.

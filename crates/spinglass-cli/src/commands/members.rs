@@ -14,9 +14,10 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
-/// The time for other regions to answer `--all`.
+/// How long `members --all` waits for other regions to list their machines.
 const ALL_TIMEOUT_MS: u16 = 8000;
-/// The number of machines that are named for each version.
+/// The maximum number of machine names listed per version in the warning about mixed agent
+/// versions.
 const NAMES_MAX: usize = 5;
 
 /// Options of `members`.
@@ -80,7 +81,8 @@ pub(crate) async fn members(Members { all, client }: &Members, format: Format) -
     Ok(Verdict::from(is_complete))
 }
 
-/// Lists the machines of each version, if there are several versions.
+/// Returns a warning that names the machines running each agent version, or `None` if they all run
+/// the same one.
 fn mixed_versions(machines: &[Machine]) -> Option<String> {
     let mut versions = BTreeMap::<&str, Vec<&str>>::new();
     for Machine { name, version, .. } in machines {
@@ -100,7 +102,8 @@ fn mixed_versions(machines: &[Machine]) -> Option<String> {
 }
 
 impl Client {
-    /// Describes the versions in the regions that answer quickly, if they differ.
+    /// Returns a warning if agents run different versions, considering the regions that answer
+    /// within `NAMES_TIMEOUT`.
     pub(super) async fn mixed_versions(&self) -> Option<String> {
         mixed_versions(&self.machines(Some(NAMES_TIMEOUT.as_millis() as u16)).await.ok()?.0)
     }

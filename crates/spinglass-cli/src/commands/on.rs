@@ -13,7 +13,7 @@ use crate::socket::client::{Client, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
-/// Bytes of a program's output that are printed.
+/// The maximum bytes of an event handler's output that `spinglass on` prints.
 const PRINTED_BYTES_MAX: usize = 1 << 20;
 
 /// Options of `on`.
@@ -43,7 +43,8 @@ pub(crate) struct On {
     client: Client,
 }
 
-/// Runs `on`.
+/// Runs `spinglass on`: subscribes to the given events at the local agent, and runs the user's
+/// program for them.
 ///
 /// # Errors
 /// No agent runs, or it has ended.

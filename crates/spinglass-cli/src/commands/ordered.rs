@@ -8,7 +8,8 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
-/// Lists the ordered groups that an agent is in.
+/// Runs `spinglass ordered`: prints the status of each totally ordered group that the local agent
+/// takes part in.
 ///
 /// # Errors
 /// No agent runs, or it does not answer.

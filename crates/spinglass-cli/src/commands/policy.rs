@@ -58,7 +58,7 @@ pub(crate) struct Show {
     policy: PathBuf,
 }
 
-/// A rule of the output; numbers count from 1.
+/// An access rule as `spinglass policy` prints it. Rule and line numbers count from 1.
 #[derive(Debug, Serialize)]
 struct Shown {
     rule: usize,
@@ -98,7 +98,8 @@ impl Shown {
     }
 }
 
-/// Runs a command of `policy`.
+/// Runs `spinglass policy`: prints a file of access rules, or checks whether it allows a member an
+/// action.
 ///
 /// # Errors
 /// The file, or the action, can't be parsed.

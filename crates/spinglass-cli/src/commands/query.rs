@@ -10,7 +10,7 @@ use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::values::shown;
 
-/// Maximum time to wait for answers.
+/// The largest allowed value of `query --within`, the time to wait for zones to answer.
 const WITHIN_SECONDS_MAX: f64 = 60.0;
 
 /// Options of `query`.
@@ -45,7 +45,8 @@ pub(crate) struct QueryCommand {
     client: Client,
 }
 
-/// Runs `query`.
+/// Runs `spinglass query`: sends an SQL query over the fleet's hosts to the local agent, and prints
+/// the matching rows.
 ///
 /// # Errors
 /// No agent runs, or it refuses the query.
@@ -60,7 +61,8 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     Ok(Verdict::from(hosts.whole))
 }
 
-/// Warnings about rows that are missing.
+/// Returns a warning for each reason why the query result is incomplete: unresponsive zones, or a
+/// truncated answer.
 fn warnings(hosts: &HostsInfo) -> Vec<String> {
     let HostsInfo { asked, silent, cut, .. } = hosts;
     let mut warnings = Vec::new();

@@ -83,9 +83,10 @@ pub(crate) struct Relay {
     logging: Logging,
 }
 
-/// Open files per member: its connection and its port.
+/// The file descriptors that the relay needs per member: its TLS connection and its UDP socket.
 const FILES_PER_MEMBER: u64 = 2;
-/// Other open files: connections that have not been let in, and standard streams.
+/// The file descriptors that the relay reserves besides those of members: for connections not yet
+/// admitted, and standard streams.
 const FILES_BESIDE: u64 = 256;
 
 fn parse_ports(text: &str) -> Result<RangeInclusive<u16>> {
@@ -96,14 +97,14 @@ fn parse_ports(text: &str) -> Result<RangeInclusive<u16>> {
     bounds.ok_or_else(|| anyhow!("invalid port range {text:?}: write it as 40000-41000"))
 }
 
-/// The output when the relay listens.
+/// The listening and public addresses that `spinglass relay` prints once it has started.
 #[derive(Debug, Serialize)]
 struct Listening {
     listening: SocketAddr,
     public: IpAddr,
 }
 
-/// The output at the end.
+/// The connection and traffic counters that `spinglass relay` prints when it exits.
 #[derive(Debug, Serialize)]
 struct Counted {
     connections: u64,
@@ -120,7 +121,7 @@ struct Counted {
     foreign: u64,
 }
 
-/// Prints the counts when dropped, however the command ends.
+/// A guard that prints the relay's counters when dropped, however the command ends.
 struct FinalReport {
     watch: Watch,
     format: Format,
@@ -200,7 +201,8 @@ pub(crate) async fn run(options: &Relay, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Checks the files at intervals, and changes the listener when one has changed. Never returns.
+/// Polls the relay's certificate, key and policy files, and reloads its TLS and admission settings
+/// when one changes. Never returns.
 async fn keep(options: &Relay, keeper: &Doorkeeper, mut marks: Marks) {
     loop {
         tokio::time::sleep(Marks::LOOK_EVERY).await;

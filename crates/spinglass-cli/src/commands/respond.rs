@@ -109,7 +109,8 @@ pub(crate) enum Switch {
     Off,
 }
 
-/// Runs `respond`.
+/// Runs `spinglass respond`: sends the whole fleet a signed directive, such as a revocation or
+/// quarantine, or lists those in force.
 ///
 /// # Errors
 /// No agent runs, or it refuses.

@@ -18,9 +18,10 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
-/// The time limit of each optional part. Listing services may wait for an unreachable region.
+/// The timeout of each optional request for the status report. Listing services may wait for an
+/// unreachable region.
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
-/// The number of alarms, and of failed services, that the text names.
+/// The maximum number of alarms, and of failed services, listed in the text output.
 const LISTED_MAX: usize = 5;
 
 /// Options of `status`.
@@ -46,7 +47,7 @@ enum Health {
     Failing,
 }
 
-/// The output with `--json`.
+/// The overall health and its details, as `spinglass status --json` prints them.
 #[derive(Debug, Serialize)]
 struct Report {
     status: Health,
@@ -54,7 +55,8 @@ struct Report {
     parts: Parts,
 }
 
-/// A part is `None` if the agent is too old to report it, or did not do so in time.
+/// The sections of the status report. A section is `None` if the agent's release is too old to
+/// report it, or the request timed out.
 #[derive(Debug, Serialize)]
 struct Parts {
     agent: Agent,

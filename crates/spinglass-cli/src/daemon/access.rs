@@ -13,10 +13,11 @@ use super::options::AgentOptions;
 
 /// Minimum length of a token, so that it can't be guessed.
 const TOKEN_BYTES_MIN: usize = 16;
-/// The protocol's name in TLS (ALPN).
+/// The ALPN protocol identifier that the SQL server offers in the TLS handshake.
 const ALPN: &[u8] = b"postgresql";
 
-/// Keys and users from the settings' files.
+/// The credentials of the HTTP and SQL servers (token, users and TLS keys), loaded from the
+/// configured files.
 #[derive(Debug)]
 pub(super) struct Keys {
     token: Option<String>,
@@ -24,7 +25,8 @@ pub(super) struct Keys {
 }
 
 impl Keys {
-    /// Reads the files that the settings name.
+    /// Loads the HTTP token, the SQL users and the SQL TLS certificates from the files named in
+    /// `settings`.
     ///
     /// # Errors
     /// A file can't be read or is malformed.
@@ -65,7 +67,7 @@ fn token(settings: &AgentOptions) -> Result<Option<String>> {
     Ok(Some(token.to_owned()))
 }
 
-/// The current keys, which the servers watch.
+/// Watch channels through which the running HTTP and SQL servers receive their current credentials.
 #[derive(Debug)]
 pub(super) struct SharedKeys {
     pub(super) token: watch::Sender<Option<String>>,
@@ -78,7 +80,7 @@ impl SharedKeys {
         Self { token: watch::Sender::new(token), access: watch::Sender::new(access) }
     }
 
-    /// Replaces the keys for all clients that connect from now on.
+    /// Replaces the HTTP and SQL credentials for all clients that connect from now on.
     pub(super) fn put(&self, keys: Keys) {
         let Keys { token, access } = keys;
         self.token.send_replace(token);

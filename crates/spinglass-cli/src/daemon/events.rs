@@ -19,14 +19,16 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::socket::protocol::Hex;
 
-/// The time between two reads of the machines' attributes, so that a dead one's are known.
+/// How often the cache of machine attributes is refreshed, so that a failure event can still
+/// include the failed machine's attributes.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 /// Maximum number of topic messages queued for the consumer.
 const MESSAGES_MAX: usize = 256;
-/// Senders whose last packet is remembered.
+/// The maximum number of sender streams whose last packet number is remembered in order to give
+/// messages unique event ids.
 const STREAMS_MAX: usize = 4096;
 
-/// A kind of event.
+/// A kind of event that a handler can subscribe to: a membership change or a topic message.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum EventKind {
@@ -43,7 +45,8 @@ pub(crate) enum EventKind {
 }
 
 impl EventKind {
-    /// The form that agents of all releases know, and use in the ids of events.
+    /// Maps `User` to the equivalent `Topic`, the form that agents of all releases understand and
+    /// use in event ids.
     pub(crate) fn canonical(&self) -> Self {
         match self {
             Self::User(topic) => Self::Topic(topic.clone()),
@@ -108,7 +111,8 @@ impl Machine {
         }
     }
 
-    /// The attribute that Serf calls a role.
+    /// Returns the machine's `role` attribute, which corresponds to Serf's role tag, or an empty
+    /// string.
     pub(crate) fn role(&self) -> &str {
         self.attributes.get("role").map_or("", String::as_str)
     }
@@ -138,13 +142,13 @@ pub(crate) struct EventSource {
     members: Subscription,
     table: Table,
     known: BTreeMap<MemberId, Machine>,
-    /// Members whose join was reported, or that were present at the start. The table may be ahead
-    /// of events.
+    /// Members whose join was already reported, or that were present at the start. Tracked
+    /// separately, because the table may show a member before its join event arrives.
     present: BTreeSet<MemberId>,
     own: MemberId,
-    /// An event that was taken by a call that was cancelled before it could report it.
+    /// A join event that a cancelled call of `next` had dequeued but not yet returned.
     pending: Option<Box<Event>>,
-    /// Events that are reported before all others.
+    /// Synthetic join events for the machines present at the start, returned before any live event.
     first: Vec<HandlerEvent>,
     messages: mpsc::Receiver<HandlerEvent>,
     _topics: JoinSet<()>,
@@ -152,7 +156,8 @@ pub(crate) struct EventSource {
 }
 
 impl EventSource {
-    /// Starts watching. With `reports_present`, existing machines are reported as joining.
+    /// Subscribes to events of the given `kinds`. With `reports_present`, existing machines are
+    /// reported as joining.
     pub(crate) async fn new(
         node: &Arc<Node>,
         kinds: Vec<EventKind>,
@@ -207,7 +212,7 @@ impl EventSource {
         Ok(new)
     }
 
-    /// This machine.
+    /// Returns the cached name, address and attributes of the local machine.
     pub(crate) fn own(&self) -> Machine {
         self.known.get(&self.own).cloned().unwrap_or_default()
     }
@@ -267,7 +272,7 @@ impl EventSource {
         }
     }
 
-    /// Learns the attributes of the region's machines.
+    /// Updates the cached attributes of the region's machines from the table.
     async fn refresh(&mut self) {
         let rows = self.table.rows().await.unwrap_or_default();
         let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
@@ -276,7 +281,8 @@ impl EventSource {
     }
 }
 
-/// Passes on a topic's messages, and reports those that are lost.
+/// Forwards a topic's messages to `sender` as handler events, and raises an alarm when messages are
+/// lost.
 async fn forward_messages(
     kind: EventKind,
     mut topic: Subscription,
@@ -321,7 +327,8 @@ async fn forward_messages(
     }
 }
 
-/// The alarm `handler`. Lost messages do not come back, so it ends some time after the last loss.
+/// Raises the `handler` alarm when an event handler misses messages. A loss cannot be repaired, so
+/// the alarm clears a fixed time after the last one.
 pub(crate) struct LossAlarm {
     node: Weak<Node>,
     timer: Option<AbortHandle>,

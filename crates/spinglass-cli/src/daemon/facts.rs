@@ -17,13 +17,15 @@ use super::fleet::Fleet;
 const MEMORY_PARTS: f64 = 50.0;
 /// Below [`LOAD_HIGH`], the load is rounded to a multiple of 1 / `LOAD_PARTS`.
 const LOAD_PARTS: f64 = 10.0;
-/// From this load on, it is rounded to a whole number.
+/// The load average at and above which the published value is rounded to a whole number.
 const LOAD_HIGH: f64 = 10.0;
 
-/// The longest wait for the agent's own row. It takes some milliseconds on an idle machine.
+/// How long startup waits for the agent's own row to appear in its table, which takes a few
+/// milliseconds on an idle machine.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
 
-/// This machine's facts, and those last written to the table.
+/// Collects facts about this machine, such as hostname, memory and load, and remembers the values
+/// last written to the table.
 #[derive(Debug, Default)]
 pub(crate) struct Machine {
     system: System,
@@ -31,7 +33,8 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Writes the facts that have changed to the table.
+    /// Samples the machine facts, such as load and memory use, and writes those that changed to the
+    /// agent's table row.
     pub(crate) async fn publish(&mut self, agent: &Agent) {
         self.system.refresh_memory();
         let facts = facts(&self.system);
@@ -58,7 +61,8 @@ impl Machine {
         let _ = timeout(SHOWN_WITHIN, shown).await;
     }
 
-    /// Writes changed facts at each interval, and those of `fleet`, until the node is gone.
+    /// Periodically publishes changed machine facts and the attributes that `fleet` collects, until
+    /// the node is dropped.
     pub(crate) async fn run(mut self, agent: Agent, every: Duration, mut fleet: Fleet) {
         let mut ticks = interval_at(Instant::now() + every, every);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -71,7 +75,8 @@ impl Machine {
     }
 }
 
-/// Writes a fact. If the fleet's rules forbid its name, the attribute stays unset.
+/// Sets a machine fact as an attribute of the agent's table row. If the fleet's access rules forbid
+/// the name, the attribute stays unset.
 pub(super) async fn publish_fact(agent: &Agent, name: &str, value: Value) {
     if let Err(error) = agent.set_fact(name, value).await {
         tracing::debug!(name, %error, "failed to publish a fact");

@@ -19,8 +19,8 @@ use super::facts::publish_fact;
 
 /// The name of the default summary function.
 pub(crate) const NAME: &str = "fleet";
-/// The SQL. Load is rounded to 5 % of the zone's processors, the share of memory to 5 %. Only some
-/// agents of a region publish `down`, all of them the same number; zones' numbers add up.
+/// The SQL of the default summary function. It rounds load and memory use to 5 % of capacity.
+/// Several agents of a region publish the same `down` count, so it is summed only across zones.
 pub(crate) const SQL: &str = "\
 SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
 SUM(COALESCE(fleet_alarms, CASE WHEN alarms > 0 THEN 1 ELSE 0 END)) AS fleet_alarms, \
@@ -31,14 +31,17 @@ SUM(COALESCE(fleet_memory, memory)) AS fleet_memory, \
 ROUND(20 * AVG(COALESCE(fleet_memory_used, memory_used), COALESCE(fleet_memory, memory))) / 20 \
 AS fleet_memory_used FROM zone";
 
-/// An agent's number of alarms, while it has any.
+/// The name of the attribute that holds an agent's number of active alarms. It is unset while there
+/// are none.
 const ALARMS: &str = "alarms";
-/// The number of machines that the region has lost, published by its representatives.
+/// The name of the attribute that holds the region's number of failed machines. Only the agents
+/// that represent the region publish it.
 const DOWN: &str = "down";
-/// Machines that have been gone for longer don't count as down: they were probably taken away.
+/// How long a failed machine counts as down. After that, it is assumed to have been decommissioned.
 const DOWN_FOR: Duration = Duration::from_secs(3600);
 
-/// Publishes what the function needs besides the machine's facts.
+/// Publishes the `alarms` and `down` attributes, which the default summary function `fleet` reads
+/// in addition to machine facts.
 #[derive(Debug)]
 pub(crate) struct Fleet {
     recorder: Recorder,
@@ -50,7 +53,8 @@ impl Fleet {
         Self { recorder, published: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
     }
 
-    /// Offers the function, and updates the attributes. In a quiet fleet this changes nothing.
+    /// Offers the default summary function for installation, and publishes the `alarms` and `down`
+    /// attributes if they have changed.
     pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.
@@ -67,8 +71,8 @@ impl Fleet {
         self.published = now;
     }
 
-    /// The machines that the region has lost, if this agent is to publish it: one of its
-    /// representatives, so that a death does not change the rows of all.
+    /// Returns the region's number of failed machines if this agent represents the region, or else
+    /// null, so that a failure does not change every agent's row.
     async fn down(&self, node: &Node, table: &Table) -> Result<Value, TableError> {
         let lost = self.recorder.lost_within(DOWN_FOR);
         if lost == 0 {

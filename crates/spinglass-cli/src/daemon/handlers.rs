@@ -24,9 +24,10 @@ use super::events::{EventKind, EventSource, HandlerEvent, LossAlarm, Machine};
 
 /// Maximum run time of a handler.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
-/// Messages that wait while a program runs. When there are more, the oldest is dropped.
+/// The maximum number of topic messages queued while a handler runs. Beyond it, the oldest is
+/// dropped.
 const MESSAGES_MAX: usize = 1000;
-/// Bytes of a program's output that are logged.
+/// The maximum number of bytes of a failed handler's output that are logged.
 const LOGGED_BYTES_MAX: usize = 4096;
 /// The keyword in a handler's event list that makes only one machine run it per event.
 const ONCE: &str = "once";
@@ -40,7 +41,7 @@ pub(crate) struct Handler {
     command: String,
 }
 
-/// Reads `member-failed,member-leave=COMMAND`.
+/// Parses a handler in the form `EVENTS=COMMAND`, such as `member-failed,member-leave=COMMAND`.
 impl FromStr for Handler {
     type Err = Error;
 
@@ -112,7 +113,8 @@ async fn run_logged(handler: Handler, batch: Vec<HandlerEvent>, own: Machine, so
     }
 }
 
-/// Events that wait while a program runs: of each machine only the latest.
+/// Events queued while a handler runs: topic messages in order, and only the latest membership
+/// event of each machine.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     machines: BTreeMap<String, HandlerEvent>,
@@ -120,7 +122,7 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Returns the event kind of a message that was dropped to make room.
+    /// Queues `event`. If the queue overflows, drops the oldest message and returns its event kind.
     pub(crate) fn add(&mut self, event: HandlerEvent) -> Option<EventKind> {
         if event.message.is_none() {
             self.machines.insert(event.machine.name.clone(), event);
@@ -133,7 +135,8 @@ impl Queue {
         Some(dropped.kind)
     }
 
-    /// The events for the next run: one message, or all machines to which the same happened.
+    /// Dequeues the batch for the handler's next run: one message, or all membership events of one
+    /// kind (only one if `is_single`).
     pub(crate) fn take(&mut self, is_single: bool) -> Option<Vec<HandlerEvent>> {
         if let Some(message) = self.messages.pop_front() {
             return Some(vec![message]);
@@ -160,7 +163,7 @@ impl Drop for Queue {
     }
 }
 
-/// Gives an event the event kind under which its handler has named it: `user:` or `topic:`.
+/// Relabels a message event as `user:` or `topic:`, whichever form the handler declared in `kinds`.
 pub(crate) fn as_declared(event: HandlerEvent, kinds: &[EventKind]) -> HandlerEvent {
     match kinds.iter().find(|it| it.canonical() == event.kind) {
         Some(kind) => HandlerEvent { kind: kind.clone(), ..event },
@@ -203,7 +206,8 @@ fn spawn(
     Ok((Child::spawn(command, cleanup).context("it can't run")?, input))
 }
 
-/// A number that rises with each call. It starts from the clock, so it also rises over restarts.
+/// Returns an increasing logical timestamp for `SERF_USER_LTIME`. It is based on the wall clock, so
+/// it also increases across restarts.
 fn next_logical_time() -> u64 {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
@@ -230,7 +234,8 @@ pub(crate) async fn run(
     finish(child, &input, bytes_max).await
 }
 
-/// Serf's lines about machines: name, address, role and tags, separated by tabs.
+/// Formats membership events as Serf handler input: one line per machine, with tab-separated name,
+/// address, role and tags.
 fn lines(batch: &[HandlerEvent]) -> String {
     let clean = |text: &str| text.replace(['\t', '\n', '\r'], " ");
     let mut lines = String::new();

@@ -45,12 +45,13 @@ pub(super) struct HttpOptions {
 }
 
 impl HttpOptions {
-    /// The origins at which a proxy shows the console.
+    /// Returns the web origins at which a reverse proxy serves the console (`--http-origin`).
     pub(super) fn origins(&self) -> Vec<Origin> {
         self.http_origin.clone()
     }
 
-    /// Listens for requests with the token, if an address is set.
+    /// Binds the listener for token-authenticated API requests from other machines, if
+    /// `--http-remote` is set.
     ///
     /// # Errors
     /// The address can't be bound.

@@ -47,13 +47,13 @@ use crate::socket::server::Server;
 use crate::{allocator, ending, ports};
 
 impl AgentOptions {
-    /// Whether the agent has a file of settings or of MQTT users, which it reads again at a signal.
+    /// Whether the agent has a settings file or an MQTT users file to reload on SIGHUP.
     pub(crate) const fn reloads(&self) -> bool {
         self.config.is_some() || self.mqtt_options.mqtt_users.is_some()
     }
 
-    /// Adds the file's attributes, and the values that all options were given. An attribute from
-    /// the command line replaces the file's.
+    /// Merges in the settings file's attributes, which those of the command line override, and
+    /// records the raw option values for later reloads.
     pub(crate) fn complete(&mut self, attributes: Vec<(String, Value)>, given: GivenValues) {
         self.attributes.splice(..0, attributes);
         self.given = given;
@@ -250,7 +250,7 @@ fn print_started(started: &Started, format: Format) {
     }
 }
 
-/// Offers again what commands had declared before the agent's restart.
+/// Re-registers the services that had been added by command before the agent restarted.
 async fn restore_services(registry: &Registry) {
     if let Err(error @ RegistryError::File(_)) = registry.restore().await {
         tracing::error!("services that commands declared are not offered: {error}");

@@ -15,21 +15,24 @@ use tokio::task::JoinHandle;
 
 use super::mqtt_options::{Listener, MqttOptions};
 
-/// Room for all clients to reconnect at once. The system may lower it (`net.core.somaxconn`).
+/// The TCP listen backlog, sized so that all MQTT clients can reconnect at once. The system may
+/// lower it (`net.core.somaxconn`).
 const BACKLOG: u32 = 32_768;
-/// How long the agent's start waits for the ports. With other agents, they open later.
+/// How long agent startup waits for the MQTT ports to accept connections. In a fleet with other
+/// agents, they open later.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(300);
 /// The file descriptors that MQTT leaves to the rest of the agent.
 const RESERVED_FILES: usize = 2048;
 
-/// The parts of the server that a reload needs.
+/// The MQTT server's listen addresses and credentials channel, kept so that a settings reload can
+/// update users and certificates.
 #[derive(Debug, Clone)]
 pub(super) struct Endpoint {
     pub(super) listeners: Vec<Listener>,
     pub(super) access: watch::Sender<Access>,
 }
 
-/// A server that has its addresses, but does not listen yet.
+/// An MQTT server whose sockets are bound but not yet listening.
 pub(super) struct Bound {
     pub(super) endpoint: Endpoint,
     sockets: Vec<TcpSocket>,
@@ -37,7 +40,8 @@ pub(super) struct Bound {
 }
 
 impl Bound {
-    /// Reads the server's files and binds its addresses, if MQTT is on.
+    /// Loads the MQTT users and certificates and binds the listen addresses. Returns `None` if MQTT
+    /// is disabled.
     pub(super) fn open(settings: &MqttOptions) -> Result<Option<Self>> {
         settings.check()?;
         if settings.mqtt.is_empty() {
@@ -71,7 +75,8 @@ impl Bound {
         Ok(Some(Self { endpoint, sockets, options }))
     }
 
-    /// Starts the agent's broker. Without other agents, it is listening when this returns.
+    /// Spawns the MQTT server. An agent without peers is listening when this returns; otherwise the
+    /// ports may open later.
     pub(super) async fn serve(self, agent: Agent) -> Running {
         let (stop, stopped) = oneshot::channel();
         let stopped = async { _ = stopped.await };
@@ -98,11 +103,11 @@ impl Bound {
     }
 }
 
-/// A server that accepts clients.
+/// A handle to the running MQTT server, used to wait for its ports to open and to stop it.
 pub(super) struct Running {
     stop: oneshot::Sender<()>,
     task: JoinHandle<()>,
-    /// A channel that closes when the ports open.
+    /// A channel whose sender is dropped once the MQTT ports accept connections.
     opening: watch::Receiver<()>,
 }
 
@@ -131,7 +136,8 @@ fn bind(address: SocketAddr, listeners: &[Listener]) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// Whether two sockets could not both listen. Binding them does not show that.
+/// Whether two listen addresses conflict: they are equal, or share a port and IP family and one is
+/// a wildcard. Binding alone does not detect this.
 fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
     let has_wildcard = one.ip().is_unspecified() || other.ip().is_unspecified();
     one == other || has_wildcard && (one.port(), one.is_ipv4()) == (other.port(), other.is_ipv4())
@@ -147,7 +153,8 @@ fn raise_file_limit(needed: usize) -> usize {
     usize::try_from(if is_raised { raised } else { current }).unwrap_or(usize::MAX)
 }
 
-/// The numbers of connections and of handshakes that fit into a limit on open files.
+/// Divides the open-file limit `files` into a maximum number of MQTT connections, up to `wanted`,
+/// and of concurrent handshakes.
 fn share_files(files: usize, wanted: usize) -> (usize, usize) {
     let available = files - RESERVED_FILES.min(files / 2);
     let handshakes = available.saturating_sub(wanted).max(available / 8).clamp(1, HANDSHAKES_MAX);

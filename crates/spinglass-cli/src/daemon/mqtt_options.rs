@@ -18,13 +18,13 @@ use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use crate::help::heading;
 use crate::join::forms;
 
-/// The registered ports of MQTT.
+/// The IANA-registered port for MQTT without TLS.
 const PORT: u16 = 1883;
 const TLS_PORT: u16 = 8883;
 /// The highest value of `--mqtt-max-connections`.
 const CONNECTIONS_LIMIT_MAX: u64 = 1_000_000;
 
-/// One value of `--mqtt`.
+/// An MQTT listen address and its encryption mode, parsed from one `--mqtt` value.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Listener {
     pub(super) address: SocketAddr,
@@ -159,8 +159,8 @@ impl MqttOptions {
         Ok(())
     }
 
-    /// Reads the users and the certificate for these listeners. At a reload, they are those in
-    /// use, which may differ from the setting.
+    /// Loads the MQTT users and TLS certificate, and validates them for `listeners`. On a reload,
+    /// pass the listeners in use, which may differ from the new settings.
     pub(super) fn load_access(&self, listeners: &[Listener]) -> Result<Access> {
         listeners.iter().try_for_each(|listener| self.check_at(*listener))?;
         let clients = self.mqtt_tls_clients.as_deref();
@@ -179,8 +179,8 @@ fn load_users(path: &Path) -> Result<Users> {
     Users::parse(&text).with_context(|| path.display().to_string())
 }
 
-/// Unlike the agent's other servers, this one allows TLS 1.2, the latest that many devices have.
-/// It ignores ALPN, since one port serves both MQTT and WebSocket.
+/// Loads the MQTT TLS configuration. Unlike the agent's other servers it allows TLS 1.2, the newest
+/// on many devices. It ignores ALPN, since one port serves both MQTT and WebSocket.
 fn load_tls(certificate: &Path, key: &Path, clients: Option<&Path>) -> Result<Arc<ServerConfig>> {
     let verifier = clients.map(ServerTls::client_verifier).transpose()?;
     let acceptor = ServerTls::load(certificate, key)?.acceptor(b"mqtt");

@@ -14,19 +14,21 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::facts::publish_fact;
 
-/// The attribute that lists the silent agents.
+/// The name of the attribute that lists live agents from which this agent receives no packets.
 pub(crate) const UNHEARD: &str = "unheard";
-/// Maximum number of names in the attribute of silent agents.
+/// The maximum number of unreachable agents listed in the `unheard` attribute.
 const NAMES_MAX: usize = 8;
-/// The interval between checks.
+/// The interval between checks for agents from which no packets arrive.
 const EVERY: Duration = Duration::from_secs(10);
 /// Seconds of silence per agent of the region that mark a path as blocked. In a region of n agents,
 /// silence for 15 n rounds of 1 s happens by chance with a probability of exp(-30).
 const SECONDS_PER_AGENT: u64 = 15;
-/// Minimum silence that counts, since a member may sleep, and packets are lost.
+/// The minimum time without packets from an agent before its path counts as blocked, to allow for
+/// process pauses and packet loss.
 const SILENCE_MIN: Duration = Duration::from_secs(30);
 
-/// Keeps the attribute up to date until the node is gone.
+/// Periodically publishes the `unheard` attribute, which lists agents from which no packets arrive,
+/// until the node is dropped.
 pub(crate) async fn run(agent: Agent) {
     let mut published = Value::Null;
     let mut ticks = interval(EVERY);
@@ -62,7 +64,8 @@ struct Path {
     heard: Option<Duration>,
 }
 
-/// Names of agents that have been silent too long for chance, though packets go to them.
+/// Returns the names of agents to which packets are sent, but from which none has arrived for
+/// longer than random gossip can explain.
 fn silent<'a>(
     agents: &[(&'a str, SocketAddr)],
     paths: &BTreeMap<SocketAddr, Path>,

@@ -14,7 +14,7 @@ use super::options::AgentOptions;
 use crate::logs::Logging;
 use crate::{Cli, Command};
 
-/// Keys of settings that take effect at once.
+/// The keys of the settings that a reload applies without a restart.
 const AT_ONCE: [&str; 12] = [
     "http_token",
     "log_level",
@@ -30,7 +30,8 @@ const AT_ONCE: [&str; 12] = [
     "sql_users",
 ];
 
-/// An agent's current settings, and the parts of the agent that they change.
+/// State for reloading settings on SIGHUP: the current values, and handles to the parts of the
+/// agent that a reload updates.
 #[derive(Debug)]
 pub(super) struct Reload {
     agent: Agent,
@@ -44,7 +45,8 @@ pub(super) struct Reload {
 }
 
 impl Reload {
-    /// Prepares to reload the settings of an agent that has just started.
+    /// Installs the SIGHUP listener and records the agent's startup settings, against which reloads
+    /// are compared.
     ///
     /// # Errors
     /// The signal can't be listened to.
@@ -65,7 +67,7 @@ impl Reload {
         })
     }
 
-    /// Reads the settings again at each signal.
+    /// Reloads the settings on each SIGHUP, and logs the outcome.
     pub(super) async fn on_hang_up(mut self) {
         while self.hang_up.recv().await.is_some() {
             match self.reload().await {
@@ -106,7 +108,8 @@ impl Reload {
         Ok(())
     }
 
-    /// Sets changed attributes, and removes those that the file no longer has.
+    /// Applies the reloaded attributes to the agent's row: sets those that changed, and removes
+    /// those missing from `new`.
     async fn set(&self, new: &[(String, Value)]) -> Result<()> {
         let is_new = |one: &&(String, Value)| !self.attributes.contains(one);
         let changed = new.iter().filter(is_new).map(|(name, value)| (name.as_str(), value.clone()));

@@ -18,7 +18,8 @@ use crate::help::heading;
 use crate::join::forms;
 use crate::ports::{self, Both};
 
-/// The longest domain: names of services need room before it.
+/// The maximum length of `--dns-domain` in bytes, which leaves space for service names within the
+/// DNS name limit.
 const DOMAIN_BYTES_MAX: usize = 120;
 
 /// Options for services.
@@ -82,7 +83,8 @@ impl ServiceOptions {
         ports::DNS.open_both(self.dns, self.no_dns, !self.dns_allow.is_empty()).await
     }
 
-    /// Starts the tasks that answer by DNS, and read the declarations.
+    /// Spawns the tasks for the DNS server, for load-balancing policy programs, and for reading
+    /// service definition files.
     pub(super) fn serve(
         &self,
         listener: Option<Both>,

@@ -22,30 +22,30 @@ use toml::de::DeTable;
 
 use crate::error::exit_with_usage;
 
-/// The command's name and its alias.
+/// The name of the `agent` subcommand and its alias.
 const NAMES: [&str; 2] = ["agent", "join"];
-/// The file's table of initial attributes, the equivalent of `--set`.
+/// The name of the settings file's TOML table of initial attributes, the equivalent of `--set`.
 const ATTRIBUTES: &str = "attributes";
-/// The key of programs that run when something happens, which may be tables.
+/// The settings key for event handlers, which may also be written as `[[on]]` TOML tables.
 const HANDLERS: &str = "on";
-/// Options that concern one start alone, and have no key.
+/// Command-line options that apply to a single invocation and have no key in the settings file.
 const NO_KEYS: [&str; 7] =
     ["config", "print-config", "check-config", "set", "json", "help", "version"];
 /// Minimum similarity of an unknown key and a known one for the latter to be suggested.
 const LIKENESS_MIN: f64 = 0.7;
-/// Maximum width of the template's comments, in columns.
+/// The maximum width of comments in the settings file that `--print-config` prints, in columns.
 const COMMENT_COLUMNS: usize = 90;
 
-/// An agent's complete settings.
+/// An agent's settings after merging the command line, the environment and the settings file.
 #[derive(Debug)]
 pub(crate) struct Completed {
     /// The values of all options.
     pub(crate) matches: ArgMatches,
-    /// The file's attributes.
+    /// The initial row attributes from the settings file's `[attributes]` table.
     pub(crate) attributes: Vec<(String, Value)>,
 }
 
-/// Whether a command line seems to be an agent's, before it is parsed.
+/// Whether the unparsed `arguments` contain the name or alias of the `agent` subcommand.
 pub(crate) fn is_named_in(arguments: &[OsString]) -> bool {
     place_in(arguments).is_some()
 }
@@ -54,7 +54,8 @@ fn place_in(arguments: &[OsString]) -> Option<usize> {
     arguments.iter().position(|argument| NAMES.iter().any(|name| argument == name))
 }
 
-/// Adds a variable to each option of the agent.
+/// Attaches a `SPINGLASS_*` environment variable to each option of the `agent` subcommand that is
+/// also a setting.
 pub(crate) fn with_variables(command: Command) -> Command {
     command.mut_subcommand(NAMES[0], |agent| {
         agent.mut_args(|argument| match key_of(&argument) {
@@ -118,14 +119,15 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     }
 }
 
-/// Parses a command line that may be incomplete: the file may hold options that others require.
+/// Parses the command line while ignoring errors, since the settings file may still supply required
+/// options.
 fn look_at(command: &Command, arguments: &[OsString]) -> ArgMatches {
     let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
     looked.unwrap_or_else(|error| exit_with_usage(&error))
 }
 
-/// Removes the variables of options that the command line excludes, such as `SPINGLASS_STATE` if it
-/// has `--data-dir`.
+/// Makes `command` ignore environment variables that conflict with command-line options, such as
+/// `SPINGLASS_STATE` when `--data-dir` is given.
 fn without_overridden_variables(
     command: &Command,
     agent: &Command,
@@ -146,8 +148,8 @@ fn without_overridden_variables(
     })
 }
 
-/// The error's text, with each setting named as it was written: by a key of the file and its line,
-/// by a variable, or by an option. The flag says whether any has another name than its option.
+/// Rewrites a parser error to name each setting as the user wrote it: file key and line,
+/// environment variable or option. Also returns whether any name was rewritten.
 fn explained(
     error: &clap::Error,
     agent: &Command,
@@ -180,7 +182,8 @@ fn explained(
     (message, is_elsewhere)
 }
 
-/// The values of all options, from whichever source.
+/// Collects the raw value of each agent setting, whether it came from the command line, the
+/// environment, the file or a default.
 pub(crate) fn given(command: &Command, matches: &ArgMatches) -> GivenValues {
     let agent = command.find_subcommand(NAMES[0]).zip(matches.subcommand_matches(NAMES[0]));
     let Some((agent, matches)) = agent else { return GivenValues::default() };
@@ -191,19 +194,19 @@ pub(crate) fn given(command: &Command, matches: &ArgMatches) -> GivenValues {
     GivenValues(agent.get_arguments().filter_map(given).collect())
 }
 
-/// The values that options were given, by key.
+/// The raw values of the agent's options by settings key, kept to detect changes on a reload.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct GivenValues(BTreeMap<String, Vec<OsString>>);
 
 impl GivenValues {
-    /// Keys whose values differ between the two.
+    /// Returns the keys of the settings whose values differ between `self` and `other`.
     pub(super) fn differences(&self, other: &Self) -> Vec<String> {
         let keys: BTreeSet<&String> = self.0.keys().chain(other.0.keys()).collect();
         keys.into_iter().filter(|key| self.0.get(*key) != other.0.get(*key)).cloned().collect()
     }
 }
 
-/// The file with every key, explained, and none set.
+/// Generates the settings file for `--print-config`, with every key explained and commented out.
 pub(crate) fn template(command: &Command) -> String {
     let mut text = String::from(
         "# Settings of a Spinglass agent: spinglass agent --config FILE\n\
@@ -231,12 +234,12 @@ struct FromFile {
     attributes: Vec<(String, Value)>,
 }
 
-/// A setting in the file.
+/// One entry of the settings file, with its line number and the equivalent command-line arguments.
 #[derive(Debug)]
 struct FileOption {
     key: String,
     line: usize,
-    /// The equivalent arguments of the command line.
+    /// The command-line arguments that are equivalent to this settings file entry.
     arguments: Vec<OsString>,
 }
 
@@ -298,13 +301,15 @@ fn conflict(one: &Arg, other: &Arg, agent: &Command) -> bool {
     excludes(one, other) || excludes(other, one)
 }
 
-/// The key of an option, if it has one.
+/// Returns the settings file key of a command-line option, such as `rotate_every` for
+/// `--rotate-every`, if it has one.
 fn key_of(argument: &Arg) -> Option<String> {
     let long = argument.get_long().filter(|long| !NO_KEYS.contains(long))?;
     Some(long.replace('-', "_"))
 }
 
-/// The environment variable of a key.
+/// Returns the environment variable for a settings key, such as `SPINGLASS_ROTATE_EVERY` for
+/// `rotate_every`.
 fn variable(key: &str) -> String {
     format!("SPINGLASS_{}", key.to_uppercase())
 }
@@ -313,7 +318,7 @@ fn is_list(argument: &Arg) -> bool {
     matches!(argument.get_action(), ArgAction::Append)
 }
 
-/// The arguments that set an option to a key's value.
+/// Converts a settings file entry into the equivalent command-line arguments.
 fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
     let long = argument.get_long().unwrap_or_default();
     if matches!(argument.get_action(), ArgAction::SetTrue) {
@@ -341,7 +346,7 @@ fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
     given.collect()
 }
 
-/// Writes a table `[[on]]` as its option does.
+/// Converts an `[[on]]` TOML table into the `EVENT=COMMAND` syntax of `--on`.
 fn handler(table: &toml::Table) -> Result<String> {
     if let Some(other) = table.keys().find(|name| !["event", "run", "once"].contains(&&***name)) {
         bail!("[[on]] has no setting {other:?}: there are event, run and once");
@@ -388,7 +393,8 @@ fn line(text: &str, key: &str) -> usize {
     1 + text.get(..start).unwrap_or_default().matches('\n').count()
 }
 
-/// A hint: the most similar known key, if any.
+/// Returns an error message suffix that suggests the known setting most similar to the unknown
+/// `key`, or else `--print-config`.
 fn nearest(agent: &Command, key: &str) -> String {
     let keys = agent.get_arguments().filter_map(key_of).chain([ATTRIBUTES.to_owned()]);
     let scored = keys.map(|known| (strsim::jaro_winkler(&known, key), known));
@@ -440,7 +446,8 @@ fn commented(text: &str) -> String {
 mod tests {
     use super::*;
 
-    /// The settings from a file with these bytes, and from further arguments.
+    /// Parses agent settings from a temporary file with the content `file`, plus the command-line
+    /// arguments in `words`.
     fn given_by(name: &str, file: &[u8], words: &str) -> Result<GivenValues> {
         let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
         std::fs::write(&path, file)?;

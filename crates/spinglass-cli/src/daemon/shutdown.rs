@@ -19,7 +19,7 @@ const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the node may take to send waiting messages and to announce that it leaves.
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// The parts of an agent that need to be stopped.
+/// The components of a running agent that shutdown must stop in order.
 pub(super) struct Parts {
     pub(super) node: Arc<Node>,
     pub(super) store: Store,

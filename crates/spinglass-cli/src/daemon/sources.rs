@@ -28,14 +28,15 @@ use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 use tokio::time::{MissedTickBehavior, interval};
 
-/// How long a program may run.
+/// The time limit for one run of an executable in the `--attributes-from` directory.
 const RUN_TIMEOUT: Duration = Duration::from_secs(5);
-/// Maximum size of a file, or of a program's output.
+/// The maximum size in bytes of an attribute file, or of an attribute program's output.
 const BYTES_MAX: u64 = 64 << 10;
-/// Maximum number of files in the folder.
+/// The maximum number of files in the `--attributes-from` directory.
 const FILES_MAX: usize = 100;
 
-/// Keeps the attributes up to date until the node is gone.
+/// Periodically updates the agent's attributes from the JSON files and executables in `folder`,
+/// until the node is dropped.
 pub(super) async fn run(agent: Agent, folder: PathBuf, every: Duration) {
     let mut values: BTreeMap<String, Value> = BTreeMap::new();
     let mut errors: BTreeMap<PathBuf, String> = BTreeMap::new();
@@ -65,7 +66,7 @@ pub(super) async fn run(agent: Agent, folder: PathBuf, every: Duration) {
     }
 }
 
-/// The attributes from all files, and each file's error.
+/// Reads or runs each file in `folder`, and returns the merged attributes and the errors by path.
 async fn scan(folder: &Path) -> (BTreeMap<String, Value>, BTreeMap<PathBuf, String>) {
     let (mut values, mut errors) = (BTreeMap::new(), BTreeMap::new());
     let files = match files(folder) {

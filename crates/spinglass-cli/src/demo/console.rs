@@ -27,19 +27,22 @@ use crate::processes::Processes;
 use crate::sleepers::Sleepers;
 use crate::statistics::mean;
 
-/// Messages per second, and bytes of each, as in the papers [Birman et al. 1999, figure 3].
+/// The demo's send rate in messages per second. The rate and the message size follow [Birman et al.
+/// 1999, figure 3].
 const RATE: f64 = 200.0;
 const MESSAGE_BYTES: usize = 7_168;
-/// Maximum number of moments shown: two minutes.
+/// The maximum number of samples in the console's throughput chart, which covers two minutes.
 const MOMENTS_MAX: usize = 240;
-/// Moments over which sleepers' deliveries are averaged, since they come in bursts at each waking.
+/// The number of samples over which the delivery rate of periodically paused members is averaged,
+/// since they deliver in bursts on resuming.
 const BURST_BINS: usize = 10;
-/// The summary to install, so that the console has one to show.
+/// The name and SQL of a summary function that the demo installs, so that the console has one to
+/// show.
 const SUMMARY: (&str, &str) = ("load", "SELECT AVG(load) AS load, MAX(load) AS most FROM zone");
 
 const _: () = assert!(MESSAGE_BYTES > HEADER_BYTES);
 
-/// The output with `--json`.
+/// The startup output of `demo --console --json`: the console's URL and the number of members.
 #[derive(Debug, Serialize)]
 struct Begun {
     console: String,
@@ -93,13 +96,14 @@ pub(super) async fn run(
     }
 }
 
-/// Joins the group as an observer.
+/// Starts a node in this process that joins the demo's members, so that the console can show them.
 async fn join(processes: &Processes, setup: &Setup) -> Result<Node> {
     let setup = Setup { seeds: processes.addresses(), drop_probability: 0.0, ..setup.clone() };
     Ok(member::builder(&setup).name("console").start().await?)
 }
 
-/// Settings of a demonstration's listener: everybody on this machine may turn its knobs.
+/// Builds the HTTP settings of the demo's console, which let any local user change the experiment's
+/// parameters without a token.
 fn settings(state: watch::Receiver<State>, knobs: watch::Sender<Knobs>) -> http::Settings {
     let (_, token) = watch::channel(None);
     let experiment = Some(Experiment { told: state, knobs });
@@ -124,7 +128,8 @@ struct Lab {
     sleeping: Vec<usize>,
     /// Each member's progress at the last poll, and the time of its report.
     before: Vec<(Progress, Instant)>,
-    /// The average sleeper's recent deliveries.
+    /// Recent samples of the mean delivery rate of the periodically paused members, for a moving
+    /// average.
     bursts: VecDeque<f64>,
     moments: VecDeque<Moment>,
 }
@@ -169,7 +174,8 @@ impl Lab {
         Ok(())
     }
 
-    /// Adds a moment from the members' newest progress.
+    /// Appends a sample of delivery, repair and gap rates, computed from the members' latest
+    /// progress reports.
     fn sample(&mut self, processes: &Processes) {
         let now: Vec<(Progress, Instant)> =
             processes.progress_with_times().map(|(progress, at)| (progress.clone(), at)).collect();

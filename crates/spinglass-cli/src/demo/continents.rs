@@ -22,16 +22,17 @@ use super::table::region;
 use crate::member::protocol::Setup;
 use crate::processes::Processes;
 
-/// The regions, and the round trip between them in milliseconds.
+/// The emulated links: each pair of regions, and its round-trip time in milliseconds.
 const LINKS: [(&str, &str, u64); 3] =
     [("/ithaca", "/paris", 90), ("/ithaca", "/tokyo", 170), ("/paris", "/tokyo", 230)];
 /// The rate of each link in each direction: 20 Mbit/s.
 pub(super) const BYTES_PER_SECOND: u64 = 2_500_000;
-/// A link drops what would wait for longer.
+/// The maximum queueing delay of an emulated link. Datagrams that would wait longer are dropped.
 const QUEUE_TIME: Duration = Duration::from_millis(100);
-/// The headers of IPv4 and UDP.
+/// The size of the IPv4 and UDP headers, counted against the link's bandwidth for each datagram.
 const HEADER_BYTES: u64 = 28;
-/// Datagrams on their way in one direction. Further ones are dropped.
+/// The maximum number of datagrams in flight in one direction of an emulated link. Further ones are
+/// dropped.
 const IN_FLIGHT_MAX: usize = 16_384;
 const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 
@@ -41,7 +42,7 @@ pub(super) struct LinkReport {
     between: [&'static str; 2],
     round_trip_ms: u64,
     bytes: u64,
-    /// Datagrams that did not fit its queue.
+    /// The number of datagrams dropped because the link's queue was full.
     dropped: u64,
 }
 
@@ -78,7 +79,8 @@ impl Datagram {
     }
 }
 
-/// The running links. They have a thread of their own, so that the display does not delay them.
+/// The running emulation of wide-area links between the demo's regions. It has its own thread, so
+/// that the display does not delay datagrams.
 #[derive(Debug)]
 pub(super) struct Continents {
     _stop: tokio::sync::oneshot::Sender<()>,
@@ -86,7 +88,8 @@ pub(super) struct Continents {
 }
 
 impl Continents {
-    /// The links, for the demo's narration.
+    /// Returns a sentence for the demo's output that describes the emulated links' bandwidth and
+    /// round-trip times.
     pub(super) fn sentence() -> String {
         let [a, b, c] = LINKS.map(|(.., round_trip_ms)| round_trip_ms);
         let megabits = BYTES_PER_SECOND / 125_000;
@@ -140,7 +143,8 @@ fn bind(count: usize) -> Result<(Vec<std::net::UdpSocket>, Vec<SocketAddr>)> {
     sockets.context("cannot open a port on loopback: try fewer --members")
 }
 
-/// Spawns the tasks of the links and of the proxies. `members` has the members' own ports.
+/// Spawns the emulated links and the proxy tasks that forward datagrams to the real addresses in
+/// `members`. Returns each link's counters.
 fn connect(
     runtime: &Runtime,
     proxies: Vec<std::net::UdpSocket>,
@@ -183,7 +187,8 @@ fn connect(
     Ok(counters)
 }
 
-/// Spawns one direction of a link, and returns its entrance.
+/// Spawns a task that delays and rate-limits one direction of an emulated link, and returns the
+/// channel that feeds it.
 fn direction(delay: Duration, counters: &Arc<Counters>) -> mpsc::Sender<Datagram> {
     let (entrance, mut datagrams) = mpsc::channel::<Datagram>(IN_FLIGHT_MAX);
     let (counters, mut busy_until) = (Arc::clone(counters), Instant::now());

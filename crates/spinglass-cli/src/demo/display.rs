@@ -22,7 +22,8 @@ pub(crate) struct Display {
 }
 
 impl Display {
-    /// A display of `pieces` to deliver to each of `members`.
+    /// Creates a progress display for delivering `pieces` messages to `members` members, of which
+    /// those in `sleeping` are periodically paused.
     pub(crate) fn new(pieces: u64, members: usize, sleeping: &[usize], format: Format) -> Self {
         let bar = ProgressBar::new(pieces);
         if format == Format::Json {
@@ -63,13 +64,14 @@ impl Display {
         }
     }
 
-    /// Ends the display.
+    /// Marks the progress bar as finished, leaving it on the screen.
     pub(crate) fn finish(&self) {
         self.bar.finish();
     }
 }
 
-/// One character per member: `.` is healthy, `z` a sleeper, a digit the number of its gaps.
+/// Returns a member's status character: `.` if healthy, `z` if periodically paused, or its number
+/// of delivery gaps (`+` above 9).
 fn mark(progress: &Progress, sleeps: bool) -> char {
     match progress.gaps {
         0 if sleeps => 'z',

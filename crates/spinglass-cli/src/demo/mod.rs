@@ -102,11 +102,12 @@ fn seconds(text: &str) -> Result<f64, String> {
     if ok { Ok(seconds) } else { Err("seconds lie between 0 and 3600".into()) }
 }
 
-/// The width of a bin of the plot, as in the papers.
+/// The time span of one data point in the throughput plot, as in the Bimodal Multicast papers.
 const BIN: Duration = Duration::from_millis(500);
 /// How often members report progress, in milliseconds.
 const PROGRESS_MS: u64 = 200;
-/// Maximum size of a piece of the file: four of the papers' messages of 7 KB.
+/// The maximum size of one message of the streamed file: four times the 7 KB used in the Bimodal
+/// Multicast papers.
 const PIECE_BYTES_MAX: u64 = 28_672;
 /// How much longer than planned the sender may take before the demo gives up: on a busy machine it
 /// waits for a processor.
@@ -114,10 +115,10 @@ const SENDER_GRACE: Duration = Duration::from_secs(60);
 /// How long members may deliver nothing new, once the sender has finished, before the demo stops
 /// waiting for more.
 const SETTLE_TIME: Duration = Duration::from_secs(10);
-/// The multicast's round, in milliseconds. Members keep packets for a number of rounds, which must
-/// be longer than a member on a busy machine waits for a processor.
+/// The demo's multicast gossip interval, in milliseconds. Packets are retained for a number of
+/// rounds, which must outlast scheduling delays on a busy machine.
 const ROUND_MS: u64 = 250;
-/// How long an input that is not a terminal may be silent before it is taken for empty.
+/// How long the demo waits for the first line of piped standard input before treating it as empty.
 const SILENT_INPUT: Duration = Duration::from_secs(1);
 
 /// The file to stream, its division into pieces, and their rate.
@@ -143,7 +144,8 @@ impl Stream {
     }
 }
 
-/// Runs the demo.
+/// Runs `spinglass demo`: streams a file to many local processes under packet loss and pauses, and
+/// reports what each received.
 ///
 /// # Errors
 /// The demo can't be run. If members missed something, the verdict is bad, but there is no error.
@@ -215,7 +217,8 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     Ok(report.is_good().into())
 }
 
-/// The members that sleep, which are the last ones. The first one sends, so it never sleeps.
+/// Returns the indices of the members to pause periodically: the last `share` of them, but never
+/// the first, which is the sender.
 fn sleepers_of(processes: &Processes, share: f64) -> Vec<usize> {
     let count = processes.count();
     // In range: a share of the count. One receiver stays awake, so that there is one to verify.

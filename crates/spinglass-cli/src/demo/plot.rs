@@ -7,13 +7,14 @@ use std::fmt::Write as _;
 pub(crate) struct Throughput {
     /// Seconds per bin.
     pub(crate) bin_seconds: f64,
-    /// The rate that the sender offers.
+    /// The sender's target rate, in messages per second.
     pub(crate) offered: f64,
-    /// The mean of all healthy members.
+    /// The mean delivery rate of the healthy members in each time bin, in messages per second.
     pub(crate) healthy: Vec<f64>,
-    /// The slowest and the fastest healthy member in each bin.
+    /// The delivery rates of the slowest and the fastest healthy member in each time bin.
     pub(crate) healthy_range: Vec<(f64, f64)>,
-    /// The mean of all sleepers; empty if there are none.
+    /// The mean delivery rate of the periodically paused members in each time bin; empty if there
+    /// are none.
     pub(crate) sleepers: Vec<f64>,
     /// The title above the drawing.
     pub(crate) title: String,
@@ -28,12 +29,12 @@ impl Throughput {
     }
 }
 
-/// Rows of the terminal's plot.
+/// The height of the terminal plot, in lines.
 const ROWS: usize = 8;
-/// Parts of a row that a block character can fill.
+/// Block characters that fill zero to seven eighths of a terminal cell's height.
 const EIGHTHS: [char; 8] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇'];
 
-/// Draws the healthy members' mean as columns, two characters wide.
+/// Draws the healthy members' mean throughput as a text bar chart, two characters per time bin.
 pub(crate) fn for_terminal(throughput: &Throughput) -> String {
     let top = throughput.top();
     let mut text = format!("  {}\n", throughput.title);
@@ -60,7 +61,7 @@ pub(crate) fn for_terminal(throughput: &Throughput) -> String {
     text
 }
 
-/// A block filled to this share of its height.
+/// Returns the block character that fills the fraction `filled` of a terminal cell's height.
 fn block(filled: f64) -> char {
     if filled >= 1.0 {
         return '█';
@@ -70,13 +71,13 @@ fn block(filled: f64) -> char {
     EIGHTHS.get(eighths).copied().unwrap_or('█')
 }
 
-/// Pixels of the drawing.
+/// The width of the SVG plot, in pixels.
 const WIDTH: f64 = 860.0;
 const HEIGHT: f64 = 360.0;
 /// Pixels around the axes' box: left, top, right, bottom.
 const MARGINS: (f64, f64, f64, f64) = (70.0, 48.0, 24.0, 56.0);
 
-/// Draws everything as SVG.
+/// Renders the throughput plot, with axes and legend, as an SVG document.
 pub(crate) fn as_svg(throughput: &Throughput) -> String {
     let frame = Frame { top: throughput.top(), bins: throughput.healthy.len().max(2) };
     let mut svg = format!(

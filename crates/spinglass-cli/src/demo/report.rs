@@ -15,7 +15,7 @@ use crate::network::Spread;
 use crate::output::{Format, table};
 use crate::statistics::{Histogram, coefficient_of_variation, mean};
 
-/// One receiver's outcome.
+/// One receiver's results in the demo: messages delivered and missed, repairs and latency.
 #[derive(Debug, Serialize)]
 struct Outcome {
     member: usize,
@@ -62,8 +62,8 @@ impl Outcome {
         }
     }
 
-    /// Whether the member got what the multicast promises it: the whole file or, for a sleeper, all
-    /// gaps reported.
+    /// Whether the delivery guarantee held for this member: it got the whole file or, if it was
+    /// paused, in-order messages with every gap reported.
     const fn kept(&self) -> bool {
         self.whole || (self.sleeps && self.missing_unreported == 0 && self.disordered == 0)
     }
@@ -95,12 +95,12 @@ pub(crate) struct Report {
     sleepers_whole: usize,
     #[serde(rename = "sleepers_told")]
     sleepers_reported: usize,
-    /// At healthy members, per 500 ms: the mean rate as a share of the offered one, and the
-    /// coefficient of variation over time.
+    /// The healthy members' mean delivery rate over 500 ms bins, as a fraction of the offered rate.
+    /// The next field is its coefficient of variation over time.
     healthy_rate_share: f64,
     healthy_rate_variation: f64,
     bin_ms: u64,
-    /// Results of the table's part.
+    /// How quickly load changes reached the root of the fleet-wide table during the demo.
     table: TableReport,
     /// The emulated links, if there are any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -109,7 +109,8 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Evaluates the tallies, of which the first is the sender's, and the table's results.
+    /// Builds the demo's report from each member's delivery counts (`tallies`, the sender's first)
+    /// and the table propagation results.
     pub(crate) fn new(
         stream: &Stream,
         options: &Demo,
@@ -162,13 +163,15 @@ impl Report {
         Self { links, ..self }
     }
 
-    /// Whether every promise was kept.
+    /// Whether every healthy member received everything, and every paused member received the whole
+    /// file or a notice of each gap.
     pub(crate) const fn is_good(&self) -> bool {
         self.verified == self.healthy
             && self.sleepers_whole + self.sleepers_reported == self.sleepers
     }
 
-    /// The data of the plots: only bins that the stream fills.
+    /// Computes the throughput series to plot, using only the time bins that lie wholly within the
+    /// file's streaming time.
     pub(crate) fn throughput(&self) -> Throughput {
         let bin_seconds = self.bin_ms as f64 / 1e3;
         // In range: a demo has few bins.
@@ -206,7 +209,8 @@ impl Report {
         }
     }
 
-    /// Prints the table, the plot and the closing line, or everything as JSON.
+    /// Prints the per-member results, the throughput plot and a summary, or the whole report as
+    /// JSON.
     pub(crate) fn print(&self, svg: &Path, took: Duration, format: Format) -> Result<()> {
         format.print(self, |report| {
             let plot = for_terminal(&report.throughput());

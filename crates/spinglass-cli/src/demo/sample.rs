@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 
 use super::temporary;
 
-/// The file's size.
+/// The size in bytes of the generated file that the demo streams by default.
 const BYTES: usize = 2_097_152;
 
 /// A temporary file, removed when this is dropped.
@@ -14,7 +14,8 @@ const BYTES: usize = 2_097_152;
 pub(super) struct Sample(PathBuf);
 
 impl Sample {
-    /// Writes the file to the system's temporary directory.
+    /// Writes a file of pseudo-random data, for the demo to stream, to the system's temporary
+    /// directory.
     ///
     /// # Errors
     /// The file can't be written.

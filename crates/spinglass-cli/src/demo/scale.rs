@@ -11,18 +11,19 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 
-/// How long the measurement takes.
+/// The duration of the loopback throughput measurement that sizes the demo.
 const MEASURED: Duration = Duration::from_secs(1);
-/// Bytes of a measured datagram, which is as large as a message of the demo.
+/// The size of each datagram in the capacity measurement, matching a message of the demo.
 const DATAGRAM_BYTES: usize = 2048;
 /// Datagrams per second that a member needs besides messages: for gossip, the table and probes.
 const PER_MEMBER: f64 = 1000.0;
-/// Measured datagrams that cost as much as the delivery of one message.
+/// The estimated cost of delivering one message, expressed in datagrams of the capacity
+/// measurement.
 const PER_DELIVERY: f64 = 30.0;
 /// The share of the measured rate that the demo may need: the rest is for peaks, and for other
 /// processes.
 const SHARE: f64 = 0.5;
-/// The possible sizes, the largest first.
+/// The demo sizes (member and message counts) to choose from, largest first.
 const SCALES: [Scale; 4] = [
     Scale { members: 32, pieces: 1000 },
     Scale { members: 24, pieces: 600 },
@@ -30,10 +31,10 @@ const SCALES: [Scale; 4] = [
     Scale { members: 8, pieces: 240 },
 ];
 
-/// The size of a demo.
+/// The size of a demo run: its numbers of members and of messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Scale {
-    /// Members, each a process.
+    /// The number of members, each of which runs as a separate process.
     pub(super) members: u16,
     /// Minimum number of messages that the file is cut into, if it has that many bytes.
     pub(super) pieces: u64,
@@ -45,8 +46,8 @@ impl Scale {
         SCALES[0]
     }
 
-    /// The largest size for a machine that passes this many datagrams in a second, or else the
-    /// smallest size: the demo is slow then, but still delivers the whole file.
+    /// Picks the largest demo size that a machine handling `datagrams` per second can sustain, or
+    /// else the smallest, which then runs slowly but still delivers the whole file.
     fn carried_by(datagrams: f64, seconds: f64) -> Self {
         let [.., smallest] = SCALES;
         SCALES.into_iter().find(|it| it.need(seconds) <= datagrams * SHARE).unwrap_or(smallest)
@@ -59,17 +60,17 @@ impl Scale {
     }
 }
 
-/// The result of the measurement.
+/// The machine's measured loopback throughput and processor count, used to size the demo.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Capacity {
-    /// Datagrams that all processors together passed in a second.
+    /// Loopback datagrams sent, received and hashed per second, summed over all processors.
     datagrams: f64,
     /// Processors that this process may use.
     processors: usize,
 }
 
 impl Capacity {
-    /// Measures the machine for a second.
+    /// Measures the machine's loopback datagram throughput on all processors for one second.
     ///
     /// # Errors
     /// Loopback can't be used, or no thread can be started.
@@ -97,7 +98,8 @@ impl Capacity {
     }
 }
 
-/// Passes datagrams on every processor at once. Returns their number.
+/// Runs the loopback measurement on `processors` threads at once, and returns the total number of
+/// datagrams processed.
 fn count(processors: usize) -> io::Result<u64> {
     let until = Instant::now() + MEASURED;
     thread::scope(|scope| {
@@ -109,7 +111,8 @@ fn count(processors: usize) -> io::Result<u64> {
     })
 }
 
-/// Sends itself datagrams, and hashes each.
+/// Sends, receives and hashes datagrams on a loopback socket until the deadline, and returns their
+/// number.
 fn pass(until: Instant) -> io::Result<u64> {
     let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))?;
     socket.connect(socket.local_addr()?)?;

@@ -11,25 +11,27 @@ use tokio::time::Instant;
 use crate::member::protocol::{Order, Root, RootZone, Setup};
 use crate::processes::Processes;
 
-/// The regions; members are assigned in turn.
+/// The demo's regions, to which members are assigned round-robin.
 const REGIONS: [&str; 3] = ["/ithaca", "/paris", "/tokyo"];
-/// The table's round in the demo, in milliseconds: a fifth of the default, since the demo is short.
+/// The gossip interval of the fleet-wide table in the demo, in milliseconds: a fifth of the
+/// default, since the demo is short.
 const ROUND_MS: u64 = 200;
-/// The summary to install: its name and text.
+/// The name and SQL of the summary function that the demo installs to aggregate load.
 const SUMMARY: (&str, &str) = ("hot", "SELECT MAX(load) AS load FROM zone");
-/// Changes of one machine's load: the time, as a share of the stream's, and the new load. All other
-/// loads stay below a half.
+/// The scheduled changes of one member's load: when, as a fraction of the streaming time, and the
+/// new value. All other loads stay below 0.5.
 const CHANGES: [(f64, f64); 2] = [(0.4, 0.97), (0.7, 0.55)];
-/// The time of the installation, as a share of the stream's.
+/// When the demo installs its summary function, as a fraction of the streaming time.
 const INSTALL_AT: f64 = 0.1;
 /// How long the root summary may take to reflect a change.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A change of the one machine's load.
+/// One change of a member's `load` attribute, and how long it took to reach the table's root.
 #[derive(Debug, Clone, Serialize)]
 struct Change {
     load: f64,
-    /// Seconds until the observer's root showed the change.
+    /// Seconds until the load change appeared in the observing member's root zone; `None` if it has
+    /// not yet.
     seconds: Option<f64>,
     rounds: Option<f64>,
 }
@@ -45,7 +47,8 @@ pub(crate) struct TableReport {
     zones: Vec<RootZone>,
 }
 
-/// The state of the table's part.
+/// Drives the part of the demo that installs a summary function and times how load changes reach
+/// the table's root.
 #[derive(Debug)]
 pub(crate) struct TablePart {
     seconds: f64,
@@ -57,7 +60,7 @@ pub(crate) struct TablePart {
     made: Vec<Option<u64>>,
 }
 
-/// Adds the table's settings to the members' setup.
+/// Returns `setup` with the demo's regions and table gossip interval filled in.
 pub(crate) fn setup(setup: Setup) -> Setup {
     let regions = REGIONS.map(str::to_owned).to_vec();
     Setup { regions, table_round_ms: ROUND_MS, ..setup }
@@ -69,8 +72,8 @@ pub(super) const fn region(member: usize) -> &'static str {
 }
 
 impl TablePart {
-    /// Begins: the first member observes; two others that don't sleep install the summary and
-    /// change their load.
+    /// Sets the members' initial loads and assigns roles: the first watches the table's root, and
+    /// two that are never paused will install the summary and change their load.
     ///
     /// # Errors
     /// A member has ended.
@@ -91,7 +94,8 @@ impl TablePart {
         Ok(Self { seconds, installer, machine, installed: false, made: Vec::new() })
     }
 
-    /// Makes the changes that are due after this time.
+    /// Installs the summary function and applies the next load change, if they are due at
+    /// `elapsed`.
     ///
     /// # Errors
     /// A member has ended.
@@ -123,7 +127,8 @@ impl TablePart {
         Ok(())
     }
 
-    /// The root's zones in a line of text, as the observer holds them.
+    /// Formats each top-level zone's member count and load, as the observing member sees them, on
+    /// one line.
     pub(crate) fn line(processes: &Processes) -> String {
         let zones = processes.roots().last().map_or(&[][..], |root| root.zones.as_slice());
         let zone = |zone: &RootZone| {
@@ -134,7 +139,8 @@ impl TablePart {
         format!("/ as seen in {}: {}", region(0), zones.join("  "))
     }
 
-    /// Makes the remaining changes, and waits until the root has followed.
+    /// Applies the remaining load changes, waits until the table's root reflects them, and returns
+    /// the timings.
     ///
     /// # Errors
     /// The root does not follow in time, or a member has ended.
@@ -181,12 +187,12 @@ impl TablePart {
 }
 
 impl TableReport {
-    /// Whether the root has shown every change so far.
+    /// Whether every load change made so far has appeared in the table's root zone.
     fn has_followed(&self) -> bool {
         self.changes.iter().all(|change| change.seconds.is_some())
     }
 
-    /// The report's lines.
+    /// Formats the propagation time of each load change as text.
     pub(crate) fn text(&self) -> String {
         let mut text = format!(
             "  table of {} regions, a round of {} ms; installed while it ran: {}\n",

@@ -14,7 +14,8 @@ pub(super) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<P
     Ok(path)
 }
 
-/// Writes a temporary file under a name without a random part, unless another user has that name.
+/// Writes the temporary file `stem.extension`, or one with a random name if another user owns that
+/// path. Returns the path used.
 pub(super) fn write_named(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
     let path = write(stem, extension, content)?;
     let usual = path.with_file_name(format!("{stem}.{extension}"));

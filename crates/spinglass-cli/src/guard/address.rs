@@ -21,8 +21,8 @@ impl Address {
         }
     }
 
-    /// Whether the address is never banned: loopback, no host's address, or a /64 that unrelated
-    /// clients share (link-local, NAT64).
+    /// Whether the address is exempt from bans: loopback, unspecified, multicast, or a /64 that
+    /// unrelated clients share (link-local, NAT64).
     pub(crate) fn is_reserved(self) -> bool {
         match self.network().addr() {
             IpAddr::V4(it) => it.is_loopback() || it.is_unspecified() || it.is_multicast(),

@@ -47,10 +47,10 @@ struct RuleSettings {
     enforce: bool,
 }
 
-/// Validated settings.
+/// The validated settings of the guard, the process that bans clients that guess passwords.
 #[derive(Debug)]
 pub(crate) struct Config {
-    /// The machines, besides this one, whose bans and pardons apply here.
+    /// The other machines whose manual bans and unbans (pardons) this machine obeys.
     pub(super) operators: Vec<String>,
     pub(crate) rules: Vec<Rule>,
 }
@@ -58,7 +58,8 @@ pub(crate) struct Config {
 #[derive(Debug)]
 pub(crate) struct Rule {
     pub(crate) name: String,
-    /// Without an input, the rule only applies other machines' evidence.
+    /// The log to read and the pattern that matches login failures in it. If `None`, the rule uses
+    /// only failures reported by other machines.
     pub(crate) input: Option<(Source, Pattern)>,
     pub(super) threshold: Threshold,
     pub(super) ports: BTreeSet<NonZeroU16>,

@@ -22,7 +22,7 @@ const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// The listening socket. Dropping this value removes its file.
+/// The guard's Unix control socket. Dropping this value removes the socket file.
 #[derive(Debug)]
 pub(super) struct Control {
     socket: Socket,
@@ -35,7 +35,8 @@ impl Control {
         Ok(Self { listener: socket.listen().await?, socket })
     }
 
-    /// Serves one command at a time.
+    /// Answers allow-list queries and unban (pardon) requests on the control socket, one connection
+    /// at a time.
     pub(super) async fn serve(self, config: Arc<Config>, pardons: Sender<Address>) {
         loop {
             let Ok((stream, _)) = self.listener.accept().await else {
@@ -71,7 +72,8 @@ pub(crate) async fn allows(client: &Client, address: Address) -> bool {
     ask(client, &format!("allows {address}")).await.unwrap_or(false)
 }
 
-/// Hands a pardon to this machine's guard. Returns whether a guard has taken it.
+/// Asks this machine's guard, over its control socket, to unban `address`. Returns whether a guard
+/// accepted the request.
 pub(crate) async fn pardon(client: &Client, address: Address) -> bool {
     ask(client, &format!("pardon {address}")).await.unwrap_or(false)
 }

@@ -20,28 +20,34 @@ use super::verdict::Ban;
 use crate::socket::guard::Reporter;
 use crate::socket::items::ItemWrite;
 
-/// A failure or an order that lies further in the future counts only when its time has come.
+/// The tolerated clock skew in milliseconds. A login failure or operator's order dated further in
+/// the future is ignored until its time comes.
 pub(super) const SKEW_MS: u64 = 2_000;
-/// The memory for the fleet's evidence. Orders may take a quarter more.
+/// The memory limit for login failures reported across the fleet. Manual bans and pardons may
+/// exceed it by a quarter.
 const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// The estimated memory of a claim, without its times.
+/// The estimated memory use of one `Claim` in bytes, excluding its timestamps.
 const CLAIM_BYTES: usize = 200;
-/// When a ban beyond the limit is tried again.
+/// The delay in milliseconds before retrying a ban that was dropped because `BANS_MAX` was reached.
 const FULL_RETRY_MS: u64 = 60_000;
-/// How long guards have to publish again what restarted agents have lost.
+/// How long reports missing after a reconnection still count, in milliseconds, so that guards can
+/// republish what restarted agents lost.
 pub(super) const REPUBLISH_MS: u64 = 30_000;
-/// The most items of evidence from one member about one address.
+/// The maximum number of separate login failure reports kept from one member about one address.
 const SERIES_MAX: usize = 16;
 
-/// One item, as it concerns one rule.
+/// One published statement about an address (login failures, a manual ban or a pardon), as applied
+/// to one rule.
 #[derive(Debug)]
 struct Claim {
     reporter: Arc<Reporter>,
-    /// The kind of an operator's order; `None` for evidence.
+    /// Whether this is a manual ban or a pardon; `None` for a report of login failures.
     order: Option<OrderKind>,
-    /// Distinguishes a reporter's items of evidence. 0 for an order.
+    /// Distinguishes one reporter's failure reports about the same address; 0 for a manual ban or
+    /// pardon.
     series: u64,
-    /// The times of the failures, or the one time of the order.
+    /// The timestamps of the login failures, or the single timestamp of a manual ban or pardon, in
+    /// milliseconds.
     times: Box<[u64]>,
     expires_ms: u64,
     /// Whether the claim came over an earlier connection, and the agent has not repeated it yet.
@@ -54,11 +60,13 @@ impl Claim {
     }
 }
 
-/// A ban from before a step of the clock. Its items may seem expired, or to lie in the future.
+/// A ban kept in force across a clock jump, after which the reports behind it may appear expired or
+/// dated in the future.
 #[derive(Debug)]
 struct Held {
     ban: Ban,
-    /// The times of the orders that were known at the step. Any other order ends the hold.
+    /// The timestamps of the manual bans and pardons known when the clock jumped. Any other one
+    /// cancels the preserved ban.
     orders: Vec<u64>,
 }
 
@@ -66,7 +74,8 @@ struct Held {
 struct Case {
     held: Option<Box<Held>>,
     claims: Vec<Claim>,
-    /// When to decide again: 0 after a change.
+    /// When to re-evaluate the ban of this address, in milliseconds; 0 (immediately) after an input
+    /// has changed.
     due_ms: u64,
 }
 
@@ -97,7 +106,8 @@ impl Detector {
         &self.orders
     }
 
-    /// Counts failures from this machine's logs.
+    /// Records `count` login failures from this machine's logs for a rule and address, unless the
+    /// address is allow-listed.
     pub(super) fn on_failures(&mut self, key: Key, count: usize, now: u64) {
         let rule = &self.config.rules[key.rule];
         if rule.allows(key.address) {
@@ -112,12 +122,14 @@ impl Detector {
         self.counters.dropped += u64::from(!self.ledger.record(key, count, &rule.threshold, now));
     }
 
-    /// Whether this machine follows the reporter's orders.
+    /// Whether this machine accepts manual bans and pardons from `reporter`: itself or a configured
+    /// operator machine.
     pub(super) fn obeys(&self, reporter: &Reporter) -> bool {
         reporter.machine == self.own.machine || self.config.operators.contains(&reporter.machine)
     }
 
-    /// Takes an item that has appeared or changed, or else the last version of one that is gone.
+    /// Applies a published failure report, ban or pardon: stores it if `is_live`, and otherwise
+    /// removes it.
     pub(super) fn on_item(&mut self, item: &ItemInfo, is_live: bool, now: u64) {
         let Some((address, content)) = items::decode(item) else { return };
         let reporter = Reporter::of(item);
@@ -155,7 +167,8 @@ impl Detector {
         }
     }
 
-    /// Takes a pardon that a command could not give to the agent.
+    /// Records a pardon (unban) of `address` that came over the control socket because the command
+    /// could not publish it through the agent.
     pub(super) fn on_pardon(&mut self, address: Address, now: u64) {
         let (kind, expires_ms) = (OrderKind::Pardon, now + TTL_MAX.as_millis() as u64);
         self.orders.insert((kind, address), Order { given_ms: now, expires_ms, publisher: None });
@@ -168,7 +181,8 @@ impl Detector {
         }
     }
 
-    /// Lets the present bans keep their remaining time over a step of the clock.
+    /// Shifts the expiry of active bans by a clock jump of `step_ms`, so that their remaining
+    /// duration is unchanged.
     pub(super) fn on_clock_step(&mut self, step_ms: i64) {
         for (key, case) in &mut self.cases {
             case.due_ms = 0;
@@ -206,7 +220,8 @@ impl Detector {
         }
     }
 
-    /// Notes a new connection. The agent may have restarted, without its items or its member id.
+    /// Marks received reports as stale and queues local ones for republishing after a reconnection,
+    /// since the agent may have restarted without its items or member id.
     pub(super) fn on_reconnect(&mut self, own: Reporter) {
         for case in self.cases.values_mut() {
             case.due_ms = 0;
@@ -224,7 +239,8 @@ impl Detector {
         self.own = own;
     }
 
-    /// Forgets the items that have gone while the guard was disconnected, unless they return.
+    /// Ends resynchronization: reports that the agent has not resent since the reconnection expire
+    /// within `REPUBLISH_MS`, unless they reappear.
     pub(super) fn on_complete(&mut self, now: u64) {
         for case in self.cases.values_mut() {
             for claim in case.claims.iter_mut().filter(|claim| claim.is_stale) {
@@ -233,7 +249,7 @@ impl Detector {
         }
     }
 
-    /// The next item to put.
+    /// Dequeues the next report of local login failures to publish to the fleet.
     pub(super) fn next_write(&mut self, now: u64) -> Option<(Key, ItemWrite)> {
         let (key, entry) = self.ledger.dequeue()?;
         let rule = &self.config.rules[key.rule];
@@ -245,7 +261,8 @@ impl Detector {
         self.ledger.enqueue(key);
     }
 
-    /// Brings the bans up to date. Returns the keys whose ban has changed, with whether it is new.
+    /// Re-evaluates the bans that are due at `now`. Returns each key whose ban changed, and whether
+    /// that ban is new.
     pub(super) fn update(&mut self, now: u64) -> Vec<(Key, bool)> {
         self.ledger.expire(now);
         self.orders.expire(now);
@@ -300,7 +317,8 @@ impl Detector {
         bans.filter(|ban| ban.until_ms > now).max_by_key(|ban| ban.until_ms)
     }
 
-    /// The next time at which the decision can change without an input.
+    /// Returns the next time at which the ban decision for `key` can change merely because time
+    /// passes, or `u64::MAX` if there is none.
     fn next_change(&self, key: Key, case: &Case, ban: Option<Ban>, now: u64) -> u64 {
         let times = case.claims.iter().flat_map(|claim| &claim.times).chain(self.ledger.times(key));
         let starts = times.map(|time| time.saturating_sub(SKEW_MS));

@@ -18,24 +18,27 @@ use super::verdict::Ban;
 
 const TABLE: &str = "inet spinglass_guard";
 const NFT_TIMEOUT: Duration = Duration::from_secs(30);
-/// How often to check the table: reloading a firewall deletes it, or restores a saved copy.
+/// How often to verify the guard's nftables table, since a firewall reload may delete it or restore
+/// a saved copy.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 
-/// The guard's table. Dropping this value deletes it.
+/// The nftables table that enforces the guard's bans. Dropping this value deletes the table.
 #[derive(Debug)]
 pub(super) struct Firewall {
     config: Arc<Config>,
     check_at: Instant,
-    /// The [`outline`] of the table that this guard has built.
+    /// The [`outline`] of the nftables table as this guard built it, kept to detect outside
+    /// changes.
     outline: String,
-    /// Why the table is out of date.
+    /// The error from the last rebuild of the nftables table, if it failed.
     pub(super) error: Option<String>,
     pub(super) errors: u64,
 }
 
 impl Firewall {
-    /// Creates an empty table. If no rule is enforced, it only deletes a killed guard's table.
+    /// Creates an nftables table without bans. If no rule is enforced, only deletes any table left
+    /// by a killed guard, and returns `None`.
     pub(super) async fn start(config: Arc<Config>) -> Result<Option<Self>> {
         if !config.rules.iter().any(|rule| rule.enforce) {
             // A guard that only reports needs neither nft nor the right to use it.
@@ -50,7 +53,8 @@ impl Firewall {
         Ok(Some(Self { config, check_at, outline, error: None, errors: 0 }))
     }
 
-    /// Applies the changed bans. If that fails or the table was changed, builds it again.
+    /// Applies the changed bans to the nftables table, and rebuilds the table if that fails or
+    /// another program has modified it.
     pub(super) async fn update(&mut self, bans: &BTreeMap<Key, Ban>, changed: &[Key], now: u64) {
         let is_due = self.check_at <= Instant::now();
         if self.error.is_none() {
@@ -76,7 +80,8 @@ impl Firewall {
         outline().await.is_ok_and(|it| it == self.outline)
     }
 
-    /// Deleting an element that has timed out is an error, so each is added first.
+    /// Returns the `nft` commands that lift the bans of `keys`. Each element is added first, since
+    /// deleting one that has timed out is an error.
     fn removals(&self, keys: &[Key]) -> String {
         self.elements("add", keys.iter().map(|key| (*key, Some(1))))
             + &self.elements("delete", keys.iter().map(|key| (*key, None)))
@@ -126,14 +131,14 @@ async fn build(script: &str) -> Result<String> {
     outline().await
 }
 
-/// The table, its sets and its rules, with their handles. The kernel never reuses a handle, so a
-/// restored copy has another outline.
+/// Lists the nftables table, its sets and rules with their handles, as a fingerprint. The kernel
+/// never reuses a handle, so a restored copy differs.
 async fn outline() -> Result<String> {
     let listing = nft(&format!("list table {TABLE}\n")).await?;
     Ok(listing.lines().filter(|line| line.contains("# handle")).collect())
 }
 
-/// The commands that replace the table by one without bans.
+/// Returns the `nft` script that recreates the guard's nftables table without any bans.
 fn table(config: &Config) -> String {
     let mut script = format!(
         "add table {TABLE}\ndelete table {TABLE}\nadd table {TABLE}\n\

@@ -11,7 +11,7 @@ use super::address::Address;
 use crate::socket::guard::{EVIDENCE_TOPIC, ORDERS_TOPIC};
 use crate::socket::items::ItemWrite;
 
-/// The most failure times in one item.
+/// The maximum number of login failure timestamps in one published report.
 pub(super) const TIMES_MAX: usize = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -30,7 +30,8 @@ impl OrderKind {
     }
 }
 
-/// The statement of an item about an address.
+/// The decoded content of a guard's published item: login failures of an address, or a manual ban
+/// or pardon of it.
 #[derive(Debug)]
 pub(crate) enum Content<'a> {
     Evidence { rule: &'a str, series: u64, times: Vec<u64> },
@@ -44,7 +45,8 @@ struct Payload {
     given_ms: Option<u64>,
 }
 
-/// Decodes an item. A malformed payload has no failures, so that it still replaces earlier ones.
+/// Decodes a published item into an address and its failure report, ban or pardon. A malformed
+/// report counts as empty, so that it still replaces earlier ones.
 pub(crate) fn decode(item: &ItemInfo) -> Option<(Address, Content<'_>)> {
     let (word, text) = item.key.split_once(' ')?;
     let Payload { failures_ms: times, given_ms } = payload(item).unwrap_or_default();
@@ -61,7 +63,8 @@ pub(crate) fn decode(item: &ItemInfo) -> Option<(Address, Content<'_>)> {
     Some((canonical(address)?, content))
 }
 
-/// With a second spelling, a publisher would have two items for one statement.
+/// Parses `text` only if it is in canonical form, so that a publisher cannot store one report twice
+/// under differently spelled keys.
 fn canonical<T: FromStr + ToString>(text: &str) -> Option<T> {
     text.parse().ok().filter(|it: &T| it.to_string() == text)
 }
@@ -83,7 +86,8 @@ pub(super) fn evidence(
     ItemWrite::Put { topic: EVIDENCE_TOPIC.into(), key, json, ttl_ms }
 }
 
-/// An order dates from `given_ms` or else from the time of its item, and ends with the item.
+/// Builds the item write for a manual ban or pardon, which applies from `given_ms` (or else the
+/// time of the write) until the item expires.
 pub(crate) fn order(
     kind: OrderKind,
     address: Address,

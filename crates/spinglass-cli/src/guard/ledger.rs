@@ -10,14 +10,14 @@ use super::items::TIMES_MAX;
 use super::verdict::Threshold;
 
 pub(super) const ENTRIES_MAX: usize = 20_000;
-/// Maximum number of shared entries. Half is reserved for addresses that have failed more than
-/// once.
+/// The maximum number of addresses whose login failures this machine publishes. Half is reserved
+/// for addresses that have failed more than once.
 pub(super) const SHARED_MAX: usize = 5_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Entry {
-    /// When counting began. It is part of the item's key, so that a machine that has restarted does
-    /// not replace an earlier item that it has not fetched yet.
+    /// When counting began for this address, in milliseconds. It is part of the published key, so
+    /// that a restarted machine does not overwrite an earlier report that it has not fetched yet.
     pub(super) series: u64,
     /// Failure times in ascending order, without duplicates.
     pub(super) times: Vec<u64>,
@@ -30,7 +30,7 @@ pub(super) struct Entry {
 pub(super) struct Ledger {
     entries: BTreeMap<Key, Entry>,
     shared: usize,
-    /// Entries whose items are out of date.
+    /// The keys of the entries whose failure reports must be published again, in order.
     queue: VecDeque<Key>,
 }
 
@@ -39,7 +39,8 @@ impl Ledger {
         self.entries.get(&key).map_or(&[], |entry| &entry.times)
     }
 
-    /// Adds failures. Returns `false` if there is no room to share a repeated failure.
+    /// Records `count` login failures for `key`. Returns `false` if the address has failed
+    /// repeatedly but cannot be published because of `SHARED_MAX`.
     pub(super) fn record(&mut self, key: Key, count: usize, rule: &Threshold, now: u64) -> bool {
         // A time identifies a failure, so simultaneous ones take the free milliseconds before now.
         let free = (0..=now).rev().filter(|time| self.times(key).binary_search(time).is_err());
@@ -52,7 +53,8 @@ impl Ledger {
         is_shared || !is_repeated
     }
 
-    /// Takes over the times in an item of this agent, which an earlier guard may have put.
+    /// Merges in the failure times from a report that this agent has published, possibly for a
+    /// previous guard process.
     pub(super) fn adopt(
         &mut self,
         key: Key,
@@ -95,7 +97,8 @@ impl Ledger {
         entry.is_shared
     }
 
-    /// Marks a shared entry's item as out of date.
+    /// Queues the entry for `key` to be published again, if it is shared with the fleet and not
+    /// already queued.
     pub(super) fn enqueue(&mut self, key: Key) {
         if let Some(entry) = self.entries.get_mut(&key).filter(|it| it.is_shared && !it.is_queued) {
             entry.is_queued = true;
@@ -107,7 +110,7 @@ impl Ledger {
         self.entries.keys().copied().collect()
     }
 
-    /// The next entry to publish.
+    /// Pops the next entry whose login failures are waiting to be published.
     pub(super) fn dequeue(&mut self) -> Option<(Key, &Entry)> {
         let key = self.queue.pop_front()?;
         let entry = self.entries.get_mut(&key)?;
@@ -115,7 +118,8 @@ impl Ledger {
         Some((key, entry))
     }
 
-    /// If the ledger is full, removes a tenth of it: the unshared entries with the fewest failures.
+    /// If the ledger is full, evicts a tenth of it, choosing the unpublished entries with the
+    /// fewest failures. Returns the evicted keys.
     pub(super) fn make_room(&mut self) -> Vec<Key> {
         if self.entries.len() < ENTRIES_MAX {
             return Vec::new();
@@ -135,7 +139,8 @@ impl Ledger {
     }
 }
 
-/// Keeps the first and the last `failures` times of each period of length `within`.
+/// Downsamples failure timestamps, keeping the first and the last `rule.failures` of each period of
+/// `rule.within_ms`.
 ///
 /// Any window is the end of one period and the start of the next, so it still reaches the threshold
 /// if it did before. If only the latest times were kept, a client could lift its own ban by failing

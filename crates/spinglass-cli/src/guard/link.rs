@@ -19,7 +19,8 @@ const AGENT_GONE: &str = "the agent has closed the connection";
 pub(super) struct Link {
     reports: BufReader<UnixStream>,
     watches: [ItemStream; 2],
-    /// Whether each watch is complete. `None` during its first fetch.
+    /// For the watches on manual orders and on failure reports: whether the agent has all items, or
+    /// `None` during the initial fetch.
     complete: [Option<bool>; 2],
 }
 
@@ -32,13 +33,14 @@ impl Link {
         Ok((Self { reports, watches, complete: [None; 2] }, ack))
     }
 
-    /// Whether the first fetch of the orders is over. Until then, a pardon may be missing.
+    /// Whether the initial fetch of manual bans and pardons has finished. Until then, a pardon may
+    /// be missing.
     pub(super) const fn has_orders(&self) -> bool {
         self.complete[0].is_some()
     }
 
-    /// Whether the first fetch of the evidence is over. Until then, a write may duplicate an item
-    /// of an earlier run.
+    /// Whether the initial fetch of login failure reports has finished. Until then, publishing
+    /// could duplicate a report from an earlier run.
     pub(super) const fn has_evidence(&self) -> bool {
         self.complete[1].is_some()
     }
@@ -47,7 +49,8 @@ impl Link {
         self.complete == [Some(true); 2]
     }
 
-    /// The next update of either topic. Cancel-safe.
+    /// Waits for the next update to manual bans and pardons or to failure reports, preferring the
+    /// former. Cancel-safe.
     pub(super) async fn next(&mut self) -> Result<ItemUpdate> {
         let [orders, evidence] = &mut self.watches;
         let (index, update) = tokio::select! {

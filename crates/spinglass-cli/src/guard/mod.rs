@@ -25,7 +25,8 @@ pub(crate) mod source;
 mod tail;
 mod verdict;
 
-/// The subject of evidence and bans: an address under one rule.
+/// The key by which login failures are counted and bans are tracked: a client address under one
+/// guard rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     /// The rule's index in the settings.

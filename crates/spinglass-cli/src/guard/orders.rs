@@ -6,7 +6,8 @@ use super::address::Address;
 use super::items::{self, OrderKind};
 use crate::socket::items::ItemWrite;
 
-/// Maximum number of orders: as many as an agent can publish on one topic.
+/// The maximum number of manual bans and pardons remembered: as many items as an agent can publish
+/// on one topic.
 const ORDERS_MAX: usize = 10_000;
 
 pub(super) type Subject = (OrderKind, Address);
@@ -15,7 +16,8 @@ pub(super) type Subject = (OrderKind, Address);
 pub(super) struct Order {
     pub(super) given_ms: u64,
     pub(super) expires_ms: u64,
-    /// The member id under which the agent holds the order, or `None` if it has to be put.
+    /// The member id under which this ban or pardon is published, or `None` if it still has to be
+    /// published.
     pub(super) publisher: Option<String>,
 }
 
@@ -23,7 +25,8 @@ pub(super) struct Order {
 pub(super) struct Orders(BTreeMap<Subject, Order>);
 
 impl Orders {
-    /// Keeps an order, unless a later one is known.
+    /// Stores a manual ban or pardon, unless a later one from another publisher is known or
+    /// `ORDERS_MAX` is reached.
     pub(super) fn insert(&mut self, subject: Subject, order: Order) {
         let is_kept = self.0.get(&subject).map_or(self.0.len() < ORDERS_MAX, |old| {
             old.given_ms <= order.given_ms || old.publisher == order.publisher
@@ -39,7 +42,8 @@ impl Orders {
         }
     }
 
-    /// Treats each order as lost until the agent repeats it.
+    /// Marks every manual ban and pardon as unpublished until the reconnected agent reports it
+    /// again.
     pub(super) fn on_reconnect(&mut self) {
         self.0.values_mut().for_each(|order| order.publisher = None);
     }
@@ -48,7 +52,8 @@ impl Orders {
         self.0.retain(|_, order| order.expires_ms > now);
     }
 
-    /// The orders that the agent lacks, with their original time and end.
+    /// Returns the writes that republish the bans and pardons that the agent lacks, with their
+    /// original issue and expiry times.
     pub(super) fn missing(&self, now: u64) -> impl Iterator<Item = ItemWrite> {
         let missing =
             self.0.iter().filter(move |(_, it)| it.publisher.is_none() && it.expires_ms > now);

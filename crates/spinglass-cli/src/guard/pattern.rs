@@ -14,16 +14,19 @@ use super::verdict::FAILURES_MAX;
 
 const PLACEHOLDER: &str = "<ADDRESS>";
 const ADDRESS: &str = "(?P<address>(?-U:[0-9A-Fa-f:.]+))";
-/// sshd cuts its messages at this length. A cut message can end in the client's text.
+/// The length at which sshd truncates log messages. A truncated message can end in
+/// client-controlled text.
 const SSHD_CUT_BYTES: usize = 500;
 /// The length at which a classic syslog may cut a message: it has 1,024 bytes for header and
 /// message.
 const SYSLOG_CUT_BYTES: usize = 900;
 
-/// Failures of keyboard-interactive logins whose second line has not been read yet.
+/// The maximum number of failed keyboard-interactive logins remembered while their second log line
+/// is awaited.
 const UNPAIRED_MAX: usize = 64;
 
-/// One line for each wrong password. `Invalid user` and `pam_unix` lines would count it twice.
+/// Regular expressions that match sshd's log lines for a wrong password. `Invalid user` and
+/// `pam_unix` lines are omitted, since they would count a failure twice.
 ///
 /// sshd reports a failed keyboard-interactive login by PAM's verdict, by a summary, or by both,
 /// depending on the user, the number of attempts and the PAM modules. PAM's reasons are listed, so
@@ -39,7 +42,8 @@ const SSHD: [&str; 3] = [
     ),
     r"(?P<summary>Failed keyboard-interactive)(/\w+)? for .* from <ADDRESS> port \d+ ssh2",
 ];
-/// The reasons are listed, so that an outage of the authentication server bans nobody.
+/// The regular expression for Postfix's SASL login failures. It lists the accepted reasons, so that
+/// an authentication server outage causes no bans.
 const POSTFIX: &str = concat!(
     r"warning: [\w.-]+\[<ADDRESS>\](:\d+)?: SASL [\w-]+ authentication failed",
     r"(: ?(authentication failure|\(reason unavailable\)|[\w+/=]*))?(, sasl_username=.*)?",
@@ -49,7 +53,7 @@ const DOVECOT: &str = concat!(
     r"[^<]*: user=<.*>, (method=[\w-]+, )?rip=<ADDRESS>, lip=.*",
 );
 
-/// The failures that one line reports.
+/// The client address, number of login failures and timestamp extracted from one log line.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Match {
     pub(crate) address: Address,
@@ -57,7 +61,8 @@ pub(crate) struct Match {
     pub(super) timestamp: Option<String>,
 }
 
-/// A line's part in a failure that may be reported by two.
+/// Whether a log line reports a login failure by itself, or is one of the two lines (PAM verdict
+/// and summary) that sshd may log for one failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Part {
     Whole,
@@ -65,17 +70,19 @@ enum Part {
     Summary,
 }
 
-/// The pattern of one source of lines.
+/// A matcher that extracts login failures and client addresses from the lines of one log.
 #[derive(Debug, Clone)]
 pub(crate) struct Pattern {
-    /// The names under which the program logs. `None` for a user's expressions.
+    /// Matches the program names whose log lines count, such as `sshd`. `None` for user-defined
+    /// expressions.
     program: Option<Regex>,
     /// Each expression with greedy and with lazy repetition. Both must find the same address.
     expressions: Vec<[Regex; 2]>,
     cut_bytes: usize,
     /// Whether a user wrote the expressions, perhaps for a log that has no host names.
     is_custom: bool,
-    /// The clients whose last line was PAM's verdict, the latest last.
+    /// Clients with a logged PAM failure whose matching sshd summary line has not been read yet,
+    /// oldest first.
     unpaired: VecDeque<Address>,
 }
 
@@ -113,7 +120,8 @@ impl Pattern {
         })
     }
 
-    /// The failures that the source's next line reports.
+    /// Returns the login failures that `line` reports, if any. A failure that sshd logs on two
+    /// lines is counted once.
     pub(crate) fn find(&mut self, line: &str) -> Option<Match> {
         let unwrapped = || self.read_line(&prefix::unwrap_json(line)?);
         let (found, part) = self.read_line(line).or_else(unwrapped)?;
@@ -131,8 +139,9 @@ impl Pattern {
         (found.count > 0).then_some(found)
     }
 
-    /// Reads a line after each prefix that it may have. All readings must find the address in
-    /// the same place: a client may write one address before and after the true one.
+    /// Matches `line` under every plausible split into log prefix and message. Returns `None`
+    /// unless all matches find the address at the same position, since a client can inject
+    /// addresses.
     fn read_line(&self, line: &str) -> Option<(Match, Part)> {
         let (mut first, mut place) = (None::<(Match, Part)>, None);
         for Reading { timestamp, program, message, is_guess } in prefix::readings(line) {
@@ -166,7 +175,7 @@ impl Pattern {
         first
     }
 
-    /// Whether this program's messages count.
+    /// Whether log lines tagged with `program` are eligible for matching by this pattern.
     fn accepts(&self, program: Program<'_>) -> bool {
         match &self.program {
             Some(names) => names.is_match(program.name) || program.is_container(),
@@ -185,7 +194,7 @@ fn compile(expression: &str) -> Result<[Regex; 2]> {
     Ok([Regex::new(&anchored)?, RegexBuilder::new(&anchored).swap_greed(true).build()?])
 }
 
-/// Unwraps rsyslog's summary of identical messages.
+/// Parses rsyslog's "message repeated N times" line into the count and the original message.
 fn repeated(message: &str) -> Option<(usize, &str)> {
     let (count, rest) = message.strip_prefix("message repeated ")?.split_once(" times: [ ")?;
     Some((count.parse().ok()?, rest.strip_suffix(']')?))

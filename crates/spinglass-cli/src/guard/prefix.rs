@@ -8,15 +8,16 @@ use std::sync::LazyLock;
 use regex_lite::Regex;
 use serde_json::Value;
 
-/// Docker Compose's `web-1  | `, kubectl's `[pod/web/app] `, syslog's `<38>` and `<38>1 `, and the
-/// seconds since boot of `journalctl -o short-monotonic` and `short-delta`.
+/// Matches leading log prefixes: Docker Compose's `web-1  | `, kubectl's `[pod/web/app] `, syslog's
+/// `<38>` and `<38>1 `, and the uptime of `journalctl -o short-monotonic` and `short-delta`.
 static SOURCE: LazyLock<Regex> = LazyLock::new(|| {
     let compose = r"[\w.@-]+(?:[-_]\d+| ) +\| +";
     let monotonic = r"\[ *\d+\.\d{6}(?: +<[ \d.]+>[ *]?| *)\] ";
     expression(&format!(r"^(?:{compose}|\[pod/[\w./-]+\] |<\d{{1,3}}>(?:1 )?|{monotonic})"))
 });
 
-/// A timestamp, perhaps in brackets, and the stream that a container runtime adds.
+/// Matches a log line's timestamp, optionally in brackets, and the `stdout` or `stderr` marker that
+/// a container runtime adds.
 static TIME: LazyLock<Regex> = LazyLock::new(|| {
     let zone = r"(?: ?(?:Z|[+-]\d\d:?\d\d)| UTC| GMT)";
     let numeric = format!(r"\d{{4}}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?{zone}?");
@@ -26,14 +27,15 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     expression(&format!(r"^\[?({numeric}|{full}|{classic}|{unix})\]?:? +(?:std(?:out|err) F )?"))
 });
 
-/// The timestamps that syslog and journald write before a host name. Container runtimes write nine
-/// decimals and `Z`, and applications mostly a space before the time.
+/// Matches syslog and journald timestamps, which a host name follows. It excludes those of
+/// container runtimes (nine decimals and `Z`) and most applications (a space before the time).
 static SYSLOG_TIME: LazyLock<Regex> = LazyLock::new(|| {
     let iso = r"\d{4}-\d\d-\d\dT[\d:]+(?:(?:\.\d{1,6})?Z|(?:\.\d+)?[+-][\d:]+)";
     expression(&format!(r"^(?:{iso}|[A-Z][a-z]{{2}} .*\w|\d+\.\d+) +$"))
 });
 
-/// A host name, and a facility with a level. Dovecot's own log has neither.
+/// Matches the host name and the `facility.level` of a syslog header. Both are optional, since
+/// Dovecot's own log has neither.
 static HOST: LazyLock<Regex> = LazyLock::new(|| {
     let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
     expression(&format!(r"^(?:<{level}> )?(?:([\w.-]+) )?(?:{level} )?"))
@@ -44,7 +46,8 @@ static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
     expression(r#"^\S+ (\S+) (\d+|-) \S+ (?:-|(?:\[(?:[^\]\\]|\\.)*\])+) +\x{feff}?"#)
 });
 
-/// A program's name and process, as syslog and journald write them.
+/// Matches the tag that syslog and journald put before a message: a program name and an optional
+/// process id.
 static TAG: LazyLock<Regex> =
     LazyLock::new(|| expression(r"^([\w./-]+(?:@[\w.:-]*)?)(\[\d+\])?: "));
 
@@ -58,21 +61,22 @@ fn expression(text: &str) -> Regex {
     Regex::new(text).expect("a valid expression")
 }
 
-/// One way to read a line.
+/// One plausible split of a log line into timestamp, program and message.
 #[derive(Debug)]
 pub(super) struct Reading<'a> {
     pub(super) timestamp: Option<&'a str>,
     /// The program that wrote the message, if the prefix names it.
     pub(super) program: Option<Program<'a>>,
     pub(super) message: &'a str,
-    /// Whether a word was skipped as a host name that may as well begin a sentence.
+    /// Whether the word skipped as a host name might instead be the first word of the message.
     pub(super) is_guess: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Program<'a> {
     pub(super) name: &'a str,
-    /// Whether a process id follows. A word and a colon alone may be part of a message.
+    /// Whether a process id follows the program name. Without one, the word and colon may be part
+    /// of the message.
     pub(super) has_process: bool,
 }
 
@@ -104,7 +108,7 @@ pub(super) fn is_container_record(line: &[u8]) -> bool {
     line.starts_with(b"{\"log\":") || matches!(second_word, Some(b"stdout" | b"stderr"))
 }
 
-/// All readings of a line, those with shorter prefixes first.
+/// Returns every plausible split of a log line into prefix and message, shorter prefixes first.
 pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
     let mut readings =
         vec![Reading { timestamp: None, program: None, message: line, is_guess: false }];
@@ -138,7 +142,8 @@ pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
     readings
 }
 
-/// Adds the readings of the rest of a line: as it is, and after a program's tag.
+/// Appends to `readings` the interpretations of `message`: unchanged, and with its leading program
+/// tag split off, if it has one.
 fn add<'a>(
     readings: &mut Vec<Reading<'a>>,
     timestamp: Option<&'a str>,
@@ -154,8 +159,8 @@ fn add<'a>(
     }
 }
 
-/// Adds the readings after a host name. In an application's own log, that word may begin a
-/// sentence, and a client's text may follow it. So a plain word needs a program's tag after it.
+/// Appends the parses that treat the first word of `rest` as a host name. A plain word with no
+/// program tag after it is marked as a guess, since client-controlled text may follow it.
 fn add_after_host<'a>(readings: &mut Vec<Reading<'a>>, timestamp: Option<&'a str>, rest: &'a str) {
     static OWN_NAME: LazyLock<Option<String>> = LazyLock::new(sysinfo::System::host_name);
     let Some(header) = HOST.captures(rest) else { return };

@@ -4,7 +4,8 @@
 
 use chrono::{DateTime, Datelike as _, NaiveDateTime, TimeZone};
 
-/// How far a timestamp may be from the present.
+/// The maximum difference in milliseconds between a log line's timestamp and the current time for
+/// the line to count.
 const AGE_MAX_MS: i64 = 60_000;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -18,7 +19,8 @@ pub(super) enum Freshness {
 
 #[derive(Debug)]
 pub(super) struct ReplayFilter {
-    /// Lines up to this time are replayed.
+    /// Log lines with a timestamp at or before this Unix time, in milliseconds, are treated as
+    /// already counted.
     floor_ms: i64,
     newest_ms: i64,
 }
@@ -28,7 +30,8 @@ impl ReplayFilter {
         Self { floor_ms: now_ms, newest_ms: now_ms }
     }
 
-    /// Notes that the source has started again.
+    /// Marks log lines up to the newest timestamp seen as already counted, since a restarted source
+    /// may repeat them.
     pub(super) const fn restart(&mut self) {
         self.floor_ms = self.newest_ms;
     }
@@ -50,8 +53,8 @@ impl ReplayFilter {
     }
 }
 
-/// Parses the forms of [`super::prefix`]. One without a known zone is in local time, and a classic
-/// syslog timestamp, which has no year either, is the nearest such time.
+/// Parses a log timestamp that [`super::prefix`] recognizes into Unix milliseconds. An unknown zone
+/// means local time, and a missing year the one that is nearest to `now`.
 fn parse<Z: TimeZone>(timestamp: &str, now: &DateTime<Z>) -> Option<i64> {
     if let Ok(seconds) = timestamp.parse::<f64>() {
         return Some((seconds * 1e3) as i64);

@@ -27,17 +27,20 @@ use crate::socket::client::Client;
 use crate::socket::guard::{GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
 use crate::socket::items::BATCH_MAX;
 
-/// The least time between two steps: changes within it are coalesced.
+/// The minimum interval between two passes of the guard's main loop over its bans. Changes within
+/// it are coalesced.
 const STEP_MIN: Duration = Duration::from_millis(100);
 const STEP_MAX: Duration = Duration::from_millis(500);
 /// The wait before connecting again, and after a refused write.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 const BATCHES_MAX: usize = 4;
 const PARDONS_MAX: usize = 64;
-/// A larger difference between the fleet's clock and the monotonic one is a step.
+/// The divergence between the fleet's clock and the monotonic clock, in milliseconds, above which
+/// the clock is considered to have jumped.
 const CLOCK_DRIFT_MAX_MS: i64 = 5_000;
 const REPORT_BANS_MAX: usize = 1000;
-/// How long the alarm stays after something was dropped at a limit.
+/// How long the alarm stays raised after a failure report or a ban was dropped because of a
+/// capacity limit.
 const LIMIT_ALARM_TIME: Duration = Duration::from_secs(600);
 const AT_LIMIT: &str = "too many addresses: some evidence or bans were dropped";
 
@@ -56,7 +59,7 @@ struct Guard {
     detector: Detector,
     firewall: Option<Firewall>,
     link: Option<Link>,
-    /// Whether the agent needs all bans, not only the changed ones.
+    /// Whether the next report to the agent must list all bans, not only the changed ones.
     reports_all: bool,
     clock_offset_ms: i64,
     /// The last reading of the fleet's clock, and when it was taken.
@@ -133,7 +136,8 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
 }
 
 impl Guard {
-    /// Reads the fleet's clock, and notifies the detector if it has stepped.
+    /// Returns the fleet's corrected time in Unix milliseconds, and notifies the detector if the
+    /// clock has jumped.
     fn now(&mut self) -> u64 {
         let now_ms = chrono::Utc::now().timestamp_millis() + self.clock_offset_ms;
         let now = now_ms.try_into().unwrap_or(0);

@@ -50,7 +50,8 @@ fn item(by: &Reporter, write: ItemWrite, now: u64) -> ItemInfo {
     serde_json::from_value(item).unwrap()
 }
 
-/// Each machine reports ten failures up to this time.
+/// Feeds `guard` a report from each of `machines` of ten login failures by `address`, ending at
+/// `time`.
 fn report(guard: &mut Detector, machines: &[&str], address: Address, time: u64) {
     let write = evidence("ssh", address, 0, &Vec::from_iter(time - 9..=time), 9 * BAN);
     for machine in machines {
@@ -213,7 +214,8 @@ fn mutated_items_of_one_machine_ban_nobody() {
     }
 }
 
-/// The end of the ban on the machine `own`, by brute force over the true times and machines.
+/// A reference model that computes by brute force when the ban on machine `own` ends, given each
+/// failure's true time and machine. Returns 0 if there is no ban.
 fn model(failures: &[(u64, usize)], own: usize) -> u64 {
     let justifies = |&&(end, at): &&(u64, usize)| {
         let mut counts = BTreeMap::<_, usize>::new();
@@ -225,8 +227,8 @@ fn model(failures: &[(u64, usize)], own: usize) -> u64 {
     failures.iter().filter(justifies).map(|it| it.0 + BAN).max().unwrap_or(0)
 }
 
-/// Five guards whose items arrive late, repeatedly and in any order, with partitions, skewed
-/// clocks, and restarts of guards and agents. Returns the number of bans at the end.
+/// Simulates five guards with delayed, duplicated and reordered reports, partitions, clock skew and
+/// restarts, and checks their bans against `model`. Returns the final number of bans.
 fn run_fleet(seed: u64) -> usize {
     let mut rng = Prng::new(seed);
     let mut names = ["a", "b", "c", "d", "e"].map(|name| reporter(name, 0));

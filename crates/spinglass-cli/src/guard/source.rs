@@ -22,8 +22,8 @@ const LINE_BYTES_MAX: usize = 8 << 10;
 pub(crate) const READ_BYTES: usize = 8 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RESTART_DELAY: Duration = Duration::from_secs(2);
-/// `tail -f` and `journalctl -f` begin with old lines. For this long after a command's start, only
-/// lines with a new timestamp count. A rewritten file gets as long to repeat its old lines.
+/// How long after a log command starts only lines with a new timestamp count, since `tail -f` and
+/// `journalctl -f` begin with old lines. A rewritten file gets as long to repeat its old lines.
 const BACKLOG_TIME: Duration = Duration::from_secs(1);
 const UNTIMELY: &str =
     "lines are ignored, since their timestamps are over a minute off: check the log's time zone";
@@ -35,7 +35,8 @@ pub(crate) enum Source {
     Stdin,
 }
 
-/// The lines and failures that a collector has read, and its present problem.
+/// A log collector's report for one rule: the number of lines read, the login failures in them, and
+/// its current error, if any.
 #[derive(Debug)]
 pub(super) struct Batch {
     pub(super) rule: usize,
@@ -44,7 +45,8 @@ pub(super) struct Batch {
     pub(super) problem: Option<String>,
 }
 
-/// Splits bytes into lines. It never yields a part of a line, which could be a client's text.
+/// Splits a byte stream into complete lines. Partial and overlong lines are skipped, since a
+/// fragment could be client-controlled text.
 #[derive(Debug, Default)]
 pub(crate) struct Lines {
     line: Vec<u8>,
@@ -87,7 +89,8 @@ pub(super) struct Collector {
     lines: Lines,
     filter: ReplayFilter,
     seen: SeenLines,
-    /// While a file may be repeating old lines: those from before it was rewritten.
+    /// The lines seen before the log file was rewritten, kept while the new content may still
+    /// repeat them.
     old: Option<SeenLines>,
     error: Option<String>,
     is_untimely: bool,

@@ -5,17 +5,20 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::PathBuf;
 
-/// How many bytes before the position identify the content that has been read.
+/// The number of bytes before the read position that are compared to detect a truncated or replaced
+/// file.
 const MARK_BYTES: u64 = 1024;
 const SKIPPED_BYTES_MAX: u64 = 4 << 20;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Progress {
-    /// This many bytes were read: none at the end of the file.
+    /// The number of bytes read from the followed file; 0 at its end.
     Read(usize),
-    /// Reading begins, possibly inside a line.
+    /// The file was opened for the first time; `is_mid_line` is set if reading starts inside a
+    /// line.
     Started { is_mid_line: bool },
-    /// Reading goes on at the beginning of other content, which may repeat old lines.
+    /// The file was truncated or replaced, so reading restarts at its beginning and may repeat old
+    /// lines.
     Moved,
 }
 
@@ -25,7 +28,8 @@ pub(super) struct Tail {
     file: Option<File>,
     position: u64,
     mark: Vec<u8>,
-    /// A file that appears after the start is read from its beginning.
+    /// Whether the file did not exist at the last attempt to open it. If so, it is read from its
+    /// beginning once it appears.
     was_missing: bool,
 }
 
@@ -55,7 +59,8 @@ impl Tail {
         Ok(Progress::Read(bytes))
     }
 
-    /// The content before the position, unless it is too long or unreadable.
+    /// Returns the file's content before the read position, or `None` if it is too long or
+    /// unreadable.
     pub(super) fn skipped(&self) -> Option<Vec<u8>> {
         let file = self.file.as_ref().filter(|_| self.position <= SKIPPED_BYTES_MAX)?;
         let mut bytes = vec![0; self.position as usize];

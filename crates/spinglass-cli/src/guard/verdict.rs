@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-/// The highest threshold.
+/// The highest allowed value of a rule's `failures` setting, the number of failed logins that
+/// triggers a ban.
 pub(super) const FAILURES_MAX: usize = 100;
 
 #[derive(Debug, Clone, Copy)]
@@ -27,7 +28,8 @@ impl Threshold {
         self.within_ms + self.ban_ms
     }
 
-    /// The latest ban that these failures, each a time and a machine, justify on the machine `own`.
+    /// Returns the latest ban that `failures`, as pairs of timestamp and reporting machine, justify
+    /// on the machine `own`, if any.
     ///
     /// A window justifies a ban if it has enough failures from enough machines, or from `own`
     /// alone. A failure that one machine has published under several member ids counts once.

@@ -27,10 +27,10 @@ pub struct Spread {
     multicast: Option<SocketAddr>,
 }
 
-/// The last byte of the group's address is random, to keep experiments on one machine apart;
-/// 239.192.0.0/14 is for an organisation's own use (RFC 2365).
+/// The first three bytes of the IP multicast address, within the organisation-local range
+/// 239.192.0.0/14 (RFC 2365). The last byte is random, to keep experiments apart.
 const GROUP_NETWORK: [u8; 3] = [239, 192, 77];
-/// How long the probe's datagram may take.
+/// How long to wait for the test datagram when checking whether IP multicast works.
 const PROBE_TIME: Duration = Duration::from_millis(300);
 
 impl Spread {
@@ -52,7 +52,7 @@ impl Spread {
         Self { multicast: Some(group) }
     }
 
-    /// The name for reports.
+    /// Returns the transport's display name: "IP multicast" or "unicast trees".
     pub const fn name(&self) -> &'static str {
         if self.multicast.is_some() { "IP multicast" } else { "unicast trees" }
     }
@@ -62,7 +62,8 @@ impl Spread {
         self.multicast
     }
 
-    /// Settings for members that spread packets in this way, with a new key.
+    /// Returns member settings that use this transport (IP multicast or unicast) and a new random
+    /// group key.
     pub fn setup(&self, datagram_bytes: Option<usize>) -> Setup {
         Setup {
             group_key: spinglass_crypto::random(),
@@ -73,7 +74,8 @@ impl Spread {
     }
 }
 
-/// Sends a datagram to a group on loopback, and waits for it. Returns the group's address.
+/// Checks that IP multicast works on loopback by sending a datagram to a random group and receiving
+/// it. Returns the group's address.
 fn probe() -> io::Result<SocketAddr> {
     let [a, b, c] = GROUP_NETWORK;
     let [d] = spinglass_crypto::random::<1>();

@@ -23,7 +23,7 @@ use crate::member::load::Published;
 use crate::member::protocol::{About, Order, Progress, Report, Root, Setup, Step, Tally};
 use crate::statistics::Histogram;
 
-/// Maximum number of the table's roots that are kept.
+/// The maximum number of root zone snapshots that the controller keeps.
 const ROOTS_MAX: usize = 4096;
 /// Maximum number of reports that may wait for the controller.
 const REPORTS_MAX: usize = 4096;
@@ -32,15 +32,15 @@ const START_TIME: Duration = Duration::from_secs(20);
 /// How long all members may take to know one another: with half of all packets lost, 32 of them
 /// need some 40 s.
 const MEET_TIME: Duration = Duration::from_secs(120);
-/// The time from the order to count afresh to the first bin, so that every member has read the
-/// order.
+/// The delay between announcing a new measurement step and its first time bin, so that every member
+/// can read the command.
 const STEP_LEAD: Duration = Duration::from_millis(60);
-/// The command that runs a member of this package.
+/// The arguments that make one of this package's binaries run as a member process.
 const OURS: &[&str] = &["member"];
 /// Clock ticks per second in /proc: `USER_HZ`, the same on every current Linux.
 const TICKS_PER_SECOND: f64 = 100.0;
 
-/// The program that members run.
+/// The executable that member processes run.
 #[derive(Debug, Clone, Default)]
 pub enum Program {
     /// The `member` command of the running program.
@@ -48,7 +48,7 @@ pub enum Program {
     Own,
     /// The `member` command of another program of this package.
     Ours(PathBuf),
-    /// Another system's member, which needs no command.
+    /// The executable of a third-party system's benchmark member, run without a subcommand.
     Theirs(PathBuf),
 }
 
@@ -89,10 +89,10 @@ pub fn check_theirs(program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The way to start members' processes.
+/// How to start member processes: which executable, and in which network namespaces.
 #[derive(Debug, Clone, Default)]
 pub struct Launcher {
-    /// The members' program.
+    /// The executable that each member process runs.
     pub program: Program,
     /// Each member's network namespace and address; empty on loopback.
     pub places: Vec<(String, SocketAddr)>,
@@ -129,21 +129,22 @@ struct Member {
     pid: Pid,
     address: Option<SocketAddr>,
     progress: Progress,
-    /// When the progress was reported.
+    /// When the member's latest progress report arrived.
     progress_at: Instant,
 }
 
-/// Members as processes. By convention the first one sends.
+/// Controls a set of members that run as child processes. By convention, the first one is the
+/// sender.
 #[derive(Debug)]
 pub struct Processes {
     members: Vec<Member>,
     reports: mpsc::Receiver<(usize, Report)>,
     step: Step,
     datagram_bytes: usize,
-    /// The members' system, if it is not this one, as the first member describes it. The processes
-    /// are those of all members.
+    /// The third-party system under test, as the first member to report describes it, with the
+    /// helper processes of all members. `None` for Spinglass.
     about: Option<About>,
-    /// The newest roots of the table that the observer saw, oldest first.
+    /// The latest snapshots of the table's root zone from the observing member, oldest first.
     roots: Vec<Root>,
     /// The last change of the table by each member: its index, and the time.
     changes: Vec<(usize, u64)>,
@@ -170,7 +171,8 @@ impl Processes {
         Self::launch(&Launcher::default(), count, 0, setup).await
     }
 
-    /// Like [`Self::start`], but the last `hostile` members can turn hostile.
+    /// Like [`Self::start`], but the last `hostile` members act maliciously once measurement
+    /// begins.
     ///
     /// # Errors
     /// As [`Self::start`].
@@ -222,7 +224,8 @@ impl Processes {
         Ok(processes)
     }
 
-    /// Like [`Self::start`], for members that are `bound` to addresses and advertise others.
+    /// Like [`Self::start`], but each member binds its address in `bound` and advertises the one in
+    /// `advertised`.
     pub(crate) async fn start_advertising(
         bound: &[SocketAddr],
         advertised: &[SocketAddr],
@@ -250,8 +253,8 @@ impl Processes {
         Ok(())
     }
 
-    /// Starts a member for each setup, and waits until all receive, but not until they know one
-    /// another. The first `seeds` members are the seeds of the others.
+    /// Starts a member for each setup, and waits until all have bound their sockets, but not until
+    /// they know one another. The others join through the first `seeds` members.
     ///
     /// # Errors
     /// A member does not start.
@@ -341,7 +344,8 @@ impl Processes {
         self.datagram_bytes
     }
 
-    /// The members' system, as they describe it; `None` if it is this one.
+    /// Returns the description of the third-party system that the members run; `None` for
+    /// Spinglass.
     pub const fn about(&self) -> Option<&About> {
         self.about.as_ref()
     }
@@ -351,12 +355,12 @@ impl Processes {
         self.members.iter().map(|member| member.pid).collect()
     }
 
-    /// The members' addresses.
+    /// Returns the socket addresses that the started members have reported, in member order.
     pub fn addresses(&self) -> Vec<SocketAddr> {
         self.members.iter().filter_map(|member| member.address).collect()
     }
 
-    /// The newest progress of each member.
+    /// Returns each member's latest progress report, in member order.
     pub fn progress(&self) -> impl Iterator<Item = &Progress> {
         self.members.iter().map(|member| &member.progress)
     }
@@ -372,7 +376,8 @@ impl Processes {
         self.progress_with_times()
     }
 
-    /// The newest roots of the table that the observer saw, oldest first.
+    /// Returns the latest snapshots of the table's root zone from the observing member, oldest
+    /// first.
     pub fn roots(&self) -> &[Root] {
         &self.roots
     }
@@ -382,7 +387,7 @@ impl Processes {
         self.changes.iter().find(|(other, _)| *other == member).map(|(_, at_ns)| *at_ns)
     }
 
-    /// Forgets the changes of the table so far.
+    /// Clears the recorded times at which members changed their table rows.
     pub fn forget_changes(&mut self) {
         self.changes.clear();
     }
@@ -408,7 +413,8 @@ impl Processes {
         Ok(())
     }
 
-    /// Makes every member count afresh, in bins of this width. Returns when the first bin begins.
+    /// Starts a new measurement step at every member, with counts reset and time bins of width
+    /// `bin`. Waits until the first bin begins.
     ///
     /// # Errors
     /// A member has ended.
@@ -416,8 +422,8 @@ impl Processes {
         self.begin_step_confirmed(bin, &[]).await
     }
 
-    /// Like [`Self::begin_step`], but also waits until these members have read the order, so that
-    /// they count the first message even on a busy machine.
+    /// Like [`Self::begin_step`], but also waits until the members in `by` have read the command,
+    /// so that they count the first message even on a busy machine.
     ///
     /// # Errors
     /// A member has ended, or does not answer in time.
@@ -433,8 +439,8 @@ impl Processes {
         Ok(self.step)
     }
 
-    /// Waits until the sender has published all messages that it was ordered to. Returns them, and
-    /// the time that it took, in seconds.
+    /// Waits until the sender has published all requested messages. Returns its publishing
+    /// statistics and the elapsed seconds.
     ///
     /// # Errors
     /// The sender does not finish within `limit`.
@@ -481,7 +487,7 @@ impl Processes {
         Ok(reached.into_iter().map(|(_, at_ns)| at_ns).max().unwrap_or(0))
     }
 
-    /// Every member's tally of the step, in their order.
+    /// Fetches every member's statistics for the current measurement step, in member order.
     ///
     /// # Errors
     /// A member does not answer in time.
@@ -490,7 +496,8 @@ impl Processes {
         self.tallies_of(&indices).await
     }
 
-    /// These members' tallies of the step, in the order of `indices`.
+    /// Fetches the current measurement step's statistics from the members in `indices`, in that
+    /// order.
     ///
     /// # Errors
     /// A member does not answer in time.
@@ -510,8 +517,8 @@ impl Processes {
         Ok(tallies.into_iter().map(|(_, tally)| *tally).collect())
     }
 
-    /// Takes in reports until `end`, and keeps the progress. Returns `true` as soon as the sender
-    /// has published everything.
+    /// Processes member reports until `end`, recording their progress. Returns `true` early if a
+    /// sender finishes publishing.
     ///
     /// # Errors
     /// A member reports trouble, or has ended.
@@ -544,7 +551,8 @@ impl Processes {
         Ok(found)
     }
 
-    /// Keeps progress, and fails on trouble. Returns any other report.
+    /// Stores a member's status report, or turns its failure report into an error. Returns any
+    /// other report for the caller to handle.
     fn keep(&mut self, index: usize, report: Report) -> Result<Option<Report>> {
         match report {
             Report::Trouble(trouble) => bail!("member {index}: {trouble}"),
@@ -586,7 +594,7 @@ impl Processes {
         all.filter_map(processor_seconds).sum()
     }
 
-    /// The memory that each member holds.
+    /// Returns the resident memory of each member process.
     pub fn resident(&self) -> Vec<Resident> {
         self.members.iter().filter_map(|member| resident(member.pid)).collect()
     }
@@ -612,7 +620,7 @@ impl Member {
     }
 }
 
-/// Stops or continues a process.
+/// Pauses a process with SIGSTOP if `stopped` is set, and otherwise resumes it with SIGCONT.
 pub fn set_stopped(pid: Pid, stopped: bool) {
     let signal = if stopped { Signal::STOP } else { Signal::CONT };
     // If the process has ended, its silence shows it.
@@ -628,7 +636,7 @@ pub struct Resident {
     pub private_bytes: u64,
 }
 
-/// The memory that a process holds.
+/// Reads a process's resident memory from `/proc`; `None` if it is unavailable.
 pub fn resident(pid: Pid) -> Option<Resident> {
     let status = std::fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).ok()?;
     let bytes = |name: &str| {

@@ -8,10 +8,11 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::processes::set_stopped;
 
-/// The length of a slot [Birman et al. 1999].
+/// The length of a time slot, during which a perturbed process is either paused or running [Birman
+/// et al. 1999].
 pub const SLOT: Duration = Duration::from_millis(100);
 
-/// Stops and continues processes until it is dropped, which continues all of them.
+/// Randomly pauses and resumes processes to simulate stalls. Dropping it resumes all of them.
 #[derive(Debug)]
 pub struct Sleepers {
     task: tokio::task::JoinHandle<()>,
@@ -19,7 +20,8 @@ pub struct Sleepers {
 }
 
 impl Sleepers {
-    /// Stops each process in each slot with this probability, independently of the slot before.
+    /// Spawns a task that pauses each of `pids` in each 100 ms slot with `probability`,
+    /// independently of earlier slots.
     pub fn start(pids: Vec<Pid>, probability: f64, seed: u64) -> Self {
         let sleepers = pids.clone();
         let parts = ppm(probability);
@@ -42,7 +44,7 @@ impl Sleepers {
         Self { task, pids }
     }
 
-    /// Continues all processes permanently.
+    /// Stops the random pausing, and resumes all processes.
     pub fn wake(&self) {
         self.task.abort();
         for pid in &self.pids {
@@ -57,7 +59,7 @@ impl Drop for Sleepers {
     }
 }
 
-/// A probability in parts per million.
+/// Converts a probability from 0 to 1 into parts per million.
 fn ppm(probability: f64) -> u32 {
     // In range after the clamp.
     (probability.clamp(0.0, 1.0) * 1e6).round() as u32

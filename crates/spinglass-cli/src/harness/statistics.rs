@@ -22,7 +22,8 @@ pub fn coefficient_of_variation(samples: &[f64]) -> f64 {
     (square / samples.len() as f64).sqrt() / mean
 }
 
-/// Bits of a value that its bucket keeps below the highest bit: buckets are at most 1/64 wide.
+/// The histogram's precision: the bits kept below a value's highest set bit, so that a bucket spans
+/// at most 1/64 of its value.
 const FINE_BITS: u32 = 6;
 /// The number of buckets for 64-bit values.
 const BUCKETS: u32 = (64 - FINE_BITS + 1) << FINE_BITS;
@@ -50,7 +51,7 @@ impl Histogram {
         full.map(|(bucket, count)| (bucket, *count)).collect()
     }
 
-    /// Adds one value.
+    /// Records one duration in the histogram.
     pub fn add(&mut self, nanoseconds: u64) {
         self.add_to(bucket_of(nanoseconds), 1);
     }
@@ -62,12 +63,13 @@ impl Histogram {
         }
     }
 
-    /// The number of values.
+    /// Returns the number of durations recorded.
     pub const fn count(&self) -> u64 {
         self.count
     }
 
-    /// The value, in nanoseconds, that a share of the values does not exceed; 0 for none.
+    /// Returns the quantile `share` (0 to 1) of the recorded durations, in nanoseconds; 0 if there
+    /// are none.
     pub fn quantile(&self, share: f64) -> u64 {
         let rank = (self.count as f64 * share).ceil().max(1.0);
         let mut seen = 0;
@@ -91,7 +93,7 @@ impl Histogram {
         }
     }
 
-    /// A quantile in milliseconds.
+    /// Returns the quantile `share` (0 to 1) of the recorded durations, in milliseconds.
     pub fn quantile_ms(&self, share: f64) -> f64 {
         self.quantile(share) as f64 / 1e6
     }

@@ -6,18 +6,18 @@ use std::str::FromStr;
 use anyhow::{Context as _, Result, bail, ensure};
 use spinglass::{MULTICAST_GROUP, PORT, Seed, SeedError};
 
-/// Stands for a port that follows from another address.
+/// A placeholder for an omitted port, which is later taken from another address.
 const ANY_PORT: u16 = 0;
-/// The letters of units, and the power of 1,024 or 1,000 that each stands for, as in `ls -h` and
-/// `dd`.
+/// The size suffixes, each with its exponent of 1,024 or 1,000, as in `ls -h` and `dd`.
 const SIZES: [(char, u32); 4] = [('k', 1), ('m', 2), ('g', 3), ('t', 4)];
 
-/// Parses the address to receive on.
+/// Parses the `--bind` listen address, using the default port if none is given.
 pub(crate) fn bind(text: &str) -> Result<SocketAddr> {
     socket_address(text, PORT)
 }
 
-/// Parses the address to be reached at. Without a port, the port is the one the member is bound to.
+/// Parses the `--advertise` address, at which other members reach this one. An omitted port means
+/// the bound port.
 pub(crate) fn advertise(text: &str) -> Result<SocketAddr> {
     let address = socket_address(text, ANY_PORT)?;
     let is_one = !address.ip().is_unspecified();
@@ -98,7 +98,8 @@ fn of_host(name: &str) -> Option<IpAddr> {
     found.map(|address| address.ip()).min_by_key(IpAddr::is_ipv6)
 }
 
-/// Members to join by, with commas, semicolons or line breaks between them.
+/// A list of seed members to join through, parsed from text separated by commas, semicolons or line
+/// breaks.
 #[derive(Debug, Clone)]
 pub(crate) struct Seeds(pub(crate) Vec<Seed>);
 
@@ -132,7 +133,7 @@ pub(crate) fn size(text: &str) -> Result<u64> {
     number.checked_mul(factor).with_context(advice)
 }
 
-/// Parses the size of something that is held in memory.
+/// Parses a byte size with an optional unit, such as `64k`, and checks that it fits in `usize`.
 pub(crate) fn length(text: &str) -> Result<usize> {
     usize::try_from(size(text)?).context("the size is too large")
 }

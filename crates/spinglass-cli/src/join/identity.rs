@@ -7,13 +7,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use spinglass_crypto::{KeyError, SigningKey, beside};
 
-/// The member's state file, if this is it or its directory.
+/// Resolves `state` to the state file: the path itself, or the file `state` inside it if it is a
+/// directory.
 pub(crate) fn file_of(state: &Path) -> PathBuf {
     if state.is_dir() { state.join("state") } else { state.to_owned() }
 }
 
-/// The key file of the member whose state is in this file or directory; created if it is missing.
-/// `None` if it can't be written: a warning says so, and each start makes a new member.
+/// Returns the identity key file next to `state`, generating the key if it is missing. If it cannot
+/// be written, logs a warning and returns `None`, so each start gets a new identity.
 ///
 /// # Errors
 /// The file exists, and can't be read.

@@ -12,13 +12,14 @@ impl Join {
         }
     }
 
-    /// Makes the member an agent, which does not give up its port. `--state` alone then keeps the
-    /// identity, without which the store's log would be useless after a restart.
+    /// Marks the member as an agent, which never yields its port and saves its identity key
+    /// whenever it has state, since the store's log is useless after a restart without it.
     pub(crate) const fn run_as_agent(&mut self) {
         self.is_agent = true;
     }
 
-    /// Whether any option configures the command's own member.
+    /// Whether any join option is set, so that the command must start its own node instead of using
+    /// the local agent.
     pub(crate) fn configures_member(&self) -> bool {
         let Self {
             bind,

@@ -11,7 +11,7 @@ pub fn width(text: &str) -> usize {
     Span::raw(text).width()
 }
 
-/// Cuts a text to this width, with a mark where something is left out.
+/// Truncates `text` to `most` terminal columns, ending with an ellipsis if anything was removed.
 pub fn cut(text: &str, most: usize) -> String {
     if width(text) <= most {
         return text.to_owned();
@@ -33,7 +33,7 @@ pub fn padded(text: &str, to: usize) -> String {
     format!("{text}{}", " ".repeat(to.saturating_sub(width(text))))
 }
 
-/// The width of the terminal that standard output is, or `None` if it is not a terminal.
+/// Returns the terminal's width in columns, or `None` if standard output is not a terminal.
 pub fn of_terminal() -> Option<usize> {
     let out = io::stdout();
     let size = rustix::termios::tcgetwinsize(&out).ok().filter(|_| out.is_terminal())?;

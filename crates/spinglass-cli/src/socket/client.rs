@@ -26,27 +26,27 @@ use super::server::streams::{BATCH_BYTES, Publication};
 use super::subscription::SubscribeOptions;
 use crate::error::Code;
 
-/// The size of the read buffer.
+/// The size in bytes of the buffer for reading from the agent's socket.
 const READ_BYTES: usize = 64 << 10;
-/// How long an agent may take to begin a stream.
+/// How long to wait for the agent to accept a subscribe or publish stream.
 const BEGIN_WITHIN: Duration = Duration::from_secs(10);
-/// Limits on messages, and on their bytes, that the agent has not acknowledged.
+/// The maximum number of published messages that may await the agent's acknowledgement.
 const UNTAKEN_MAX: usize = 1024;
 const UNTAKEN_BYTES_MAX: usize = 4 << 20;
-/// The beginning of an agent's answer to a request that its release does not know.
+/// The prefix of the error that an agent returns for a request that its release does not support.
 pub(crate) const UNKNOWN_REQUEST: &str = "this is no request";
 
-/// The result of a search for an agent to go through.
+/// The outcome of trying to open a subscribe or publish stream through the local agent.
 #[derive(Debug)]
 pub(crate) enum Connected<T> {
     Agent(T),
-    /// An agent listens, but its version knows no streams.
+    /// An agent is listening, but its release is too old to support subscribe and publish streams.
     Older,
     /// No agent listens.
     NoAgent,
 }
 
-/// A connection to an agent, and its socket.
+/// An open connection to an agent, and the socket path at which it was found.
 type Connection = (BufReader<UnixStream>, AgentSocket);
 
 impl Client {
@@ -59,7 +59,8 @@ impl Client {
         }
     }
 
-    /// The socket at which an agent listens, or else the one at which this user's agent would.
+    /// Returns the first candidate socket at which an agent is listening, or else the configured or
+    /// default one.
     pub(crate) async fn find_socket(&self) -> Result<Socket> {
         Ok(self.connect().await?.map_or_else(|| self.socket(), |(_, socket)| Socket(socket)))
     }
@@ -95,7 +96,8 @@ impl Client {
         Ok(None)
     }
 
-    /// Sends the agent a request whose answers are read from the connection.
+    /// Connects to the agent and sends `request`. Returns the connection, from which the caller
+    /// reads the responses.
     pub(crate) async fn open_stream(&self, request: &Request) -> Result<BufReader<UnixStream>> {
         let Some((mut stream, _)) = self.connect().await? else {
             bail!(Code::NoAgent.with("no agent runs here: start one with `spinglass agent`"));
@@ -106,7 +108,8 @@ impl Client {
         Ok(stream)
     }
 
-    /// Begins a stream.
+    /// Connects to the agent, sends a subscribe or publish request, and waits until the agent
+    /// accepts the stream.
     async fn begin(&self, request: &Request) -> Result<Connected<Connection>> {
         let Some((mut stream, socket)) = self.connect().await? else {
             return Ok(Connected::NoAgent);
@@ -126,7 +129,7 @@ impl Client {
         }
     }
 
-    /// Subscribes through the agent.
+    /// Opens a subscription to the topics in `choice` over the local agent's socket.
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened.
@@ -149,7 +152,7 @@ impl Client {
         })
     }
 
-    /// Publishes through the agent.
+    /// Opens a stream for publishing messages over the local agent's socket.
     ///
     /// # Errors
     /// As [`subscribe`](Self::subscribe).
@@ -161,7 +164,8 @@ impl Client {
         })
     }
 
-    /// The agent's region and address, and how many members and commands it has.
+    /// Fetches the agent's region, address, member count and number of open client streams. Returns
+    /// `None` if no agent answers.
     pub(crate) async fn agent_info(&self) -> Result<Option<AgentInfo>> {
         let Some((mut stream, _)) = self.connect().await? else { return Ok(None) };
         match exchange(&mut stream, &Request::Place).await {
@@ -186,7 +190,7 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
     Ok(serde_json::from_str(&answer)?)
 }
 
-/// A subscription through an agent.
+/// The client end of a topic subscription, whose events arrive over the agent's socket.
 #[derive(Debug)]
 pub(crate) struct Subscription {
     stream: BufReader<UnixStream>,
@@ -215,7 +219,7 @@ impl Subscription {
         }
     }
 
-    /// The next event, if it has been read already.
+    /// Returns the next event if it is already buffered, without reading from the socket.
     pub(crate) fn try_next(&mut self) -> Option<Delivery> {
         let decoded = self.decoder.as_mut()?.decode(&mut self.input);
         decoded.inspect_err(|_| self.decoder = None).ok()?
@@ -232,7 +236,8 @@ pub(crate) struct Publisher {
     untaken: VecDeque<Bytes>,
     bytes: usize,
     taken: u64,
-    /// The number of messages that the agent has sent, if it confirms that.
+    /// The number of messages that the agent has confirmed as sent to the network; `None` if it
+    /// sends no confirmations.
     flushed: Option<u64>,
 }
 
@@ -241,9 +246,9 @@ pub(crate) struct Publisher {
 pub(crate) enum Ack {
     /// The agent has accepted some messages.
     Accepted,
-    /// The agent has accepted all messages, and sends them.
+    /// The publish stream has finished: the agent has accepted every message for sending.
     Done,
-    /// The agent is gone.
+    /// The connection to the agent was closed or has failed.
     Gone,
 }
 
@@ -270,7 +275,7 @@ impl Publisher {
         Ok(())
     }
 
-    /// Writes the buffered messages.
+    /// Flushes buffered messages to the agent's socket, ignoring write errors.
     pub(crate) async fn flush(&mut self) {
         let _ = self.out.flush().await;
     }
@@ -297,7 +302,8 @@ impl Publisher {
         let _ = self.out.shutdown().await;
     }
 
-    /// The agent's next answer. Cancel-safe.
+    /// Waits for the agent's next acknowledgement, and drops the acknowledged messages from the
+    /// resend queue. Cancel-safe.
     ///
     /// # Errors
     /// The agent refuses a message.
@@ -355,12 +361,13 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    /// The socket that was given, or else the default of this user's agent.
+    /// Returns the socket given by `--socket`, or else the default socket of this user's agent.
     pub(crate) fn socket(&self) -> Socket {
         Socket(AgentSocket::new(self.socket.clone()).with_suffix(self.suffix.unwrap_or_default()))
     }
 
-    /// The client of the ad hoc node, whose socket is beside the agent's.
+    /// Returns a client for the local ad hoc (wireless mesh) node, whose socket path is the agent's
+    /// plus `.adhoc`.
     pub(crate) fn of_adhoc(&self) -> Self {
         Self { suffix: Some(".adhoc"), ..self.clone() }
     }
@@ -370,10 +377,12 @@ impl Client {
     }
 }
 
-/// The longest line: older agents list a full store in one, with up to six bytes for each byte.
+/// The maximum length of a response line. Older agents return the whole store in one line, and JSON
+/// escaping can expand each byte to six.
 const ANSWER_BYTES_MAX: u64 = 8 * spinglass::STORE_BYTES_MAX as u64;
 
-/// The agent's next line. `None` if it is gone, even in the middle of a line.
+/// Reads and parses the agent's next response line. Returns `None` if the connection closes, even
+/// in the middle of a line.
 pub(crate) async fn next(agent: &mut BufReader<UnixStream>) -> Result<Option<Answer>> {
     let mut line = Vec::new();
     let read = agent.take(ANSWER_BYTES_MAX).read_until(b'\n', &mut line).await;

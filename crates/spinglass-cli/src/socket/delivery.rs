@@ -14,12 +14,12 @@ use spinglass_agent::escape::{plain, plain_lines};
 use spinglass_agent::hex;
 use spinglass_agent::json::row_to_json;
 
-/// How messages are written.
+/// The format in which received message payloads are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// The bytes alone.
+    /// The payload unchanged, with no separator between messages.
     Raw,
-    /// The bytes, with a newline after each message.
+    /// The payload unchanged, followed by a newline.
     Lines,
     /// Lines for a terminal, with control characters escaped.
     Terminal,
@@ -48,7 +48,7 @@ impl Form {
     }
 }
 
-/// Text that many events share.
+/// A reference-counted string, so that many events can share one topic or sender name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(from = "String")]
 pub(crate) struct SharedText(Arc<str>);
@@ -79,7 +79,7 @@ impl Serialize for SharedText {
     }
 }
 
-/// Names the streams of a batch of events.
+/// Resolves stream ids to topic and sender names for a batch of events, caching the last result.
 pub(crate) struct StreamNames<'a> {
     /// The subscription's topic, or its pattern.
     filter: &'a str,
@@ -92,7 +92,7 @@ impl<'a> StreamNames<'a> {
         Self { filter, node, last: None }
     }
 
-    /// The topic and the sender of a stream.
+    /// Returns the topic name and the sender's id of `stream` as text.
     fn of(&mut self, stream: &StreamId) -> &(SharedText, SharedText) {
         self.last.take_if(|(last, _)| last != stream);
         let (_, names) = self.last.get_or_insert_with(|| {
@@ -103,7 +103,7 @@ impl<'a> StreamNames<'a> {
     }
 }
 
-/// An event, with a message's bytes.
+/// A subscription event as passed to a CLI client, with the payload if it is a message.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Delivery {
     pub(crate) what: DeliveryKind,
@@ -112,7 +112,8 @@ pub(crate) struct Delivery {
     pub(crate) payload: Bytes,
 }
 
-/// An event without a message's bytes. As JSON it is a line of `recv --json`.
+/// A subscription event's type and metadata, without the message payload. It serializes to a line
+/// of `recv --json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "event")]
 pub(crate) enum DeliveryKind {
@@ -165,13 +166,14 @@ struct Line<'a> {
     what: &'a DeliveryKind,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
-    /// The bytes of a message that is not UTF-8.
+    /// The payload in hexadecimal; present only if it is not valid UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     hex: Option<String>,
 }
 
 impl Delivery {
-    /// Converts an event of a subscription.
+    /// Converts a library subscription event into a `Delivery`, resolving its topic and sender
+    /// through `names`.
     pub(crate) fn of(event: &Event, names: &mut StreamNames<'_>) -> Self {
         let (mut incarnation, mut payload) = (0, Bytes::new());
         let what = match event {
@@ -221,7 +223,7 @@ impl Delivery {
         Self { what, incarnation, payload }
     }
 
-    /// The topic of a message, a gap, or messages that were not read in time.
+    /// Returns the topic of a message, gap or lag event, and `None` for other events.
     pub(crate) fn topic(&self) -> Option<&str> {
         match &self.what {
             DeliveryKind::Message { topic, .. }
@@ -231,7 +233,8 @@ impl Delivery {
         }
     }
 
-    /// Whether both are messages of one stream, with equal headers.
+    /// Whether this event and `previous` are messages with the same sender, incarnation, topic and
+    /// headers, which allows a compact encoding.
     pub(super) fn continues(&self, previous: &Self) -> bool {
         let [own, other] = [self, previous].map(|it| match &it.what {
             DeliveryKind::Message { topic, from, for_all, headers, .. } => {
@@ -256,8 +259,8 @@ impl Delivery {
         out.write_all(b"\n")
     }
 
-    /// Writes a message in this form. Other important events go to standard error, after a flush,
-    /// so that they are in their place between the messages if both go to one terminal.
+    /// Writes a message's payload to `out` in `form`. Prints loss and security notices to standard
+    /// error after flushing `out`, so that a shared terminal shows them in order.
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let notice = match &self.what {
             DeliveryKind::Message { .. } => return form.write(&self.payload, out),
@@ -282,7 +285,7 @@ impl Delivery {
     }
 }
 
-/// The offence for which a member is ignored.
+/// Returns a description of the misbehaviour for which a member was quarantined.
 const fn describe(offence: Offence) -> &'static str {
     match offence {
         Offence::TwoPackets => "two packets of one number",

@@ -16,10 +16,11 @@ use super::delivery::{Delivery, DeliveryKind};
 
 const CONTINUATION: u8 = b'+';
 const CONTINUATION_BYTES: usize = 1 + size_of::<u64>() + size_of::<u32>();
-/// The longest line of an event: its headers and topic, escaped.
+/// The maximum length of an event's JSON line, including its escaped headers and topic.
 pub(super) const LINE_BYTES_MAX: usize = 1 << 20;
 
-/// Appends all of an event but a message's bytes. It may continue the `previous` one.
+/// Appends an event's metadata, but not its payload, to `out`. Uses a compact form if it has the
+/// same stream and headers as `previous`.
 pub(super) fn encode(
     next: &Delivery,
     previous: Option<&Delivery>,
@@ -40,7 +41,7 @@ pub(super) fn encode(
 
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
-    /// The last event whose beginning was read, and its sender's incarnation.
+    /// The sender incarnation and metadata of the most recently decoded event header.
     last: Option<(u64, DeliveryKind)>,
     /// Whether the last event's payload has yet to be read.
     is_pending: bool,
@@ -65,7 +66,8 @@ impl Decoder {
         Ok(Some(Delivery { what: what.clone(), incarnation: *incarnation, payload }))
     }
 
-    /// Reads the part before a message's bytes. Returns whether it was complete.
+    /// Consumes an event's header, which precedes the payload, from `input`. Returns `false` if
+    /// more bytes are needed.
     fn read_head(&mut self, input: &mut BytesMut) -> Result<bool> {
         if input.first() != Some(&CONTINUATION) {
             let Some(end) = input.iter().position(|byte| *byte == b'\n') else {
@@ -94,7 +96,8 @@ mod tests {
 
     use super::*;
 
-    /// Mostly messages that differ from the one before in one field at most.
+    /// Generates a random event: usually a message whose metadata differs from a common default in
+    /// at most one field, and sometimes a gap.
     fn event(rng: &mut Prng) -> Delivery {
         let payload = Bytes::from(b"+\n[".repeat(rng.index(4)));
         let (odd, first, bytes) = (rng.index(20), rng.next_u64(), payload.len());

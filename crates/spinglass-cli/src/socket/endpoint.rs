@@ -18,15 +18,16 @@ use tokio::net::{UnixListener, UnixSocket, UnixStream};
 use super::protocol::{Answer, Envelope, Request, StoreRequest};
 use crate::error::Code;
 
-/// The longest line: an object of 16 MiB in hex, or a table of 1,024 rows of 900 bytes for each of
-/// 9 levels, as JSON.
+/// The maximum length of a JSON line on the agent's socket. It fits a 16 MiB object in hex, or a
+/// table of 9 levels with 1,024 rows of 900 bytes each.
 pub(crate) const LINE_BYTES_MAX: u64 = 40 << 20;
 /// How long an agent may take to answer, beyond the time that the request allows. It waits for
 /// other members for eight seconds at most; everything else is in its memory.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-/// How much longer than the agent a command waits for the store, to get the agent's reason.
+/// The time that a client waits beyond the agent's own store timeout, so that it receives the
+/// agent's more specific error.
 const STORE_MARGIN: Duration = Duration::from_secs(3);
-/// Connections that may wait to be accepted: the default limit of Linux.
+/// The listen backlog of the agent's Unix socket, equal to the default limit of Linux.
 const BACKLOG: u32 = 4096;
 
 /// A request may have reached the agent, but no answer came.
@@ -41,7 +42,7 @@ impl fmt::Display for NoAnswer {
 
 impl std::error::Error for NoAnswer {}
 
-/// An agent's socket.
+/// The Unix socket on which an agent accepts requests from CLI commands.
 #[derive(Debug, Clone)]
 pub(crate) struct Socket(pub(crate) AgentSocket);
 
@@ -50,7 +51,8 @@ impl Socket {
         self.0.path()
     }
 
-    /// Makes the socket, for this user alone. Replaces the socket of an agent that has ended.
+    /// Binds and listens on the Unix socket with owner-only permissions, replacing a stale socket
+    /// file.
     pub(crate) async fn listen(&self) -> Result<UnixListener> {
         let path = self.path();
         if self.0.connect().await.is_ok() {
@@ -84,7 +86,7 @@ impl Socket {
         Ok(socket.listen(BACKLOG)?)
     }
 
-    /// Asks the agent, and waits for its answer.
+    /// Sends `request` to the agent over a new connection, and waits for the response.
     pub(crate) async fn call(&self, request: &Request) -> Result<Answer> {
         self.call_on(&mut self.connect().await?, request).await
     }

@@ -4,18 +4,21 @@ use serde::{Deserialize, Serialize};
 use spinglass_agent::bans::{BanInfo, GuardCounters};
 use spinglass_agent::items::ItemInfo;
 
-/// The topic of failures. Its keys are `RULE ADDRESS SERIES`.
+/// The topic on which guards publish login failures. Its item keys are `RULE ADDRESS SERIES`.
 pub(crate) const EVIDENCE_TOPIC: &str = "guard/evidence";
-/// The topic of operators' orders. Its keys are `ban ADDRESS` and `pardon ADDRESS`.
+/// The topic on which operators' manual bans and pardons are published. Its item keys are `ban
+/// ADDRESS` and `pardon ADDRESS`.
 pub(crate) const ORDERS_TOPIC: &str = "guard/orders";
 
 /// The error if the agent does not know the guard's requests.
 pub(crate) const OLDER_AGENT: &str = "the agent's release has no guard: upgrade and restart it";
 
-/// The publisher of an item. Several member ids may belong to one machine.
+/// The machine and member id that published a failure report, ban or pardon. Several member ids may
+/// belong to one machine.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Reporter {
-    /// The certified name, or the claimed one in a fleet without certificates.
+    /// The machine's name from its certificate, or its self-declared name in a fleet without
+    /// certificates.
     pub(crate) machine: String,
     pub(crate) id: String,
 }
@@ -27,17 +30,19 @@ impl Reporter {
     }
 }
 
-/// The changes since a guard's last report, and all its active alarms.
+/// A login guard's status update to its agent: the bans added and lifted since the last one, its
+/// counters and all active alarms.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct GuardReport {
     pub(crate) banned: Vec<BanInfo>,
-    /// Rules and addresses.
+    /// The bans that have ended, as pairs of rule name and client address.
     pub(crate) lifted: Vec<(String, String)>,
     pub(crate) counters: GuardCounters,
     pub(crate) alarms: Vec<String>,
 }
 
-/// The agent's answer to a new guard, and to each report.
+/// The agent's identity and clock offset, sent to a login guard when it connects and after each of
+/// its reports.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct GuardAck {
     pub(crate) own: Reporter,

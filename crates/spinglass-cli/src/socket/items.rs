@@ -14,14 +14,16 @@ use super::endpoint::{ANSWER_TIMEOUT, LINE_BYTES_MAX, unexpected};
 use super::protocol::{Answer, Request};
 use crate::error::{Code, Failure};
 
-/// Writes in one request. At 64 KiB each, escaped, they fit into a line.
+/// The maximum number of item writes in one request, so that they fit into one JSON line even at 64
+/// KiB each, escaped.
 pub(crate) const BATCH_MAX: usize = 256;
 
-/// A change of one of the agent's items.
+/// A put or delete of one of the agent's items (keyed records that expire).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ItemWrite {
-    /// `json` is an object. It becomes the payload, and its scalar members the fields.
+    /// Create or replace an item. The JSON object in `json` becomes its payload, and the object's
+    /// scalar members its fields.
     Put {
         topic: String,
         key: String,
@@ -37,7 +39,8 @@ pub(crate) enum ItemWrite {
 /// The result of a write: `false` for the deletion of an item that the agent did not hold.
 pub(crate) type Written = Result<bool, Failure>;
 
-/// The items of a topic or a pattern that match a condition.
+/// Selects items (keyed records that expire) by topic name or pattern, and by an optional
+/// condition.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Selection {
     pub(crate) topics: String,
@@ -54,7 +57,8 @@ impl Client {
         Ok(results)
     }
 
-    /// Sends one request, even if the batch is empty.
+    /// Sends `batch` to the agent as one request, even if it is empty, and returns each write's
+    /// result.
     pub(crate) async fn write_item_batch(&self, batch: &[ItemWrite]) -> Result<Vec<Written>> {
         let request = Request::WriteItems { writes: batch.to_vec() };
         match self.call(&request).await.map_err(explain_older_agent)? {
@@ -63,7 +67,8 @@ impl Client {
         }
     }
 
-    /// The present matches, and whether they are complete.
+    /// Fetches the items that currently match `selection`, and whether the list is known to be
+    /// complete.
     pub(crate) async fn query_items(
         &self,
         selection: Selection,
@@ -82,13 +87,14 @@ impl Client {
         }
     }
 
-    /// Starts a watch that runs until the agent stops.
+    /// Opens a stream of the items that match `selection` and of their later changes, which lasts
+    /// until the agent stops.
     pub(crate) async fn watch_items(&self, selection: Selection) -> Result<ItemStream> {
         ItemStream::open(self, &Request::WatchItems { selection }).await
     }
 }
 
-/// The updates of a watch.
+/// A stream of item updates from the agent, in response to a query or a watch.
 #[derive(Debug)]
 pub(crate) struct ItemStream {
     agent: BufReader<UnixStream>,

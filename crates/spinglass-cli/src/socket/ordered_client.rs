@@ -9,12 +9,12 @@ use super::client::{Client, next};
 use super::endpoint::unexpected;
 use super::protocol::{Answer, Request};
 
-/// The events of an ordered topic, by an agent.
+/// A stream of a totally ordered topic's events, received over the agent's socket.
 #[derive(Debug)]
 pub(crate) struct Events(BufReader<UnixStream>);
 
 impl Events {
-    /// The next event.
+    /// Waits for the ordered topic's next event from the agent.
     ///
     /// # Errors
     /// The agent has ended.
@@ -27,7 +27,7 @@ impl Events {
     }
 }
 
-/// Begins to read an ordered topic.
+/// Subscribes to a totally ordered topic through the local agent.
 ///
 /// # Errors
 /// No agent runs, or it refuses.
@@ -35,7 +35,7 @@ pub(crate) async fn read_ordered(topic: &str, client: &Client) -> Result<Events>
     begun(client, &Request::Read { ordered: topic.into() }).await.map(Events)
 }
 
-/// Begins to publish on an ordered topic.
+/// Opens a stream for publishing to a totally ordered topic through the local agent.
 ///
 /// # Errors
 /// No agent runs, or it refuses.
@@ -43,12 +43,12 @@ pub(crate) async fn write_ordered(topic: &str, client: &Client) -> Result<Writer
     begun(client, &Request::Write { ordered: topic.into() }).await.map(Writer)
 }
 
-/// Messages for an ordered topic, by an agent.
+/// A connection for publishing messages to a totally ordered topic through the agent.
 #[derive(Debug)]
 pub(crate) struct Writer(BufReader<UnixStream>);
 
 impl Writer {
-    /// Publishes a message.
+    /// Sends a message to the agent for the ordered topic, without waiting for it to commit.
     ///
     /// # Errors
     /// The agent has ended.

@@ -30,72 +30,82 @@ use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
 use crate::error::Failure;
 
-/// A command's request.
+/// A request from a CLI command to the agent, sent as a JSON line on its Unix socket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "request")]
 pub(crate) enum Request {
-    /// The zones of the agent's path, root first, or one zone.
+    /// Get the table rows of `zone` or, if it is `None`, of every zone from the root down to the
+    /// agent's region.
     Zones { zone: Option<String> },
-    /// Set an attribute of the agent's row. The value is SQL: `3`, `'text'`, `[1, 2]`.
+    /// Set the attribute `name` of the agent's table row to the hex-encoded `value`.
     Set { name: String, value: Wire },
-    /// Put an object under an attribute of the agent's row.
+    /// Store `bytes` as an object (a file that others can fetch), and set the agent's attribute
+    /// `name` to refer to it.
     PutObject { name: String, bytes: Hex },
-    /// Begin to fetch an object unless it is here or on its way, and report its state.
+    /// Start downloading an object unless the agent has it or is already fetching it, and return
+    /// its content or progress.
     FetchObject { object: String },
-    /// The state of an object.
+    /// Get an object's download progress, or its content once the agent has it.
     ObjectState { object: String },
-    /// The functions in force in a zone, by default the agent's region.
+    /// List the summary (aggregation) functions that apply in a zone, by default the agent's
+    /// region.
     Summaries { zone: Option<String> },
-    /// Install a function.
+    /// Install a summary (aggregation) function in `zone`, optionally expiring after `lasts_ms`.
     Install { zone: String, name: String, sql: String, lasts_ms: Option<u64> },
-    /// Remove a function.
+    /// Remove the summary (aggregation) function `name` from `zone`.
     Remove { zone: String, name: String },
-    /// The cost of a function, and its result on a zone's current rows.
+    /// Evaluate a summary function on a zone's current rows, and return its cost and result.
     Explain { zone: String, sql: String },
-    /// Find hosts in a zone.
+    /// Run an SQL query over the hosts in `zone`, with a time limit of `within_ms`.
     Query { sql: String, zone: String, within_ms: u64 },
-    /// Give a directive to all members.
+    /// Issue a directive: a signed command to the whole fleet, such as a key rotation or
+    /// revocation.
     #[serde(rename = "order")]
     Directive(DirectiveRequest),
-    /// The directives in force.
+    /// List the active directives (signed commands to the whole fleet).
     #[serde(rename = "orders")]
     Directives,
-    /// The epoch whose key the agent seals under.
+    /// Get the epoch (generation number) of the group key with which the agent encrypts traffic.
     Epoch,
     /// All members that the agent knows.
     Members,
-    /// The region's machines with their names. With a time limit, also failed ones and all regions.
+    /// List the region's machines with their names. If the timeout `within_ms` is given, also
+    /// include failed machines and all other regions.
     Machines { within_ms: Option<u16> },
     /// Raise the alarm `proxy` until this connection closes.
     ProxyAlarm { text: String },
-    /// The agent's counters.
+    /// Get the node's statistics counters, by name.
     Counters,
-    /// The agent's region and address, for commands that go through it.
+    /// Get the agent's region, address, member count and number of open client streams.
     Place,
     /// Make this connection a stream of a subscription's events.
     Subscribe(SubscribeOptions),
     /// Make this connection a stream of messages to publish.
     Publish(Publication),
-    /// Ask workers, and wait for their replies.
+    /// Send a request to one or all workers of a topic, and wait for the replies.
     Call(Call),
-    /// Make this connection a stream of jobs.
+    /// Register the client as a worker, and stream jobs (requests or queue group messages) to it on
+    /// this connection.
     Serve(Offer),
-    /// The counts of a topic's jobs; with `waits`, once the open ones have ended.
+    /// Count the agent's queue group messages on `topic` that were done, failed or lost. With
+    /// `waits`, first wait for the outstanding ones.
     Jobs { topic: String, waits: bool },
-    /// Put or delete items of the agent.
+    /// Put or delete items (keyed records that expire) that this agent publishes.
     WriteItems { writes: Vec<ItemWrite> },
-    /// Make this connection a stream of the matching items.
+    /// Stream the items (keyed records) that currently match `selection` on this connection,
+    /// waiting at most `within` to collect them.
     QueryItems { selection: Selection, within: Duration },
     /// Like `QueryItems`, followed by the items' changes.
     WatchItems { selection: Selection },
     /// Read or change the fleet's store.
     Store(StoreRequest),
-    /// Hold a lock until this connection closes, or a line says how its work ended.
+    /// Acquire a fleet-wide lock, and hold it until this connection closes or the client sends
+    /// `Finished`.
     Lock(LockOptions),
-    /// Make this connection a stream of changes of the keys that begin with this text. Only older
-    /// commands send this to an agent that knows `WatchFrom`.
+    /// Stream changes to the store keys under `prefix` on this connection. Current clients use
+    /// `WatchFrom` if the agent supports it.
     Watch { prefix: String },
-    /// Make this connection a stream of updates that can be resumed.
+    /// Stream changes to store keys on this connection, optionally resuming after a given revision.
     WatchFrom(WatchRequest),
     /// Make this connection a stream of the keys with a prefix, at one revision.
     Snapshot { prefix: String, displaced: bool },
@@ -105,23 +115,25 @@ pub(crate) enum Request {
     Write { ordered: String },
     /// The ordered groups that the agent is in.
     Groups,
-    /// Read or change services.
+    /// Query or change service registrations, load-balancing policies or partitions.
     Services(ServiceRequest),
-    /// Make this connection a stream of events.
+    /// Stream membership events and topic messages of the given kinds on this connection, for an
+    /// event handler.
     #[serde(rename = "happenings")]
     Events {
         #[serde(rename = "occasions")]
         kinds: Vec<EventKind>,
     },
-    /// Make this connection a stream of the guard's reports.
+    /// Attach the guard (the process that bans password guessers), which then sends its status
+    /// reports on this connection.
     Guard,
-    /// The guard's bans.
+    /// List the client addresses that this machine's guard has banned.
     Bans,
     /// The MQTT broker's gauges and counters.
     Mqtt,
-    /// The active alarms.
+    /// List the agent's active alarms: faults that an operator can fix.
     Alarms,
-    /// The paths to other regions.
+    /// Get the state of the network paths to other regions.
     Paths,
     /// The machines of the agent's region that failed and have not come back.
     Lost,
@@ -129,7 +141,8 @@ pub(crate) enum Request {
     Leave,
 }
 
-/// A request to the fleet's store. `expected` is the revision that the key must have; 0: none.
+/// A request to the fleet's key-value store. `expected` makes a write conditional on the key's
+/// revision, where 0 means that the key must not exist.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "store")]
 pub(crate) enum StoreRequest {
@@ -179,7 +192,7 @@ impl StoreRequest {
     }
 }
 
-/// A key to set.
+/// One key of an atomic multi-key write, with its value and optional TTL in seconds.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct KeyValue {
     pub(crate) key: String,
@@ -193,9 +206,10 @@ pub(crate) struct WatchRequest {
     pub(crate) prefix: String,
     /// The revision to resume after; without one, the current state comes first.
     pub(crate) after: Option<u64>,
-    /// The id of the store to which that revision belongs, if it is known.
+    /// The id of the store from which the revision in `after` came, if it is known.
     pub(crate) store: Option<String>,
-    /// Whether to begin with a reset.
+    /// Whether to ignore `after` and begin with a reset update, which makes the watcher discard its
+    /// state.
     pub(crate) reset: bool,
 }
 
@@ -206,7 +220,8 @@ pub(crate) enum ServiceRequest {
     List,
     /// The services of all regions.
     ListAll,
-    /// Names, and instances, that bridge restarts of agents.
+    /// List the service names for a proxy's configuration, in a way that stays stable while agents
+    /// restart.
     ProxyNames,
     ProxyInstances {
         name: String,
@@ -262,7 +277,7 @@ pub(crate) struct SurvivorsInfo {
     pub(crate) complete: bool,
 }
 
-/// A lock that a command wants.
+/// The parameters of a request to acquire a fleet-wide lock.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct LockOptions {
     pub(crate) name: String,
@@ -273,26 +288,28 @@ pub(crate) struct LockOptions {
     /// Whether the command understands [`Answer::Leased`]. Older agents ignore this field.
     #[serde(default)]
     pub(crate) lease: bool,
-    /// How long to try. Older agents ignore this field, too.
+    /// How long to try to acquire the lock, in milliseconds. Older agents ignore this field.
     pub(crate) timeout_ms: Option<u64>,
 }
 
-/// The JSON string by which a holder asks for [`Answer::LeaseLeft`].
+/// The JSON string that a lock holder sends to query its remaining lease time; the agent replies
+/// with [`Answer::LeaseLeft`].
 pub(crate) const LEASE_QUERY: &str = "lease_left";
 
-/// The end of the work for which a lock was held.
+/// The message with which a client releases its lock and reports whether its work completed.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Finished {
     /// Whether the work is done, so that no other holder repeats it.
     pub(crate) is_done: bool,
 }
 
-/// A directive to give.
+/// A fleet-wide command, such as a key rotation or a quarantine, that a client asks the agent to
+/// issue.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "order", content = "with")]
 pub(crate) enum DirectiveRequest {
     Rekey,
-    /// An X.509 CRL in DER.
+    /// Revoke the certificates listed in this DER-encoded X.509 CRL.
     Revoke(Hex),
     Quarantine {
         who: String,
@@ -300,12 +317,14 @@ pub(crate) enum DirectiveRequest {
     },
     Release(String),
     Trees(bool),
-    /// An encoded policy; `None` lifts the directive.
+    /// Replace the fleet's access rules with this encoded policy; `None` withdraws an earlier
+    /// replacement.
     Rules(Option<Hex>),
     Clear,
 }
 
-/// A value in hex, as a row encodes it, so that nothing is lost.
+/// An attribute value in the binary encoding of table rows, as hexadecimal text, so that it passes
+/// through JSON without loss.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Wire(pub(crate) String);
 
@@ -313,7 +332,7 @@ pub(crate) struct Wire(pub(crate) String);
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Hex(pub(crate) String);
 
-/// An agent's region and address, and how many members and commands it has.
+/// An agent's region and address, and its numbers of known members and open client streams.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct AgentInfo {
     pub(crate) region: String,
@@ -322,24 +341,26 @@ pub(crate) struct AgentInfo {
     pub(crate) development: bool,
     /// Members that the agent knows, itself included.
     pub(crate) members: usize,
-    /// Commands that send or receive through the agent.
+    /// The number of long-lived client connections, such as those of `send` and `recv`, that are
+    /// open on the agent's socket.
     pub(crate) streams: usize,
-    /// The agent's `--datagram`, if it is set. Older agents do not report it.
+    /// The agent's maximum datagram size in bytes (`--datagram`), if it is set. Older agents do not
+    /// report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) datagram: Option<usize>,
 }
 
-/// The agent's answer.
+/// A response or streamed update from the agent to a CLI command, sent as a JSON line.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Answer {
     Done,
     Zones(Vec<ZoneInfo>),
-    /// The name of an object that was put.
+    /// The name (hash and size) of the object that `PutObject` stored.
     Put(String),
-    /// The bytes of an object that is here.
+    /// The content of a requested object that the agent holds in full.
     Object(Hex),
-    /// The progress of an object that is on its way.
+    /// The progress of an object download that has not finished.
     Fetching {
         come: u32,
         of: u32,
@@ -356,7 +377,7 @@ pub(crate) enum Answer {
         is_complete: bool,
     },
     Names(Vec<String>),
-    /// The agent has just started, and does not know yet.
+    /// The agent has just started, and its list of services or instances may still be incomplete.
     Starting,
     Counters(BTreeMap<String, u64>),
     Alarms(Vec<AlarmInfo>),
@@ -371,7 +392,8 @@ pub(crate) enum Answer {
     Services(Vec<ServiceInfo>),
     Instances(Vec<InstanceInfo>),
     Policies(Vec<PolicyInfo>),
-    /// The input for a policy program.
+    /// The service instances to pass to a load-balancing policy program, which returns their
+    /// weights.
     Question(Question),
     Trial(Trial),
     Route(Route),
@@ -380,9 +402,10 @@ pub(crate) enum Answer {
     Owned(usize),
     /// The agent's own services.
     Own(Vec<LocalServiceInfo>),
-    /// Milliseconds after which all clients know of a change.
+    /// The time in milliseconds until all clients have learned that a service instance was drained
+    /// or restored.
     Lasts(u64),
-    /// The agent's own machine.
+    /// The name, address and attributes of the agent's machine, for an event handler's environment.
     Machine(Machine),
     #[serde(rename = "happened")]
     Event(HandlerEvent),
@@ -394,12 +417,12 @@ pub(crate) enum Answer {
     LeaseLeft(u64),
     /// Another caller holds the lock.
     Busy,
-    /// The work was done before.
+    /// The lock was not granted, because an earlier holder has completed the task named in `once`.
     WasDone,
-    /// The lock is lost: the agent was out of touch with the others.
+    /// The lock is lost, because the agent could not reach the other agents to renew it.
     LockLost,
     Changed(ChangeInfo),
-    /// A watch begins, in the store with this id.
+    /// The key watch has started. Carries the store's id, if known, for resuming later.
     Watching(Option<String>),
     Update(Update),
     Item(Box<ItemUpdate>),
@@ -408,7 +431,7 @@ pub(crate) enum Answer {
     Replies(RepliesInfo),
     Job(JobInfo),
     Jobs(Jobs),
-    /// A watch waits for the store, for this reason.
+    /// The key watch is stalled because the store is unavailable, for the given reason.
     Waiting(String),
     Guard(GuardAck),
     /// The guard's bans; `None` if no guard is connected.
@@ -421,7 +444,7 @@ pub(crate) enum Answer {
     StoreStatus(Box<StoreStatus>),
     /// An event of an ordered group.
     Ordered(OrderedEventInfo),
-    /// The stream begins.
+    /// The agent has accepted a streaming request; the stream's data follows.
     Begun,
     /// The number of the stream's messages that the agent has accepted.
     Taken(u64),
@@ -434,7 +457,7 @@ pub(crate) enum Answer {
     Failure(Failure),
 }
 
-/// A request, and what its client understands. Older agents ignore the extra field.
+/// Wraps a request with a flag for the client's capabilities. Older agents ignore the extra field.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Envelope<R> {
     #[serde(flatten)]
@@ -445,7 +468,8 @@ pub(crate) struct Envelope<R> {
 }
 
 impl Answer {
-    /// The answer to the request in `line` if it fails, in a form that its client understands.
+    /// Converts `error` into a response: `Failure` if the request in `line` asked for error codes,
+    /// and otherwise `Error`.
     pub(crate) fn failure(error: &anyhow::Error, line: &str) -> Self {
         let failure = Failure::of(error);
         match serde_json::from_str::<Envelope<IgnoredAny>>(line) {
@@ -455,7 +479,7 @@ impl Answer {
     }
 }
 
-/// The output of an agent that has started.
+/// The id, region and listen addresses that an agent prints once it has started.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Started {
     pub(crate) id: String,
@@ -482,7 +506,7 @@ impl Started {
     }
 }
 
-/// A directive in force.
+/// A description of an active directive (a signed command to the whole fleet), for display.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct DirectiveInfo {
     pub(crate) name: String,
@@ -497,30 +521,32 @@ pub(crate) struct DirectiveInfo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct StoreStatus {
     pub(crate) id: Option<String>,
-    /// Whether calls are served, or the first one would found the store.
+    /// Whether the store serves requests now, or would be created by the first request.
     pub(crate) usable: bool,
     pub(crate) availability: String,
     /// Unless the store is available: why not, and what to do.
     pub(crate) reason: Option<String>,
     pub(crate) role: String,
-    /// This agent's log.
+    /// The path of this agent's store log file, if it has one.
     pub(crate) file: Option<String>,
     pub(crate) members: usize,
     pub(crate) keepers: usize,
     pub(crate) durable_keepers: usize,
-    /// The machines of the keepers; 0 from a released agent.
+    /// The number of distinct machines that host voting replicas (keepers); 0 if an older agent
+    /// does not report it.
     #[serde(default)]
     pub(crate) machines: usize,
-    /// The ids of the keepers that are silent, or do not confirm writes.
+    /// The ids of the voting replicas (keepers) that are unresponsive or do not acknowledge writes.
     #[serde(default)]
     pub(crate) failing_keepers: Vec<String>,
     pub(crate) tolerated_failures: usize,
-    /// Whether all replicas are of a release with leases.
+    /// Whether all replicas run a release that supports leases.
     pub(crate) upgraded: bool,
     pub(crate) revision: u64,
 }
 
-/// A request about policies. The command runs a program itself, as its own user.
+/// A request about the load-balancing policies of services. Policy programs on trial are run by the
+/// CLI under its own user, not by the agent.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "policy")]
 pub(crate) enum PolicyRequest {

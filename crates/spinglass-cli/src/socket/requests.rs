@@ -11,21 +11,23 @@ use spinglass::rpc::JobCounts;
 
 use super::protocol::{Hex, Wire};
 
-/// A request to one worker, or to all.
+/// A request-reply call to one worker of a topic, or to all of them.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Call {
     pub(crate) topic: String,
     pub(crate) headers: Vec<(String, Wire)>,
     pub(crate) payload: Hex,
     pub(crate) timeout: Duration,
-    /// Whether the user gave no timeout. Released agents then wait for `timeout`.
+    /// Whether the user gave no timeout, so that the agent may choose one. Older agents ignore this
+    /// and use `timeout`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_default_timeout: bool,
     pub(crate) retry: bool,
     pub(crate) all: bool,
 }
 
-/// The jobs that a command wants.
+/// A worker's registration: the topic and optional queue group from which it takes jobs, and its
+/// capacity.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Offer {
     pub(crate) topic: String,
@@ -36,7 +38,7 @@ pub(crate) struct Offer {
     pub(crate) repeats: u32,
 }
 
-/// How a member's messages on a topic have ended in queue groups.
+/// The numbers of a member's queue group messages on one topic that were completed, failed or lost.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(crate) struct Jobs {
     pub(crate) done: u64,
@@ -50,10 +52,11 @@ impl From<JobCounts> for Jobs {
     }
 }
 
-/// A job for a command.
+/// A job (a request or a queue group message) that the agent passes to a CLI worker.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct JobInfo {
-    /// Identifies this attempt on the connection.
+    /// A number, unique on this connection, that the worker quotes when it reports the job's
+    /// outcome.
     pub(crate) ticket: u64,
     pub(crate) topic: String,
     pub(crate) sender: String,
@@ -65,7 +68,7 @@ pub(crate) struct JobInfo {
     pub(crate) payload: Hex,
 }
 
-/// A line from a worker to its agent.
+/// A message from a worker to its agent: a job's outcome, or a request to send no more jobs.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Report {
@@ -77,7 +80,7 @@ pub(crate) enum Report {
     Withdraw,
 }
 
-/// The end of a job.
+/// How a worker finished a job: with a reply, with an error, or by abandoning it.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Outcome {

@@ -11,34 +11,38 @@ use tokio::sync::mpsc;
 
 use super::delivery::{Delivery, StreamNames};
 
-/// Maximum number of batches that wait for their reader.
+/// The maximum number of batches of subscription events queued for one client.
 const BATCHES_MAX: usize = 4;
-/// Maximum number of topics of one command: more than a person types.
+/// The maximum number of topics that one command may subscribe to, far more than users type by
+/// hand.
 const TOPICS_MAX: usize = 1024;
 
-/// Topics, and a selection of their messages.
+/// The parameters of a subscription: its topics, and filters on their messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct SubscribeOptions {
     /// The topics, or patterns of topics.
     pub(crate) topics: Vec<String>,
-    /// Begin with the messages that are kept.
+    /// Whether to deliver retained messages before live ones.
     #[serde(default)]
     pub(crate) buffered: bool,
     /// A condition on headers, in SQL.
     #[serde(default)]
     pub(crate) only: Option<String>,
-    /// Of waiting messages, only the newest of each key: the key is the text before this byte.
+    /// If set, queued messages are conflated to the newest per key, where the key is the payload
+    /// before this separator byte.
     #[serde(default)]
     pub(crate) latest: Option<u8>,
-    /// The share of each sender's messages, as text.
+    /// The fraction of each sender's messages to receive, in the text form of a `Rating`.
     pub(crate) rating: String,
-    /// Whether the client understands [continuations](super::delivery_codec).
+    /// Whether the client understands [continuations](super::delivery_codec), the compact encoding
+    /// of consecutive messages of one stream.
     #[serde(default)]
     pub(crate) continuations: bool,
 }
 
 impl SubscribeOptions {
-    /// Checks the topics, the condition and the share.
+    /// Validates the numbers of topics and patterns, the SQL header filter, and the requested
+    /// fraction of messages.
     pub(crate) fn check(&self) -> Result<()> {
         let patterns = self.topics.iter().filter(|topic| Pattern::has_wildcards(topic));
         ensure!(patterns.count() <= PATTERNS_MAX, PatternError::TooMany);
@@ -46,7 +50,8 @@ impl SubscribeOptions {
         self.wanted().map(drop)
     }
 
-    /// The selection, for a topic's subscription.
+    /// Converts these options into the `Wanted` message selection that each topic's subscription
+    /// uses.
     fn wanted(&self) -> Result<Wanted> {
         let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
         let mut wanted = wanted.share(self.rating.parse::<Rating>()?);
@@ -60,8 +65,8 @@ impl SubscribeOptions {
         }))
     }
 
-    /// Subscribes until the receiver is dropped. A message comes once, even if several
-    /// topics and patterns match it. Only the first subscription reports members that come and go.
+    /// Subscribes to all topics and patterns until the returned receiver is dropped. Each message
+    /// and membership event is delivered once, even if several subscriptions match.
     pub(crate) fn subscribe(&self, agent: &Agent) -> Result<mpsc::Receiver<Vec<Delivery>>> {
         self.check()?;
         let (sender, batches) = mpsc::channel(BATCHES_MAX);

@@ -7,7 +7,7 @@ use spinglass_agent::escape::plain;
 use super::words::{ago, bytes, percent};
 use crate::values::shown;
 
-/// Attributes that each agent has. They come last, in this order.
+/// The built-in attributes of agents, which are displayed after user-defined ones, in this order.
 const KNOWN: [&str; 13] = [
     "alarms",
     "capped",
@@ -23,11 +23,12 @@ const KNOWN: [&str; 13] = [
     "hostname",
     "contacts",
 ];
-/// Attributes that say nothing about a machine or zone, or that have a place elsewhere.
+/// Attributes omitted from attribute lists, because they are internal or shown elsewhere on the
+/// screen.
 const ELSEWHERE: [&str; 6] = ["id", "zone", "depth", "nmembers", "unheard", "down"];
-/// The beginning of names that the default summary gives its outputs.
+/// The name prefix of the attributes that the default summary function computes.
 const FLEET: &str = "fleet_";
-/// The beginning of the name of an object.
+/// The prefix of an attribute value that refers to an object (a shared file).
 const OBJECT: &str = "object:";
 
 /// Whether an attribute is shown to users.
@@ -35,7 +36,7 @@ pub(super) fn is_for_people(name: &str) -> bool {
     !name.starts_with('&') && !name.starts_with(FLEET) && !ELSEWHERE.contains(&name)
 }
 
-/// The order of attributes: first those that users chose, then those that each agent has.
+/// Returns an attribute's sort key for display: user-defined attributes first, then built-in ones.
 pub(super) fn rank(name: &str) -> usize {
     KNOWN.iter().position(|known| *known == name).map_or(0, |at| at + 1)
 }
@@ -70,7 +71,8 @@ fn system(text: &str) -> String {
     inner.unwrap_or(text).replace("GNU/Linux ", "")
 }
 
-/// The size of the object that an attribute names by its hash and size.
+/// Formats an attribute value that refers to an object (a shared file) as "file of SIZE". Returns
+/// `None` for other values.
 fn object(value: &Json) -> Option<String> {
     let size = value.as_str()?.strip_prefix(OBJECT)?.split_once(':')?.1.parse().ok()?;
     Some(format!("file of {}", bytes(size)))

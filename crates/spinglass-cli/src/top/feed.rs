@@ -13,18 +13,19 @@ use super::fleet::Doubts;
 use super::requests::Snapshot;
 use crate::socket::client::Client;
 
-/// The shortest and the longest pause between two polls.
+/// The minimum pause between two polls of the agent for screen data.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
-/// Polls take at most one part in this many of the time, so that large zones stay cheap.
+/// The pause after a poll, as a multiple of the time that the poll took, so that watching large
+/// zones stays cheap.
 const SHARE: u32 = 20;
-/// The interval between questions about doubtful machines, which go to all regions.
+/// The interval between fleet-wide queries for machines that show signs of trouble.
 const DOUBTS_INTERVAL: Duration = Duration::from_secs(30);
-/// A search goes to other agents once nothing has been typed for this long.
+/// The debounce delay between the last keystroke and sending a search to other agents.
 const TYPED: Duration = Duration::from_millis(250);
 /// The interval at which a search is repeated.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
-/// The time that other zones have to answer.
+/// The timeout for other zones' replies to a host query.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A query, and the zone in which to ask it.
@@ -34,17 +35,17 @@ pub(super) struct Question {
     pub(super) sql: String,
 }
 
-/// An answer for the screen.
+/// A result from one of the background polling tasks, for `spinglass top` to display.
 #[derive(Debug)]
 pub(super) enum Update {
     Snapshot(Result<Snapshot>),
-    /// A zone that is not on the agent's path.
+    /// The path and fetched rows of a zone that does not contain the local agent.
     Zone(String, Result<ZoneInfo>),
     Found(Question, Result<HostsInfo>),
     Doubts(Doubts),
 }
 
-/// The polling tasks, cancelled on drop.
+/// Owns the background tasks that poll the agent for `spinglass top`, and cancels them on drop.
 #[derive(Debug)]
 pub(super) struct Feed {
     zone: watch::Sender<String>,
@@ -81,7 +82,7 @@ impl Feed {
         });
     }
 
-    /// Waits for the next answer. A call that is dropped before it returns loses none.
+    /// Waits for the next result from any polling task. Cancel-safe.
     pub(super) async fn next(&mut self) -> Option<Update> {
         self.updates.recv().await
     }

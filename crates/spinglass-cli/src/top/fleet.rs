@@ -19,7 +19,8 @@ const WITNESSES: usize = 2;
 /// The attribute that lists the peers from which a machine receives nothing.
 const UNHEARD: &str = "unheard";
 
-/// The state of a machine, or the most severe one in a zone. The most severe comes first.
+/// The health of a machine, or the worst health of any machine in a zone. Variants are ordered from
+/// most to least severe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Health {
     Down,
@@ -30,15 +31,15 @@ pub(super) enum Health {
     Up,
 }
 
-/// The numbers of a zone's machines by their states.
+/// The number of a zone's machines in each health state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Counts {
     pub(super) up: u64,
     pub(super) doubtful: u64,
     pub(super) down: u64,
-    /// Machines with an alarm.
+    /// The number of machines with at least one active alarm.
     pub(super) alarms: u64,
-    /// Whether failures are known. Older agents do not report them.
+    /// Whether the `down` count is reliable. Older agents do not report failed machines.
     pub(super) knows_failures: bool,
 }
 
@@ -49,7 +50,7 @@ impl Counts {
         self.up + self.doubtful + self.down
     }
 
-    /// The most severe state that a machine has.
+    /// Returns the worst health state among the counted machines.
     pub(super) const fn health(self) -> Health {
         match self {
             Self { down: 1.., .. } => Health::Down,
@@ -78,7 +79,7 @@ pub(super) struct Entry {
     /// The zone that contains this entry.
     pub(super) zone: String,
     pub(super) member: Option<String>,
-    /// Whether this entry is the agent's machine, or contains it.
+    /// Whether this entry is the local agent's machine, or a zone that contains it.
     pub(super) is_own: bool,
     /// Seconds since this entry was last updated.
     pub(super) age: Option<f64>,
@@ -175,7 +176,7 @@ impl Usage {
         }
     }
 
-    /// The load of all processors: 1 if all are busy.
+    /// Returns the load divided by the number of CPUs, which is 1 when all are busy.
     pub(super) fn load_share(self) -> Option<f64> {
         Some(self.load? / self.cpus.filter(|cpus| *cpus > 0.0)?)
     }
@@ -184,12 +185,13 @@ impl Usage {
 /// A machine's name and attributes.
 type Named<'a> = (&'a str, &'a Map<String, Json>);
 
-/// The number of doubtful machines in each region, as far as other regions' agents report them.
+/// The number of suspected (doubtful) machines in each region: those from which several peers
+/// report receiving nothing.
 #[derive(Debug, Default)]
 pub(super) struct Doubts(BTreeMap<String, u64>);
 
 impl Doubts {
-    /// The columns of hosts that are needed.
+    /// The fleet-wide query for hosts that report peers from which they receive nothing.
     pub(super) const SQL: &str =
         "SELECT id, zone, unheard FROM hosts WHERE unheard IS NOT NULL LIMIT 1000";
 
@@ -212,8 +214,7 @@ impl Doubts {
     }
 }
 
-/// The names of machines that at least `needed` others report as silent, with the names of these
-/// others.
+/// Maps each machine that at least `needed` peers report as silent to the names of those peers.
 fn doubted<'a>(rows: &[Named<'a>], needed: usize) -> BTreeMap<&'a str, Vec<&'a str>> {
     let mut doubted: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for &(name, attributes) in rows {
@@ -226,11 +227,12 @@ fn doubted<'a>(rows: &[Named<'a>], needed: usize) -> BTreeMap<&'a str, Vec<&'a s
     doubted
 }
 
-/// The agent's answer, and what is known of other regions.
+/// The view of the fleet that `spinglass top` displays: the local agent's latest snapshot, plus
+/// suspected machines in other regions.
 #[derive(Debug)]
 pub(super) struct Fleet {
     snapshot: Snapshot,
-    /// When the agent answered.
+    /// When `snapshot` was received from the agent.
     pub(super) at: DateTime<Local>,
     pub(super) doubts: Doubts,
 }
@@ -240,12 +242,12 @@ impl Fleet {
         Self { snapshot, at, doubts }
     }
 
-    /// The zone at a path, if it is on the agent's own path.
+    /// Returns the zone at `path` if it is the agent's region or one of its ancestors.
     pub(super) fn zone(&self, path: &str) -> Option<&ZoneInfo> {
         self.snapshot.path.iter().find(|zone| zone.path == path)
     }
 
-    /// The agent's region.
+    /// Returns the rows and summary of the agent's region, the zone that directly contains it.
     fn region(&self) -> Option<&ZoneInfo> {
         self.snapshot.path.last()
     }
@@ -272,15 +274,15 @@ impl Fleet {
         self.snapshot.lost.as_deref().unwrap_or_default()
     }
 
-    /// The machines that are down and known by name.
+    /// Returns the name and failure time of each failed machine in the agent's region.
     pub(super) fn failed(&self) -> Vec<Failed> {
         let failed =
             |lost: &FailedMachineInfo| Some((plain(&lost.name).into_owned(), time(&lost.since)?));
         self.lost().iter().filter_map(failed).collect()
     }
 
-    /// The zone to show first: the agent's region if it has several machines or a trouble, or else
-    /// the deepest zone around it that has several rows.
+    /// Returns the zone to show at startup: the agent's region if it has several machines or a
+    /// problem, or else its deepest ancestor with several rows.
     pub(super) fn opening(&self) -> String {
         let has_several = |zone: &&ZoneInfo| zone.rows.len() > 1;
         let is_troubled = |zone: &&ZoneInfo| self.counts(zone).health() != Health::Up;
@@ -334,13 +336,15 @@ impl Fleet {
         }
     }
 
-    /// The number of machines of the agent's region that are down.
+    /// Returns the number of failed machines in `zone`, if it is the agent's region and the agent
+    /// reports failures.
     fn down_in(&self, zone: &ZoneInfo) -> Option<u64> {
         let is_own = self.region().is_some_and(|region| region.path == zone.path);
         self.snapshot.lost.as_ref().filter(|_| is_own).map(|lost| lost.len() as u64)
     }
 
-    /// The rows of machines that run. One that has just failed may still have a row.
+    /// Returns the rows of `zone`, excluding machines that are known to have failed but still have
+    /// a row.
     fn running<'a>(&self, zone: &'a ZoneInfo) -> Vec<&'a RowInfo> {
         let is_lost = |row: &RowInfo| {
             self.lost().iter().any(|lost| row.member.as_deref() == Some(lost.member.as_str()))
@@ -348,7 +352,8 @@ impl Fleet {
         zone.rows.iter().filter(|row| !is_lost(row)).collect()
     }
 
-    /// The lines of a zone's table.
+    /// Builds the display rows of `zone`: its machines, including failed ones, if it is a region,
+    /// and otherwise its child zones.
     pub(super) fn entries(&self, zone: &ZoneInfo) -> Vec<Entry> {
         if zone.region {
             let running = self.running(zone);
@@ -372,8 +377,8 @@ impl Fleet {
         }
     }
 
-    /// The machines in a zone at any depth: those of the agent's region, which it knows best, and
-    /// others that a query found.
+    /// Lists the machines anywhere under `zone`, using the agent's snapshot for its own region and
+    /// the query result `found` for the others.
     pub(super) fn machines(&self, zone: &str, found: Option<&HostsInfo>) -> Vec<Entry> {
         let own = self.region().filter(|region| is_within(&region.path, zone));
         let others = found.into_iter().flat_map(|found| &found.rows).filter_map(|host| {
@@ -433,7 +438,7 @@ pub(super) fn natural(a: &str, b: &str) -> Ordering {
     left.len().cmp(&right.len()).then_with(|| a.cmp(b))
 }
 
-/// Takes a number from the beginning of a text, without leading zeros.
+/// Consumes the leading digits of `text`, and returns them without leading zeros.
 fn digits<'a>(text: &mut &'a [u8]) -> &'a [u8] {
     let end = text.iter().position(|byte| !byte.is_ascii_digit()).unwrap_or(text.len());
     let (digits, rest) = text.split_at(end);

@@ -28,7 +28,7 @@ use self::theme::Theme;
 use crate::output::Verdict;
 use crate::socket::client::Client;
 
-/// The interval at which the thread that waits for keys checks whether to end.
+/// How often the keyboard input thread checks whether it should exit.
 const KEYS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Options of `top`.
@@ -53,7 +53,7 @@ fn help() -> String {
     )
 }
 
-/// Runs `top`.
+/// Runs `spinglass top`, the live terminal view of the fleet, until the user quits.
 ///
 /// # Errors
 /// Standard input or output is not a terminal, no agent runs, or the zone can't be read.
@@ -102,8 +102,8 @@ impl Drop for Restored {
     }
 }
 
-/// Forwards keys until the receiver is dropped. A thread of its own, since waiting for a key
-/// blocks.
+/// Forwards terminal input events to `sender` until its receiver is dropped. It blocks, so it needs
+/// a dedicated thread.
 fn read_keys(sender: &mpsc::Sender<Event>) {
     while !sender.is_closed() {
         match event::poll(KEYS_INTERVAL) {

@@ -12,15 +12,15 @@ use super::words::{clock, list, part, percent, sentence, span, wrapped};
 use crate::output::{cut, padded, width};
 use crate::values::shown;
 
-/// Minimum height with which the panel is of use.
+/// The number of free terminal lines needed to show the machine details panel automatically.
 pub(super) const HEIGHT_MIN: usize = 6;
-/// Maximum number of lines that say what is wrong.
+/// The maximum number of lines in the details panel that describe a machine's problem.
 const SAYS_MAX: usize = 3;
-/// The width of an attribute that may stand beside others.
+/// The minimum width of one column of attributes in the details panel, in terminal columns.
 const FACT: usize = 36;
 const GAP: &str = "  ";
 
-/// The panel's lines.
+/// Renders the details panel of a machine: its name, any problem, and its attributes.
 pub(super) fn panel(
     entry: &Entry,
     (columns, rows): (usize, usize),

@@ -14,7 +14,7 @@ use crate::socket::protocol::{Answer, Request};
 /// The part of the fleet that an agent knows without asking others.
 #[derive(Debug, Clone)]
 pub(crate) struct Snapshot {
-    /// The zones of the agent's path, root first, its region last.
+    /// The zones that contain the agent, from the root down to its region.
     pub(crate) path: Vec<ZoneInfo>,
     /// The machines of the agent's region that failed; `None` if its release does not report them.
     pub(crate) lost: Option<Vec<FailedMachineInfo>>,
@@ -23,7 +23,8 @@ pub(crate) struct Snapshot {
 }
 
 impl Client {
-    /// Asks the agent for everything that it knows without asking others.
+    /// Fetches the agent's local view of the fleet: the zones that contain it, its region's failed
+    /// machines, and its alarms.
     ///
     /// # Errors
     /// No agent runs, or it does not answer.
@@ -44,7 +45,8 @@ impl Client {
         Ok(Snapshot { path, lost, alarms })
     }
 
-    /// Asks the agent for any zone. It may have to ask agents there.
+    /// Fetches the rows of `zone` through the local agent, which may have to query agents in that
+    /// zone.
     ///
     /// # Errors
     /// No agent runs, the zone does not exist, or no agent there answers.
@@ -63,7 +65,8 @@ impl Client {
         Ok(hosts)
     }
 
-    /// Asks the agent. Returns `None` if its release does not know the request.
+    /// Sends `request` to the agent and returns the response, or `None` if the agent's release does
+    /// not support the request.
     async fn try_call(&self, request: &Request) -> Result<Option<Answer>> {
         match self.call(request).await {
             Ok(answer) => Ok(Some(answer)),

@@ -7,13 +7,14 @@ use spinglass_agent::types::{HostsInfo, RowInfo, ZoneInfo};
 use super::fleet::{Doubts, Entry, Fleet};
 use super::requests::Snapshot;
 
-/// The row of a machine or a zone.
+/// Builds a test table row for a machine or zone with the given attributes.
 pub(super) fn row(name: &str, attributes: &Json) -> RowInfo {
     let attributes = attributes.as_object().expect("a JSON object").clone();
     RowInfo { name: name.into(), member: None, own: false, age: 1.0, attributes }
 }
 
-/// The row of the agent's machine, or of a zone that contains it.
+/// Builds a test table row that is marked as the local agent's machine, or as a zone that contains
+/// it.
 pub(super) fn own(name: &str, attributes: &Json) -> RowInfo {
     RowInfo { own: true, ..row(name, attributes) }
 }
@@ -27,19 +28,19 @@ pub(super) fn machine_row(name: &str, load: f64) -> RowInfo {
     RowInfo { member, ..row(name, &facts) }
 }
 
-/// A region.
+/// Builds a test region (a zone of machines) with the given rows and no failures.
 pub(super) fn region(path: &str, rows: Vec<RowInfo>) -> ZoneInfo {
     let summary = json!({"nmembers": rows.len(), "fleet_down": 0});
     ZoneInfo { region: true, ..zone(path, rows, &summary) }
 }
 
-/// A zone that contains zones.
+/// Builds a test zone whose rows are child zones, not machines.
 pub(super) fn zone(path: &str, rows: Vec<RowInfo>, summary: &Json) -> ZoneInfo {
     let summary = summary.as_object().expect("a JSON object").clone();
     ZoneInfo { path: path.into(), region: false, rows, summary, errors: Vec::new(), whole: true }
 }
 
-/// A machine that is down.
+/// Builds a test record of a machine that failed at the time `since`.
 pub(super) fn lost(name: &str, zone: &str, since: &str) -> FailedMachineInfo {
     FailedMachineInfo {
         name: name.into(),
@@ -51,12 +52,12 @@ pub(super) fn lost(name: &str, zone: &str, since: &str) -> FailedMachineInfo {
     }
 }
 
-/// An answer with these zones.
+/// Builds a test snapshot with the zones in `path`, and no failed machines or alarms.
 pub(super) fn snapshot(path: Vec<ZoneInfo>) -> Snapshot {
     Snapshot { path, lost: Some(Vec::new()), alarms: Vec::new() }
 }
 
-/// An answer to a query.
+/// Builds a complete host query result with the given rows, for tests.
 pub(super) fn hosts(rows: &[Json]) -> HostsInfo {
     let rows = rows.iter().map(|row| row.as_object().expect("a JSON object").clone()).collect();
     HostsInfo {
@@ -72,7 +73,7 @@ pub(super) fn hosts(rows: &[Json]) -> HostsInfo {
     }
 }
 
-/// A machine as a line of the table.
+/// Builds the display entry of a test machine with the given zone and attributes.
 pub(super) fn machine(name: &str, zone: &str, attributes: &Json) -> Entry {
     let snapshot = snapshot(vec![region(zone, vec![row(name, attributes)])]);
     let fleet = Fleet::new(snapshot, chrono::Local::now(), Doubts::default());

@@ -23,7 +23,7 @@ use super::theme::Theme;
 use super::words::{bytes, clock, count, machines, percent, sentence, several, verdict, wrapped};
 use crate::output::{cut, width};
 
-/// The keys, and what they do.
+/// The key bindings of `spinglass top` and their descriptions, for the help text.
 pub(super) const KEYS: [(&str, &str); 9] = [
     ("Up Down PgUp PgDn Home End", "choose a row"),
     ("Right, Enter", "open a zone or a machine"),
@@ -35,9 +35,9 @@ pub(super) const KEYS: [(&str, &str); 9] = [
     ("?", "show these keys"),
     ("q, Esc, Ctrl-C", "stop"),
 ];
-/// Searches that show what is possible.
+/// Example searches for the help text of `spinglass top`.
 pub(super) const SEARCHES: &str = "Searches: web   down   role=db   load > 4";
-/// The most important keys, for the last line. Those that do not fit are left out.
+/// The main key bindings, shown in the footer line as far as they fit.
 const HINTS: [(&str, &str); 6] = [
     ("/", "search"),
     ("?", "keys"),
@@ -47,14 +47,14 @@ const HINTS: [(&str, &str); 6] = [
     ("s", "sort"),
 ];
 const GAP: &str = "   ";
-/// Maximum number of letters of a search.
+/// The maximum length of the search text, in characters.
 const SEARCH_MAX: usize = 200;
-/// Maximum number of lines of each note.
+/// The maximum number of lines that each warning in the screen's header may take.
 const NOTE_MAX: usize = 2;
-/// Below this height, there are no notes.
+/// The minimum terminal height, in lines, at which the header shows warnings.
 const TALL: usize = 14;
 
-/// The effect of a key outside the screen.
+/// Whether the main loop should continue or quit after a key press.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Nothing,
@@ -68,13 +68,14 @@ pub(super) struct Screen {
     fleet: Fleet,
     /// The path of the zone that is shown.
     zone: String,
-    /// The rows of the displayed zone, if it is not on the agent's path.
+    /// The rows of the displayed zone, fetched separately if that zone does not contain the local
+    /// agent.
     elsewhere: Option<ZoneInfo>,
     /// The error from reading the displayed zone.
     trouble: Option<String>,
     /// When the agent stopped answering, and why.
     silence: Option<(DateTime<Local>, String)>,
-    /// The text of the search.
+    /// The search text that the user has typed; empty if no search is active.
     search: String,
     is_typing: bool,
     /// The last search in other zones that was answered.
@@ -85,12 +86,12 @@ pub(super) struct Screen {
     rows: Vec<usize>,
     table: Table,
     chosen: usize,
-    /// The first visible row, and the number of visible rows.
+    /// The scroll position: the index in `rows` of the first visible row.
     top: usize,
     in_sight: usize,
-    /// Whether the user has opened the chosen machine.
+    /// Whether the user has opened the details panel of the selected machine.
     is_open: bool,
-    /// Whether there is room for the chosen machine's panel anyway.
+    /// Whether the terminal is tall enough to show the details panel without the user opening it.
     is_roomy: bool,
     shows_keys: bool,
 }
@@ -134,14 +135,16 @@ impl Screen {
         &self.zone
     }
 
-    /// The question that finds machines in zones below the one that is shown.
+    /// Returns the host query for the current search in the displayed zone's descendants; `None`
+    /// without a search or in a region.
     pub(super) fn question(&self) -> Option<Question> {
         let is_region = self.current().is_none_or(|current| current.region);
         let sql = Search::parse(&self.search).sql().filter(|_| !is_region)?;
         Some(Question { zone: self.zone.clone(), sql })
     }
 
-    /// Shows an answer. An error leaves the rows as they are.
+    /// Updates the screen's state with a polling result. An error is recorded for display, and the
+    /// previous rows are kept.
     pub(super) fn apply(&mut self, updates: Update, now: DateTime<Local>) {
         match updates {
             Update::Snapshot(Ok(snapshot)) => {
@@ -188,7 +191,7 @@ impl Screen {
         self.fleet.zone(&self.zone).or(elsewhere)
     }
 
-    /// The row that is chosen.
+    /// Returns the entry of the selected table row, if any.
     fn entry(&self) -> Option<&Entry> {
         self.entries.get(*self.rows.get(self.chosen)?)
     }
@@ -220,7 +223,8 @@ impl Screen {
         self.entries = entries;
     }
 
-    /// Handles a key.
+    /// Applies a key press to the selection, zone, search or sort order, and returns whether to
+    /// quit.
     pub(super) fn key(&mut self, key: KeyEvent) -> Action {
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         if is_control && key.code == KeyCode::Char('c') {
@@ -262,7 +266,7 @@ impl Screen {
         Action::Nothing
     }
 
-    /// Handles a key of a search that is being typed. Returns whether it was one.
+    /// Applies a key press to the search text being edited. Returns whether the key was consumed.
     fn is_typed(&mut self, code: KeyCode, is_control: bool) -> bool {
         let mut search = self.search.clone();
         match code {
@@ -310,7 +314,7 @@ impl Screen {
         }
     }
 
-    /// Goes to the zone above. A search goes on there.
+    /// Navigates to the parent zone, keeping any active search.
     fn leave(&mut self) {
         let above = above(&self.zone).map(str::to_owned);
         let Some(above) = above else { return };
@@ -330,7 +334,7 @@ impl Screen {
         self.arrange();
     }
 
-    /// Draws the screen.
+    /// Draws the header, the table or key help, and the footer into `frame`.
     pub(super) fn draw(&mut self, frame: &mut Frame<'_>) {
         let area = frame.area();
         let (columns, rows) = (usize::from(area.width), usize::from(area.height));
@@ -365,7 +369,8 @@ impl Screen {
         }
     }
 
-    /// The verdict, what else a person should know, and the zone that is shown.
+    /// Renders the header: the fleet's overall status, any warnings, and a line about the displayed
+    /// zone.
     fn head(&self, columns: usize, rows: usize) -> Vec<Line<'static>> {
         let total = self.fleet.total();
         let agent = self.fleet.agent();
@@ -402,7 +407,8 @@ impl Screen {
         lines
     }
 
-    /// Notes for a person besides the verdict.
+    /// Returns the warnings to show below the fleet's status, such as alarms and query errors, each
+    /// with its severity.
     fn notes(&self) -> Vec<(Health, String)> {
         let mut notes = Vec::new();
         if let Some((_, reason)) = &self.silence {
@@ -427,7 +433,8 @@ impl Screen {
         notes
     }
 
-    /// The zone that is shown: its path, its numbers, and its summary.
+    /// Renders a line with the displayed zone's path, machine counts, resource usage and summary
+    /// attributes.
     fn zone_line(&self, columns: usize) -> Line<'static> {
         let path = plain(&self.zone).into_owned();
         let mut says = Vec::new();
@@ -461,7 +468,8 @@ impl Screen {
         Line::from(vec![path, Span::raw(rest)])
     }
 
-    /// The table and the panel, and the line of the chosen row.
+    /// Renders the table and the details panel. Returns their lines, and the index of the selected
+    /// row's line.
     fn body(&mut self, columns: usize, room: usize) -> (Vec<Line<'static>>, Option<usize>) {
         let now = self.fleet.at;
         let Some(entry) = self.entry().cloned() else {
@@ -493,7 +501,7 @@ impl Screen {
         (lines, Some(1 + self.chosen - self.top))
     }
 
-    /// Says why there are no rows.
+    /// Returns the message shown in place of an empty table, such as an error or a loading notice.
     fn nothing(&self) -> String {
         if let Some(trouble) = &self.trouble {
             return trouble.clone();
@@ -511,7 +519,7 @@ impl Screen {
         format!("Nothing in {} matches.{}", self.zone, above.unwrap_or_default())
     }
 
-    /// The search as it is shown.
+    /// Returns the search prompt and text for the footer, truncated on the left to fit `columns`.
     fn typed(&self, columns: usize) -> String {
         let typed = format!("/{}", plain(&self.search));
         // The end matters most.
@@ -539,7 +547,7 @@ impl Screen {
     }
 }
 
-/// The keys, one a line.
+/// Renders the help screen: one line per key binding, then example searches.
 fn keys() -> Vec<Line<'static>> {
     let widest = KEYS.iter().map(|(key, _)| width(key)).max().unwrap_or(0);
     let line = |(key, does): &(&'static str, &'static str)| {
@@ -549,7 +557,7 @@ fn keys() -> Vec<Line<'static>> {
     iter::once(Line::default()).chain(KEYS.iter().map(line)).chain(searches).collect()
 }
 
-/// The path of the zone above; `None` above the root.
+/// Returns the path of the parent of `zone`; `None` for the root.
 fn above(zone: &str) -> Option<&str> {
     match zone.rsplit_once('/')? {
         (_, "") => None,
@@ -580,12 +588,13 @@ mod tests {
         Local.with_ymd_and_hms(2026, 12, 24, 14, 17, 0).unwrap()
     }
 
-    /// A time of that day, as agents write it.
+    /// Returns the given time on the tests' fixed date, in RFC 3339 format.
     fn at(hour: u32, minute: u32) -> String {
         Local.with_ymd_and_hms(2026, 12, 24, hour, minute, 0).unwrap().to_rfc3339()
     }
 
-    /// Three machines in `/usa/ithaca`, and two zones around them.
+    /// Builds a test snapshot with three machines in `/usa/ithaca`, and its ancestor zones `/usa`
+    /// and `/`.
     fn fleet() -> Snapshot {
         let mut machines =
             vec![machine_row("web2", 2.0), machine_row("web10", 15.0), machine_row("db", 0.5)];

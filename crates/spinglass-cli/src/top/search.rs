@@ -17,7 +17,8 @@ pub(super) struct Search(Vec<Term>);
 
 #[derive(Debug, PartialEq)]
 enum Term {
-    /// A part of a name or a zone, in small letters, or the word for a state.
+    /// A lowercase word that matches part of a machine or zone name, or a health state such as
+    /// `down`.
     Word(String),
     Comparison {
         name: String,
@@ -27,7 +28,8 @@ enum Term {
 }
 
 impl Search {
-    /// Reads a text. A comparison without a value, which is still being typed, holds for all.
+    /// Parses search text into words and comparisons. A comparison whose value has not been typed
+    /// yet is ignored.
     pub(super) fn parse(text: &str) -> Self {
         let mut joined = text.to_owned();
         for sign in SIGNS {
@@ -44,7 +46,7 @@ impl Search {
         self.0.iter().all(|term| term.matches(entry))
     }
 
-    /// The query that finds machines anywhere; `None` if all would match.
+    /// Translates the search into an SQL query over `hosts`; `None` if it has no terms.
     pub(super) fn sql(&self) -> Option<String> {
         let terms: Vec<String> = self.0.iter().map(Term::sql).collect();
         let condition = terms.join(" AND ");
@@ -130,7 +132,7 @@ impl Term {
     }
 }
 
-/// A number in SQL, if the text is one.
+/// Formats `text` as an SQL numeric literal; `None` if it is not a finite number.
 fn number(text: &str) -> Option<String> {
     let number = text.parse::<f64>().ok().filter(|number| number.is_finite())?;
     // Very large ones need an exponent.

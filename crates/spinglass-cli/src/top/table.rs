@@ -15,26 +15,27 @@ use super::words::{ago, clock, count, part, percent, span};
 use crate::output::{cut, padded, width};
 use crate::values::shown;
 
-/// Maximum width of a column whose texts others choose.
+/// The maximum width of a table column with arbitrary content, such as names or attribute values,
+/// in terminal columns.
 const COLUMN_MAX: usize = 28;
 /// The space between two columns.
 const GAP: &str = "  ";
-/// The width of a state's shape and the space behind it.
+/// The width of a row's health symbol and the space after it, in terminal columns.
 const MARK: usize = 2;
 const BAR: usize = 8;
-/// The width of a percentage behind a bar.
+/// The width of the percentage after a usage bar, in terminal columns.
 const PERCENT: usize = 5;
-/// The width of `121.1 of 127.5 GiB`.
+/// The width of a memory usage label such as `121.1 of 127.5 GiB`, in terminal columns.
 const MEMORY: usize = 18;
-/// From this width of the terminal on, memory has its size, and not only a percentage.
+/// The minimum terminal width at which memory use is shown in bytes instead of as a percentage.
 const WIDE: usize = 76;
-/// Seconds after which a row without news is dimmed.
+/// The number of seconds without an update after which a row is dimmed.
 const STALE_SECONDS: f64 = 30.0;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Column {
     Name,
-    /// The zone of a machine, among machines of several zones.
+    /// The zone that contains each machine, shown in search results that span zones.
     Zone,
     /// The number of a zone's machines.
     Machines,
@@ -54,7 +55,7 @@ enum Key {
 }
 
 impl Key {
-    /// Numbers come before texts.
+    /// Compares two sort keys: numbers by value, texts in natural order, and numbers before texts.
     fn compare(&self, other: &Self) -> Ordering {
         match (self, other) {
             (Self::Number(a), Self::Number(b)) => a.total_cmp(b),
@@ -65,10 +66,10 @@ impl Key {
     }
 }
 
-/// The content of a table.
+/// The kind of rows that the table lists, which determines its columns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Content {
-    /// Zones.
+    /// The child zones of the displayed zone.
     Zones,
     /// The machines of one region.
     Machines,
@@ -86,7 +87,7 @@ pub(super) struct Table {
     columns: Vec<Wide>,
     pub(super) sort: Column,
     pub(super) is_reversed: bool,
-    /// Columns behind the first that are scrolled out on the left.
+    /// The horizontal scroll position: the number of columns hidden after the fixed name column.
     pub(super) skipped: usize,
 }
 
@@ -101,7 +102,7 @@ impl Table {
         }
     }
 
-    /// Adapts the columns to these rows.
+    /// Chooses the table's columns and their widths for `entries`.
     pub(super) fn fit(&mut self, content: Content, entries: &[Entry], now: DateTime<Local>) {
         let usual: &[Column] = match content {
             Content::Zones => {
@@ -145,7 +146,7 @@ impl Table {
         self.sort = self.columns.get(next).map_or(Column::Name, |(column, _)| column.clone());
     }
 
-    /// Shows columns further left or right.
+    /// Scrolls the table horizontally by one column.
     pub(super) fn scroll(&mut self, is_left: bool) {
         let most = self.columns.len().saturating_sub(2);
         let next = if is_left { self.skipped.saturating_sub(1) } else { self.skipped + 1 };
@@ -159,7 +160,8 @@ impl Table {
         is_greatest_first == self.is_reversed
     }
 
-    /// Puts rows, which are sorted by name, in order. Those without a value come last.
+    /// Stably sorts `rows`, indices into `entries` that must be in name order, by the current sort
+    /// column. Rows without a value come last.
     pub(super) fn order(&self, entries: &[Entry], rows: &mut [usize]) {
         let key = |row: &usize| entries.get(*row).and_then(|entry| self.sort.key(entry));
         let mut keyed: Vec<(Option<Key>, usize)> =
@@ -176,7 +178,8 @@ impl Table {
         }
     }
 
-    /// The columns that fit into this width. The first ones matter most.
+    /// Returns the columns that fit into a width of `room` at the current scroll position, dropping
+    /// the rightmost first.
     fn fitting(&self, room: usize) -> Vec<Wide> {
         let (first, others) = self.columns.split_at(self.columns.len().min(1));
         let mut left = room;
@@ -194,7 +197,7 @@ impl Table {
         fitting.take_while(fits).collect()
     }
 
-    /// The titles, and the lines of these rows.
+    /// Renders the table's header line, followed by one line for each of `entries`.
     pub(super) fn lines<'a>(
         &self,
         entries: impl Iterator<Item = &'a Entry>,
@@ -256,7 +259,7 @@ impl Table {
     }
 }
 
-/// Says since when a machine is down, as far as there is room.
+/// Formats when a machine went down, adding for how long if that fits into `room` columns.
 fn down(entry: &Entry, room: usize, now: DateTime<Local>) -> String {
     let Kind::Machine { since: Some(since), .. } = entry.kind else { return "down".into() };
     let short = format!("down since {}", clock(since, now));
@@ -375,14 +378,16 @@ impl Column {
     }
 }
 
-/// A bar, and its number at the right.
+/// Renders a usage bar filled to the fraction `share`, followed by the right-aligned label
+/// `number`.
 fn with_bar(share: f64, number: &str, room: usize, theme: Theme) -> Vec<Span<'static>> {
     let number = left_padded(&cut(number, room - BAR - 1), room - BAR);
     theme.bar(share, BAR).into_iter().chain([Span::raw(number)]).collect()
 }
 
 impl Entry {
-    /// The name, with a slash behind that of a zone, which can be entered.
+    /// Returns the entry's display name, with a trailing slash if it is a zone that the user can
+    /// enter.
     pub(super) fn title(&self) -> String {
         let slash = if self.path().is_some() { "/" } else { "" };
         format!("{}{slash}", self.name)

@@ -15,8 +15,8 @@ pub(super) struct Theme {
 }
 
 impl Theme {
-    /// The terminal's colours. `NO_COLOR` turns them off. Old terminals take codes of colours for
-    /// blinking text, so they get none.
+    /// Picks the theme from the environment. Colours are off if `NO_COLOR` is set, or on old
+    /// terminals, which render colour codes as blinking text.
     pub(super) fn of_terminal() -> Self {
         let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         Self { is_coloured: !is_unwanted && has_colours(&env::var("TERM").unwrap_or_default()) }
@@ -35,7 +35,7 @@ impl Theme {
         }
     }
 
-    /// The state's shape, in its colour.
+    /// Returns the coloured symbol that represents a health state.
     pub(super) fn mark(self, health: Health) -> Span<'static> {
         let shape = match health {
             Health::Down => "■",
@@ -46,7 +46,7 @@ impl Theme {
         Span::styled(shape, self.of(health))
     }
 
-    /// A bar that is full at a share of 1. It has two steps per column.
+    /// Renders a bar `columns` wide, filled to the fraction `share` with half-column resolution.
     pub(super) fn bar(self, share: f64, columns: usize) -> [Span<'static>; 2] {
         let steps = (share.clamp(0.0, 1.0) * columns as f64 * 2.0).round() as usize;
         let (full, half) = (steps / 2, steps % 2);

@@ -5,7 +5,8 @@ use chrono::{DateTime, Local};
 use super::fleet::{Counts, Health};
 use crate::output::{cut, width};
 
-/// Machines that failed at most this long one after the other have one time in the verdict.
+/// Machine failures within this many seconds of each other are shown with a single time in the
+/// fleet's status line.
 const SIMILAR_SECONDS: i64 = 60;
 const DAY_SECONDS: f64 = 86_400.0;
 const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
@@ -13,7 +14,7 @@ const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 /// A machine that is down, and since when.
 pub(super) type Failed = (String, DateTime<Local>);
 
-/// The fleet's state in one sentence: the most severe that applies. `failed` has those machines
+/// Summarizes the fleet's most severe condition in one sentence. `failed` lists the failed machines
 /// whose names are known.
 pub(super) fn verdict(fleet: Counts, failed: &[Failed], now: DateTime<Local>) -> String {
     let Counts { doubtful, down, alarms, knows_failures, .. } = fleet;
@@ -88,7 +89,7 @@ pub(super) fn percent(share: f64) -> String {
     format!("{} %", count((100.0 * share).round() as u64))
 }
 
-/// A part of a whole, in the unit of the whole: `45.9 of 127.5 GiB`.
+/// Formats a byte count and its total in the total's unit: `45.9 of 127.5 GiB`.
 pub(super) fn part(value: f64, whole: f64) -> String {
     format!("{} of {}", tenths(value / 1024_f64.powi(step(whole))), bytes(whole))
 }
@@ -106,7 +107,7 @@ fn tenths(value: f64) -> String {
     format!("{:.1}", (value * 10.0).round() / 10.0)
 }
 
-/// The place of a value's unit in [`UNITS`].
+/// Returns the index in [`UNITS`] of the unit in which to display `value` bytes.
 fn step(value: f64) -> i32 {
     let last = UNITS.len() as i32 - 1;
     (0..last).find(|step| value < 1024_f64.powi(step + 1)).unwrap_or(last)
@@ -126,7 +127,7 @@ pub(super) fn ago(seconds: f64) -> String {
     if seconds < 1.0 { "now".into() } else { format!("{} ago", span(seconds)) }
 }
 
-/// A time of the last day as `14:05`, an earlier one as `2 Dec`.
+/// Formats a time within the last 24 hours as `14:05`, and an earlier one as `2 Dec`.
 pub(super) fn clock(then: DateTime<Local>, now: DateTime<Local>) -> String {
     let is_recent = ((now - then).num_seconds() as f64) < DAY_SECONDS;
     then.format(if is_recent { "%H:%M" } else { "%-d %b" }).to_string()
@@ -172,7 +173,7 @@ pub(super) fn wrapped(text: &str, columns: usize, most: usize) -> Vec<String> {
 }
 
 impl Health {
-    /// The state in a word, by which a search finds machines.
+    /// Returns the keyword that matches this health state in a search, such as `down`.
     pub(super) const fn word(self) -> &'static str {
         match self {
             Self::Down => "down",

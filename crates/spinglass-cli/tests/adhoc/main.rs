@@ -28,7 +28,8 @@ fn node(fleet: &Fleet, machine: usize, words: &str) -> Process {
     node
 }
 
-/// Runs a command with this input. Returns its errors.
+/// Runs a `spinglass` command on `machine` with `input` on standard input, and returns its standard
+/// error.
 fn feed(fleet: &Fleet, machine: usize, words: &str, input: &str) -> String {
     let file = fleet.folder.join("input");
     fs::write(&file, input).expect("the file is written");
@@ -39,7 +40,8 @@ fn feed(fleet: &Fleet, machine: usize, words: &str, input: &str) -> String {
     String::from_utf8_lossy(&said.expect("spinglass runs").stderr).into()
 }
 
-/// The lines of a machine's log that are messages of these tests.
+/// Returns the test messages that `machine` has received: the lines of its log that start with
+/// `fix`, without that prefix.
 fn fixes(fleet: &Fleet, machine: usize) -> Vec<String> {
     fleet
         .log(machine)

@@ -19,7 +19,8 @@ use spinglass_testbed::Agent;
 
 use crate::machines::require::{Need, clients, require};
 
-/// Runs one fleet at a time, since these tests are about clients, not about a busy machine.
+/// A lock that lets only one test run its agents at a time, so that machine load does not affect
+/// these client tests.
 static TURN: Mutex<()> = Mutex::new(());
 
 fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
@@ -32,14 +33,14 @@ fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
     )
 }
 
-/// A folder of this test alone.
+/// Creates and returns a temporary directory private to this test process.
 fn folder() -> PathBuf {
     let folder = std::env::temp_dir().join(format!("spinglass-clients-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     folder
 }
 
-/// Three agents that know of each other.
+/// Starts three agents in two regions, and waits until each sees all three in `hosts`.
 fn fleet() -> [Agent; 3] {
     let first = start("web1", "/usa/ithaca", None, &[]);
     let seed = first.address.clone();
@@ -83,7 +84,8 @@ fn run(mut command: Command) {
     print!("{said}");
 }
 
-/// Runs a script with the Python that has the clients. Without it, the test counts as skipped.
+/// Runs a script in the Python environment that has the third-party clients installed, or skips it
+/// if there is none.
 fn run_python(script: &str, arguments: &[&str]) {
     if !require(&[Need::Clients]) {
         return;
@@ -229,7 +231,8 @@ fn a_browser_operates_the_demo_controls() {
     run_python("with_demo.py", &[env!("CARGO_BIN_EXE_spinglass")]);
 }
 
-/// Runs a command line until its output has all these words, since some of it takes a while.
+/// Defines the shell function `expect`, which retries a command until its output contains all the
+/// given words.
 const EXPECT: &str = r#"
 set -m
 expect() {
@@ -246,7 +249,7 @@ expect() {
 }
 "#;
 
-/// Every command of docs/start/tutorial.md, in one shell, with nothing else on the network.
+/// Runs every command of docs/start/tutorial.md in one shell, inside a private network namespace.
 #[test]
 fn the_tutorial_runs_as_printed() {
     if !require(&[Need::UserNamespaces]) {
@@ -272,7 +275,8 @@ fn the_tutorial_runs_as_printed() {
     run(in_a_network_of_its_own(&script));
 }
 
-/// A shell that finds the program, with nothing else on the network.
+/// Builds a command that runs `script` in a private network namespace, with `spinglass` on the
+/// `PATH`.
 fn in_a_network_of_its_own(script: &str) -> Command {
     let program = Path::new(env!("CARGO_BIN_EXE_spinglass"));
     let folder = program.parent().expect("the path has a parent").display();
@@ -283,9 +287,8 @@ fn in_a_network_of_its_own(script: &str) -> Command {
     shell
 }
 
-/// Clients from another address than loopback's: with TLS and a password, with a certificate, or
-/// with neither. A client whose certificate names no user needs a password; a certificate by
-/// another certifier ends the connection.
+/// A script that tests remote SQL logins: by TLS and password, by certificate, and by neither. A
+/// certificate that names no user needs a password; one from another CA is rejected.
 const FROM_AFAR: &str = r#"
 ip addr add 10.9.9.9/32 dev lo
 cd "$FOLDER"
@@ -341,7 +344,8 @@ fn the_helm_chart_renders_settings_that_an_agent_accepts() {
     run_python("with_helm.py", &arguments.map(|path| path.to_str().expect("a UTF-8 path")));
 }
 
-/// Certificates of clients: two by the certifier, one of which names a user, and one by another.
+/// Writes a CA and three client certificates to `folder`: one for a known SQL user, one for an
+/// unknown name, and one from an untrusted CA.
 fn write_clients(folder: &Path) {
     let certifier = || {
         let mut params = CertificateParams::new(Vec::new()).expect("valid parameters");

@@ -54,7 +54,7 @@ fn the_catalogue_has_what_calc_and_npgsql_read() {
     }
 }
 
-/// The expected rows are those of PostgreSQL 15.
+/// Compares the results of `DISTINCT ON` queries with those that PostgreSQL 15 returns.
 #[test]
 fn distinct_on_keeps_the_first_row_of_each_key() {
     let agent = start("distinct", "/", None, &[]);
@@ -78,7 +78,8 @@ fn distinct_on_keeps_the_first_row_of_each_key() {
     assert!(star.contains("list the columns"), "{star}");
 }
 
-/// Returns the body, followed by the status and the content type.
+/// Sends `sql` to the agent's HTTP endpoint `path` by GET. Returns the response body, followed by
+/// the status and the content type.
 fn get(agent: &Agent, path: &str, sql: &str) -> String {
     let mut curl = Command::new("curl");
     curl.args(["-sG", "--noproxy", "*", "-w", "%{http_code} %{content_type}", "--data-urlencode"]);

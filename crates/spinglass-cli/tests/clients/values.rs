@@ -209,8 +209,8 @@ fn selecting_unknown_columns_does_not_add_them_to_the_schema() {
     assert!(shows("slot|bigint"));
 }
 
-/// Runs statements one by one in a session with these `PGOPTIONS`. Returns the last answer, with
-/// the code of its error.
+/// Runs `statements` in one psql session with `options` as `PGOPTIONS`. Returns the errors with
+/// their SQLSTATE codes, or the output if there are none.
 fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
     let mut psql = Command::new("psql");
     psql.args(["-X", "-At", "-v", "VERBOSITY=verbose", "-h", "127.0.0.1", "-p", agent.port("sql")]);

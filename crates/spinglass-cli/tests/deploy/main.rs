@@ -8,12 +8,13 @@ mod unit;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-/// The folder with the repository's files.
+/// Returns the root directory of the repository.
 fn repository() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
 }
 
-/// The first block of this language in the deployment guides that holds these words.
+/// Returns the first fenced code block of `language` in the deployment guides that contains
+/// `words`.
 fn documented(language: &str, words: &str) -> String {
     let document = concat!(
         include_str!("../../../../docs/guides/console-proxy.md"),

@@ -10,7 +10,7 @@ use super::{documented, run};
 use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, clients, require};
 
-/// The site's address in docs/guides/console-proxy.md.
+/// The reverse proxy's example URL, as used in docs/guides/console-proxy.md.
 const SITE: &str = "https://fleet.example.org";
 const TOKEN: &str = "a-token-of-the-test";
 
@@ -48,7 +48,8 @@ fn curl(fleet: &Fleet, path: &str, more: &[&str]) -> Command {
     curl
 }
 
-/// The status and the body of a page; status 0 if there is no answer.
+/// Requests `path` through nginx with curl. Returns the HTTP status, or 0 if there is no response,
+/// and the body.
 fn ask(fleet: &Fleet, path: &str, more: &[&str]) -> (u16, String) {
     let output = curl(fleet, path, &[more, &["-w", "\n%{http_code}"]].concat()).output();
     let said = output.expect("curl is installed").stdout;
@@ -109,7 +110,7 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
     in_a_browser(&fleet);
 }
 
-/// Tests the page itself in a browser: see with_nginx.py.
+/// Tests the console behind nginx in Chromium, by running `with_nginx.py`.
 fn in_a_browser(fleet: &Fleet) {
     if !require(&[Need::Clients, Need::Program("chromium")]) {
         return;

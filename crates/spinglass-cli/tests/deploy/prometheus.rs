@@ -37,7 +37,8 @@ fn prometheus(fleet: &Fleet, machine: usize) -> Process {
     fleet.start(machine, prometheus)
 }
 
-/// The answer of Prometheus's HTTP API.
+/// Requests `path` from the Prometheus HTTP API on `machine`. Returns the JSON response, or null on
+/// failure.
 fn ask(fleet: &Fleet, machine: usize, path: &str) -> Value {
     let mut curl = fleet.run_at(machine, "curl");
     let url = format!("http://127.0.0.1:9090/api/v1/{path}");

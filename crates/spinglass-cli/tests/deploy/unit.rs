@@ -14,12 +14,14 @@ use crate::machines::require::{Need, require};
 
 const UNIT: &str = include_str!("../../../../deploy/spinglass.service");
 const IMAGE: &str = include_str!("../../../../deploy/Dockerfile");
-/// The service's user; the package gives it a name.
+/// The numeric user id under which these tests run the systemd service; the real package creates a
+/// named user.
 const USER: u32 = 7710;
-/// The image's user.
+/// The id of the non-root user under which the container image runs.
 const NONROOT: u32 = 65532;
-/// Lets one more user read a file, by an ACL, as systemd does with credentials. The ACL has the
-/// kernel's format: version 2; tag, permissions and id of each entry.
+/// A Python script that lets one more user read a file through an ACL, as systemd does for
+/// credentials. It writes the kernel's format: version 2, then each entry's tag, permissions and
+/// id.
 const GRANT: &str = "\
 import os, struct, sys
 no_id = 0xFFFFFFFF
@@ -27,7 +29,7 @@ entries = [(1, 4, no_id), (2, 4, int(sys.argv[2])), (4, 0, no_id), (16, 4, no_id
 acl = struct.pack('<I', 2) + b''.join(struct.pack('<HHI', *entry) for entry in entries)
 os.setxattr(sys.argv[1], 'system.posix_acl_access', acl)";
 
-/// A root folder with the program in it.
+/// A minimal chroot directory that contains the `spinglass` binary and its libraries.
 struct Root<'a> {
     fleet: &'a Fleet,
     path: PathBuf,
@@ -78,7 +80,7 @@ impl<'a> Root<'a> {
         self.fleet.start(1, command)
     }
 
-    /// The id of the agent that runs here, once it answers.
+    /// Waits until the agent in the chroot answers over HTTP, and returns its member id.
     fn id(&self, agent: &mut Process) -> String {
         let answers = || self.fleet.http(1, "/healthz").0 == 200;
         wait_for("the agent answers", 30, || {
@@ -91,7 +93,7 @@ impl<'a> Root<'a> {
     }
 }
 
-/// The unit's value for this key.
+/// Returns the value of `key` in the shipped systemd unit file.
 fn unit(key: &str) -> &'static str {
     let mut lines = UNIT.lines().filter_map(|line| line.strip_prefix(key)?.strip_prefix('='));
     lines.next().unwrap_or_else(|| panic!("the unit has no {key}"))
@@ -165,7 +167,8 @@ fn systemd_takes_the_unit() {
     assert!(!said.contains("spinglass.service"), "{said}");
 }
 
-/// Runs the package's script twice, as at an upgrade, on a copy of this machine's `/etc`.
+/// Runs the Debian package's `postinst` script twice, as for an install and an upgrade, on a copy
+/// of this machine's `/etc`.
 #[test]
 fn the_package_makes_the_services_user_once() {
     let Some(fleet) = Fleet::new("package", 0) else { return };
@@ -180,7 +183,7 @@ fn the_package_makes_the_services_user_once() {
     assert!(said.contains(":/var/lib/spinglass:/usr/sbin/nologin\nspinglass:x:"), "{said}");
 }
 
-/// The words of an instruction in JSON, such as `CMD`.
+/// Returns the arguments of a Dockerfile instruction in JSON form, such as `CMD`.
 fn image(instruction: &str) -> Vec<String> {
     let line = IMAGE.lines().find_map(|line| line.strip_prefix(instruction)?.strip_prefix(' '));
     serde_json::from_str(line.expect("the instruction exists")).expect("valid JSON")

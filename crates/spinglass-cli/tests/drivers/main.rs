@@ -21,9 +21,10 @@ const PORT: &str = "7754";
 const USER: &str = "alice";
 const PASSWORD: &str = "secret of alice";
 
-/// Two machines and agents on the first, taken down with the test.
+/// A test fixture with two network namespaces: one runs the agents, and the other the SQL drivers.
+/// Dropping it cleans up.
 struct Scene {
-    /// The folder with the drivers.
+    /// The directory in which the PostgreSQL client drivers are installed.
     clients: PathBuf,
     folder: PathBuf,
     agents: Vec<Agent>,
@@ -31,7 +32,8 @@ struct Scene {
 }
 
 impl Scene {
-    /// `None` if this machine can't run the test: see [`require`].
+    /// Creates the namespaces and starts two agents. Returns `None` if this machine lacks a
+    /// prerequisite: see [`require`].
     fn new(driver: &str) -> Option<Self> {
         if !require(&[Need::Clients, Need::Namespaces]) {
             return None;
@@ -49,14 +51,16 @@ impl Scene {
         Some(scene)
     }
 
-    /// A command for a program on one of the machines.
+    /// Builds a command that runs `program` in the network namespace of `machine`, inside the
+    /// test's directory.
     fn on(&self, machine: usize, program: impl AsRef<std::ffi::OsStr>) -> Command {
         let mut command = self.machines[machine].command(program);
         command.current_dir(&self.folder);
         command
     }
 
-    /// Writes the group's key, the server's certificate, and its users.
+    /// Writes the group key, and the SQL server's TLS certificate and users file, to the test's
+    /// directory.
     fn write_papers(&self) {
         let made =
             rcgen::generate_simple_self_signed(["door".to_owned()]).expect("signing succeeds");
@@ -94,7 +98,8 @@ impl Scene {
         Agent::start(&mut agent)
     }
 
-    /// Runs a driver's program on the second machine.
+    /// Runs a SQL driver's test program in the client namespace against the agent, and asserts that
+    /// it succeeds.
     fn run(&self, program: impl AsRef<std::ffi::OsStr>, arguments: &[&str]) {
         let mut command = self.on(1, program);
         command.args(arguments).args([ADDRESSES[0], PORT, USER, PASSWORD]);

@@ -42,13 +42,14 @@ fn relay(folder: &Folder, outside: &Namespace) -> Process {
     relay
 }
 
-/// Rules that translate inner addresses to any free port, and let in answers from the same host and
-/// port, as Linux does.
+/// The nftables rules for Linux's default NAT, which maps inner addresses to any free port and
+/// admits replies only from the contacted host and port.
 const MASQUERADE: &str = "add table ip nat; \
     add chain ip nat post { type nat hook postrouting priority 100; }; \
     add rule ip nat post oifname out masquerade";
 
-/// The masquerading rules, plus a forwarded port.
+/// Returns nftables rules for a masquerading NAT that also forwards UDP port 40000 to the inner
+/// agent.
 fn forward() -> String {
     format!(
         "add table ip nat; \
@@ -65,7 +66,8 @@ const NO_UDP: &str = "add table ip wall; \
     add chain ip wall through { type filter hook forward priority 0; }; \
     add rule ip wall through ip protocol udp drop";
 
-/// Two agents and a relay outside, and an agent inside that uses the relay.
+/// A test fixture with two agents and a relay outside the firewall, and one agent behind it that
+/// uses the relay.
 struct Agents {
     folder: Folder,
     _running: Vec<Process>,
@@ -90,7 +92,7 @@ impl Agents {
         Self { folder, _running: running }
     }
 
-    /// The addresses of all members, as an agent outside knows them.
+    /// Returns the addresses of all members, as listed by an agent outside the firewall.
     fn addresses(&self) -> Vec<String> {
         let output = Command::new(env!("CARGO_BIN_EXE_spinglass"))
             .args(["members", "--json", "--socket", "./7711.sock"])
@@ -103,7 +105,8 @@ impl Agents {
         addresses.map(str::to_owned).collect()
     }
 
-    /// Waits until the inner agent has a fitting address.
+    /// Waits until an agent outside the firewall lists all three members, one of them at an address
+    /// that satisfies `fits`.
     fn wait(&self, what: &str, fits: impl Fn(&str) -> bool) {
         for _ in 0..600 {
             let addresses = self.addresses();

@@ -10,13 +10,15 @@ use spinglass_testbed::{Namespace, Process, connect};
 
 use crate::machines::require::{Need, require};
 
-/// Addresses from the blocks for documentation (RFC 5737): the enclave's, and those outside.
+/// The address of the machine behind the firewall. These test addresses come from the documentation
+/// blocks of RFC 5737.
 pub(crate) const INSIDE: &str = "198.51.100.2";
 const WALL_INSIDE: &str = "198.51.100.1";
 pub(crate) const OUTSIDE: &str = "192.0.2.1";
 pub(crate) const WALL_OUTSIDE: &str = "192.0.2.254";
 
-/// An enclave, its firewall, and the world: three namespaces, taken down with the test.
+/// Three network namespaces that model a private network, its firewall and the internet. Dropping
+/// this removes them.
 pub(crate) struct Network {
     pub(crate) inside: Namespace,
     wall: Namespace,
@@ -24,7 +26,8 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// A network without any rules, or `None` if it can't be made here.
+    /// Creates and connects the three namespaces without firewall rules. Returns `None` if
+    /// namespaces are unavailable.
     pub(crate) fn new() -> Option<Self> {
         if !require(&[Need::Namespaces]) {
             return None;
@@ -53,7 +56,8 @@ impl Network {
         self.wall.ip("rule add pref 21 iif out prohibit");
     }
 
-    /// Makes the firewall translate addresses by these nftables rules. Returns whether it can.
+    /// Applies the nftables `rules` in the firewall's namespace, and returns whether that
+    /// succeeded.
     pub(crate) fn translate(&self, rules: &str) -> bool {
         self.wall.command("nft").arg(rules).status().is_ok_and(|status| status.success())
     }
@@ -91,7 +95,8 @@ impl Folder {
         fs::write(self.0.join(name), text).expect("the file is written");
     }
 
-    /// Our command in a namespace, with the line to send on its standard input.
+    /// Builds a `spinglass --json` command that runs in `namespace`, with the test message on its
+    /// standard input.
     fn ours(&self, namespace: &Namespace, arguments: &str) -> Command {
         let mut command = namespace.command(env!("CARGO_BIN_EXE_spinglass"));
         command.arg("--json").args(arguments.split_whitespace()).current_dir(&self.0);
@@ -99,12 +104,13 @@ impl Folder {
         command
     }
 
-    /// Starts our command in a namespace, with its standard output piped.
+    /// Spawns `spinglass` with `arguments` in `namespace`, with its standard output piped.
     pub(crate) fn start(&self, namespace: &Namespace, arguments: &str) -> Process {
         Process::spawn(self.ours(namespace, arguments).stdout(Stdio::piped()))
     }
 
-    /// Sends the line. Returns the number of members that were there.
+    /// Publishes the test message with `spinglass send` from `namespace`, and returns the member
+    /// count that it reports.
     pub(crate) fn send(&self, namespace: &Namespace, options: &str) -> u64 {
         self.try_send(namespace, options).expect("the command succeeds")
     }

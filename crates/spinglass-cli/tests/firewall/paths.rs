@@ -11,7 +11,7 @@ use super::network::{Folder, INSIDE, Network, OUTSIDE, WALL_OUTSIDE};
 use super::{MASQUERADE, relay};
 use crate::machines::require::{Need, require};
 
-/// Both sites use this address, and the same two ports.
+/// The private address of the agents behind each NAT. Both sites use it, with the same two ports.
 const PRIVATE: &str = "10.2.0.2";
 
 fn start(folder: &Folder, machine: &Namespace, name: &str, options: &str) -> Agent {
@@ -23,14 +23,15 @@ fn start(folder: &Folder, machine: &Namespace, name: &str, options: &str) -> Age
     Agent::start(command.args(options.split_whitespace()).current_dir(&folder.0))
 }
 
-/// Waits for a condition, for at least two minutes.
+/// Polls `holds` until it is true, and panics after about two minutes.
 #[track_caller]
 fn wait(what: &str, mut holds: impl FnMut() -> bool) {
     let mut checks = (0..480).map(|_| holds()).inspect(|_| sleep(Duration::from_millis(250)));
     assert!(checks.any(|holds| holds), "not so after two minutes: {what}");
 }
 
-/// Sends until a message has arrived.
+/// Publishes through the agent `from` repeatedly until a subscriber at `to` receives a message;
+/// panics on timeout.
 #[track_caller]
 fn assert_reaches(folder: &Folder, from: &Agent, to: &Agent) {
     let topic = format!("{}-{}", from.process.id(), to.process.id());
@@ -77,7 +78,8 @@ impl Site {
     }
 }
 
-/// The outside world: a switch, with the seed's machine on it.
+/// Creates the namespace that models the internet: a switch with the seed agent's address. Returns
+/// `None` without namespaces or `nft`.
 fn internet() -> Option<Namespace> {
     require(&[Need::Namespaces, Need::Program("nft")]).then(|| {
         let outside = Namespace::create();

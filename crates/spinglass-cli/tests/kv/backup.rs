@@ -8,7 +8,8 @@ use super::http::Http;
 use super::{Scene, failure, set, status, stdout};
 use crate::agents::wait_for;
 
-/// All keys, without their revisions.
+/// Returns all entries of the agent's store as JSON, with the revisions blanked so that stores can
+/// be compared.
 fn contents(agent: &Agent) -> Vec<Value> {
     let mut entries: Vec<Value> =
         serde_json::from_str(&stdout(agent.ask(&["kv", "list", "--json"]))).unwrap();
@@ -43,7 +44,8 @@ fn an_export_restores_keys_byte_for_byte_in_another_store() {
     assert_eq!(contents(&source).len(), 1);
 }
 
-/// Imports these keys, and reads all of them back in every way.
+/// Imports `keys` keys with `value` into a new store, and checks that list, export, HTTP and watch
+/// each return them all.
 fn read_back(name: &'static str, keys: usize, value: &[u8]) {
     let (scene, http) = (Scene::new(name), Http::new());
     let agent = scene.agent(0, &http.options());

@@ -12,7 +12,7 @@ use super::{Scene, failure, set, status, stdout};
 use crate::agents::{start_agent_with, wait_for};
 use crate::machines::require::{Need, require};
 
-/// The verdict and text of `doctor` about the store.
+/// Returns the finding of `spinglass doctor` about the store, as JSON text.
 fn diagnosis(agent: &Agent) -> String {
     let findings: Vec<serde_json::Value> =
         serde_json::from_str(&agent.text(&["doctor", "--json"])).unwrap();

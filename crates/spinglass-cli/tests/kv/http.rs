@@ -40,13 +40,15 @@ impl Http {
         (head[0].split(' ').nth(1).unwrap().parse().unwrap(), stream)
     }
 
-    /// The status and body of a response. Version 1.0 has no chunks.
+    /// Sends `request` as HTTP/1.0, which avoids chunked encoding, and returns the response's
+    /// status and body.
     pub(super) fn call(&self, request: &str, header: &str) -> (u16, String) {
         let (status, stream) = self.send("1.0", request, header);
         (status, std::io::read_to_string(stream).unwrap())
     }
 
-    /// A watch's events up to one that contains `last`, each as `TYPE KEY #ID`.
+    /// Watches store keys over HTTP, resuming at `last_id`. Returns the events, each as `TYPE
+    /// KEY #ID`, up to the first that contains `last`.
     fn events(&self, query: &str, last_id: &str, last: &str) -> Vec<String> {
         let request = format!("GET /v1/kv?watch=true&{query}");
         let (status, stream) = self.send("1.0", &request, &format!("Last-Event-ID: {last_id}"));

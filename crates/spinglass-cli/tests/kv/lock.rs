@@ -11,18 +11,20 @@ use super::{Scene, failure, set, stdout};
 use crate::agents::wait_for;
 use crate::machines::require::{Need, require};
 
-/// A command that is hard to stop. It and a daemon that has left its session and its parent both
-/// note SIGTERM, and go on. They end by themselves when the test's directory is gone.
+/// A shell script that resists termination: it and a detached daemon copy both log SIGTERM and keep
+/// running. They exit once the test's directory is removed.
 const STUBBORN: &str = r#"
 trap 'echo $1 >> terminated' TERM
 [ $1 = daemon ] || { echo $PPID > supervisor; (setsid sh $0 daemon &); }
 echo $$ >> pids
 while [ -e $0 ]; do sleep 0.1; done
 "#;
-/// The next holder's command: it prints the processes of the first that still exist.
+/// The script that the next lock holder runs: it prints the ids of the previous holder's processes
+/// that are still alive.
 const SURVIVORS: &str = "for pid in $(cat pids); do [ ! -e /proc/$pid ] || echo $pid; done";
 
-/// A holder that runs [`STUBBORN`], and a second one that waits to run [`SURVIVORS`].
+/// Two contenders for one lock: the holder runs [`STUBBORN`], which ignores SIGTERM, and the waiter
+/// will run [`SURVIVORS`] to detect overlap.
 struct Contest<'a> {
     scene: &'a Scene,
     first: Process,
@@ -116,7 +118,8 @@ fn the_command_does_not_outlive_a_killed_supervisor() {
     assert_eq!(contest.first.finish().code(), Some(1));
 }
 
-/// The holder's agent gets a signal, and the lock passes to another agent.
+/// Sends the signal `how` to the lock holder's agent, and checks that the holder's command ends
+/// before another agent gets the lock.
 fn lose_the_agent(name: &'static str, how: Signal) {
     let scene = Scene::new(name);
     let [waiter, holder, _third] = scene.fleet(&[]);
@@ -248,7 +251,8 @@ fn a_timeout_ends_the_wait_and_withdraws_the_request() {
     assert!(scene.has("ran"));
 }
 
-/// The lines that the command of 13de4b8a sends and expects.
+/// Replays the socket messages that `spinglass lock` of release 13de4b8a sends, and checks the
+/// replies that it expects.
 #[test]
 fn an_older_command_still_holds_and_releases_a_lock() {
     let scene = Scene::new("older");

@@ -37,19 +37,21 @@ impl Scene {
         Self { name, folder }
     }
 
-    /// Starts an agent in memory. The same number gives the same socket.
+    /// Starts an agent that has no persistent state by default. The same `number` gives the same
+    /// name and socket path.
     fn agent(&self, number: usize, more: &[&str]) -> Agent {
         let name = format!("{}{number}", self.name);
         start_agent_with(&name, "/", &[&["--machine", &name], more].concat())
     }
 
-    /// Starts an agent with `--state` and nothing else that would keep the store.
+    /// Starts an agent that persists its store, using `--state` as the only storage option.
     fn durable_agent(&self, number: usize, more: &[&str]) -> Agent {
         let state = self.folder.join(format!("agent{number}/state"));
         self.agent(number, &[&["--state", state.to_str().unwrap()], more].concat())
     }
 
-    /// Three agents in memory that all keep the store. The first has these options.
+    /// Starts three in-memory agents, and waits until all are voting replicas of the store. `first`
+    /// holds extra options for the first.
     fn fleet(&self, first: &[&str]) -> [Agent; 3] {
         let first = self.agent(0, &[&["--store-expect", "3"], first].concat());
         let [second, third] = [1, 2].map(|it| self.agent(it, &["--seeds", &first.address]));
@@ -60,7 +62,8 @@ impl Scene {
         agents
     }
 
-    /// A program that runs in the test's directory and finds the agent.
+    /// Builds a command that runs `program` in the test's directory, with `SPINGLASS_SOCKET`
+    /// pointing at `agent`.
     fn program(&self, agent: &Agent, program: &str) -> Command {
         let mut command = Command::new(program);
         command.current_dir(&self.folder).stdin(Stdio::null());

@@ -2,7 +2,7 @@
 
 use super::fleet::{Fleet, address, wait_for};
 
-/// Changes a machine's interface by `ip`.
+/// Runs `ip` with the arguments `does` in the network namespace of `machine`.
 fn interface(fleet: &Fleet, machine: usize, does: &str) {
     fleet.namespace(machine).ip(does);
 }

@@ -24,12 +24,12 @@ use history::{Call, KEYS, check};
 
 const MACHINES: usize = 6;
 const AGENTS_MIN: usize = 3;
-/// After a cut of this length, both sides have given up on each other.
+/// The duration of a network partition after which each side has declared the other's members dead.
 const LONG_CUT_MIN: Duration = Duration::from_secs(15);
-/// A call that takes longer counts as lost.
+/// The client's timeout for one store request, after which the request counts as lost.
 const PATIENCE: Duration = Duration::from_secs(8);
 
-/// The calls that returned, by machine.
+/// The completed store reads and writes at each machine, recorded for the linearizability check.
 type History = [Mutex<Vec<Call>>; MACHINES];
 
 pub(crate) fn number(name: &str, default: u64) -> u64 {
@@ -55,7 +55,8 @@ pub(crate) fn ask(agent: &mut BufReader<UnixStream>, request: &Value) -> Option<
     serde_json::from_str(&line).ok()
 }
 
-/// Reads and writes at one machine's agent until the stop flag is set.
+/// Issues store reads and writes at one agent, recording completed ones in `history`, until `stop`
+/// is set.
 fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicBool) {
     let mut agent = None;
     for number in 0.. {
@@ -113,8 +114,8 @@ pub(crate) fn plug(fleet: &Fleet, machine: usize, switch: u64) {
     fleet.namespace(0).ip(&format!("link set p{machine} master br{switch}"));
 }
 
-/// When a test with so many machines ends, this ends what their agents have left running. If the
-/// test has failed, it prints their logs.
+/// A drop guard for a fleet and its machine count that kills leftover processes on each machine,
+/// and prints the logs if the test failed.
 pub(crate) struct Teardown<'a>(pub(crate) &'a Fleet, pub(crate) usize);
 
 impl Drop for Teardown<'_> {
@@ -135,7 +136,7 @@ impl Drop for Teardown<'_> {
     }
 }
 
-/// Sets a flag that stops other threads, also if the test fails.
+/// A drop guard that sets the flag that stops worker threads, even if the test panics.
 pub(crate) struct Stop<'a>(pub(crate) &'a AtomicBool);
 
 impl Drop for Stop<'_> {
@@ -154,8 +155,8 @@ enum Step {
     ShortSplit,
     /// The network splits at random for longer than it takes to drop a member.
     LongSplit,
-    /// The oldest agent, at first the founder, is cut off for longer than it takes to drop a
-    /// member.
+    /// The oldest agent, initially the store's creator, is isolated for longer than it takes to
+    /// declare a member dead.
     LongCut,
     /// An agent stops cleanly, and restarts with its state.
     Restart,
@@ -170,10 +171,11 @@ const SHORT: [Step; 3] = [Step::Crash, Step::Freeze, Step::ShortSplit];
 const OTHERS: [Step; 6] =
     [Step::LongSplit, Step::LongCut, Step::Restart, Step::Join, Step::Leave, Step::Replace];
 
-/// An agent's place in the fleet.
+/// A running agent in the chaos test: its machine, serial number and process.
 struct Member {
     machine: usize,
-    /// The agent's number among all agents that ever ran, which names it and its state.
+    /// The agent's sequence number among all agents of the test, used in its name and state
+    /// directory.
     serial: usize,
     process: Process,
 }
@@ -188,7 +190,8 @@ struct Chaos<'a> {
 }
 
 impl Chaos<'_> {
-    /// Starts an agent with all others as its seeds. So the first has none, and founds the store.
+    /// Starts an agent with all others as its seeds. The first agent has none, and so creates the
+    /// store.
     fn start(&self, machine: usize, serial: usize) -> Process {
         std::fs::create_dir_all(self.fleet.folder.join(format!("s{serial}")))
             .expect("mkdir succeeds");
@@ -299,7 +302,8 @@ impl Chaos<'_> {
         self.take(steps[index]);
     }
 
-    /// Takes every kind of step once, and then random ones until `end`.
+    /// Starts the fleet, injects each kind of fault and membership change, and then random ones
+    /// until `end`.
     fn run(&mut self, end: Instant) {
         (0..AGENTS_MIN).for_each(|_| self.join());
         for step in [Step::LongCut, Step::Join, Step::Join] {
@@ -321,7 +325,8 @@ impl Chaos<'_> {
     }
 }
 
-/// Checks the history, also if the store has stopped serving: a violation explains more.
+/// Checks linearizability even if the store has stopped serving, since a violation is the more
+/// informative failure.
 #[test]
 fn the_store_stays_linearizable_under_random_faults() {
     let Some(fleet) = Fleet::new("chaos", MACHINES) else { return };

@@ -8,7 +8,7 @@ use spinglass_testbed::Process;
 
 use super::fleet::{Fleet, wait_for};
 
-/// A disk of 64 KiB, unmounted with the test.
+/// A 64 KiB tmpfs mount for simulating a full disk, unmounted on drop.
 struct Disk(PathBuf);
 
 impl Disk {
@@ -24,7 +24,7 @@ impl Disk {
         Command::new(program).args(words).arg(&self.0).status().expect("the program runs").success()
     }
 
-    /// Fills the disk to the last byte, with a file that is cut off.
+    /// Fills the disk completely by writing a file that is too large for it.
     fn fill(&self) {
         let ballast = self.0.join(format!(
             "ballast{}",

@@ -14,10 +14,12 @@ use spinglass_testbed::{Namespace, Process, connect};
 use super::require::{Need, require};
 
 const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
-/// The program that a benchmark measures in place of the tests' own, slower build.
+/// The binary named by `MEASURED_PROGRAM`, which benchmarks run in place of the slower test build
+/// of `spinglass`.
 static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_PROGRAM").ok());
 
-/// Machines on one switch, taken down with the test, and a folder for their files.
+/// A test fixture of machines (network namespaces) on one virtual switch, with a shared directory.
+/// Dropping it removes both.
 pub(crate) struct Fleet {
     /// The switch's namespace, then those of the machines.
     namespaces: Vec<Namespace>,
@@ -25,8 +27,8 @@ pub(crate) struct Fleet {
 }
 
 impl Fleet {
-    /// Makes this many machines, from 10.88.0.1 on, and the group's key in the file `key`. `None`
-    /// if this machine can't make namespaces: see [`require`].
+    /// Creates `machines` namespaces with addresses from 10.88.0.1, and a group key in the file
+    /// `key`. Returns `None` if namespaces are unavailable: see [`require`].
     pub(crate) fn new(test: &str, machines: usize) -> Option<Self> {
         if !require(&[Need::Namespaces, Need::Program("curl")]) {
             return None;
@@ -56,7 +58,8 @@ impl Fleet {
         &self.namespaces[machine]
     }
 
-    /// A command for a program on a machine, in the fleet's folder.
+    /// Builds a command that runs `program` in the network namespace of `machine`, inside the
+    /// fleet's directory.
     pub(crate) fn run_at(&self, machine: usize, program: &str) -> Command {
         let mut command = self.namespace(machine).command(program);
         command.current_dir(&self.folder).stdin(Stdio::null());
@@ -64,7 +67,8 @@ impl Fleet {
         command
     }
 
-    /// A `spinglass` command on a machine; it finds the machine's agent.
+    /// Builds a `spinglass` command with the arguments in `words`, which runs on `machine` and uses
+    /// its agent's socket.
     pub(crate) fn ours(&self, machine: usize, words: &str) -> Command {
         let mut command = self.run_at(machine, MEASURED.as_deref().unwrap_or(BUILT));
         command.args(words.split_whitespace());
@@ -127,7 +131,8 @@ impl Fleet {
         wait_for(&what, 40, || self.members(machine).len() == count);
     }
 
-    /// The status code and body of a page of a machine's agent.
+    /// Sends an HTTP GET for `path` to the agent on `machine`. Returns the status code, or 0
+    /// without a response, and the body.
     pub(crate) fn http(&self, machine: usize, path: &str) -> (u16, String) {
         let url = format!("http://127.0.0.1:7780{path}");
         let mut curl = self.run_at(machine, "curl");
@@ -145,7 +150,7 @@ impl Drop for Fleet {
     }
 }
 
-/// A machine's address, counted from 1.
+/// Returns the IP address of test machine number `machine`, where numbering starts at 1.
 pub(crate) fn address(machine: usize) -> String {
     format!("10.88.0.{machine}")
 }
@@ -159,7 +164,8 @@ pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool
     }
 }
 
-/// Requires a program for a part of a test: see [`require`].
+/// Returns whether `program`, which the calling test needs, is installed. See [`require`] for how a
+/// missing one is reported.
 pub(crate) fn is_installed(program: &str) -> bool {
     require(&[Need::Program(program)])
 }

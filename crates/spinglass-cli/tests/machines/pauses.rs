@@ -17,10 +17,10 @@ use super::fleet::{Fleet, address, wait_for};
 
 const MACHINES: usize = 5;
 const VALUE_BYTES: u64 = 4_096;
-/// The time for which writes are watched after a death.
+/// How long write latency is measured after an agent is killed.
 const WATCH: Duration = Duration::from_secs(3);
 
-/// The store's group, as a machine's agent sees it.
+/// Returns the status of the store's consensus group as JSON, as the agent on `machine` reports it.
 fn group(fleet: &Fleet, machine: usize) -> Value {
     let groups: Value =
         serde_json::from_str(&fleet.says(machine, "ordered --json")).unwrap_or_default();
@@ -28,7 +28,8 @@ fn group(fleet: &Fleet, machine: usize) -> Value {
     groups.into_iter().find(|group| group["topic"] == "&store").unwrap_or_default()
 }
 
-/// The machine whose agent orders the store's changes.
+/// Returns the machine whose agent is the store's leader (sequencer), according to the agent on
+/// `machine`.
 fn sequencer(fleet: &Fleet, machine: usize) -> Option<usize> {
     let sequencer = group(fleet, machine)["sequencer"].clone();
     let members: Value = serde_json::from_str(&fleet.says(machine, "members --json")).ok()?;
@@ -37,7 +38,7 @@ fn sequencer(fleet: &Fleet, machine: usize) -> Option<usize> {
     (1..=MACHINES).find(|machine| at.starts_with(&format!("{}:", address(*machine))))
 }
 
-/// A client that writes at a machine's agent.
+/// A client that writes store keys over the socket of one machine's agent.
 struct Writer(BufReader<UnixStream>);
 
 impl Writer {
@@ -56,7 +57,8 @@ impl Writer {
     }
 }
 
-/// The longest time between two writes while something happens. The clients write in turns.
+/// Writes to the store through `writers`, round-robin, while `happens` runs. Returns the longest
+/// gap between two completed writes.
 fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Duration {
     let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
     scope(|scope| {
@@ -71,8 +73,8 @@ fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Durat
     longest
 }
 
-/// Has a fourth agent join a new fleet's store. Returns the time that it takes, the longest pause
-/// in that time, and the longest one in as much time afterwards.
+/// Joins a fourth agent to a store of `mebibytes` MiB. Returns the join's duration, the longest
+/// write stall during it, and the longest in an equal period afterwards.
 fn join(mebibytes: u64) -> Option<[Duration; 3]> {
     let fleet = Fleet::new("joins", 4)?;
     let mut agents: Vec<Process> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();

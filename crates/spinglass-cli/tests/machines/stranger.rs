@@ -8,7 +8,8 @@ use spinglass_testbed::Process;
 
 use super::fleet::{Fleet, wait_for};
 
-/// The commands of the README's block that holds this text.
+/// Returns the command lines of the README's first shell block that contains `holding`, with the
+/// test's addresses substituted.
 fn block(holding: &str) -> Vec<String> {
     let text = include_str!("../../../../README.md");
     let blocks = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
@@ -19,7 +20,8 @@ fn block(holding: &str) -> Vec<String> {
     commands.map(|line| line.replace("10.0.0.", "10.88.0.")).collect()
 }
 
-/// A shell on a machine that runs one command, as if typed.
+/// Builds a bash command that runs the line `typed` on `machine`, with its own home directory and
+/// `spinglass` on the `PATH`.
 fn terminal(fleet: &Fleet, machine: usize, typed: &str) -> Command {
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_spinglass"));
     let folder = program.parent().expect("the path has a parent").display();

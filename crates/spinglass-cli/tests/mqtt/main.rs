@@ -10,7 +10,8 @@ use std::process::Command;
 
 use crate::machines::require::{Need, clients, require};
 
-/// Runs a script, which must succeed. Returns its standard output.
+/// Runs one of the MQTT Python test scripts, asserts that it succeeds, and returns its standard
+/// output.
 fn python(script: &str, options: &[&str]) -> String {
     let script = format!("{}/tests/mqtt/{script}.py", env!("CARGO_MANIFEST_DIR"));
     let mut python = Command::new(clients().expect("clients are installed").join("bin/python"));

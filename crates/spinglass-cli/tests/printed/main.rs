@@ -15,8 +15,8 @@ use crate::machines::require::{Need, require};
 const NOT_RUN: &str = "<!-- not run by the tests: ";
 const BLOCK: &str = "```sh\n";
 
-/// The files and running agents that a reader of each page has by then. Pages without an entry need
-/// nothing but an agent.
+/// For each documentation page, the shell commands that set up the agents and files that its
+/// examples assume. Unlisted pages get one agent.
 const GIVEN: [(&str, &str); 16] = [
     ("README.md", ""),
     ("guides/agent.md", ""),
@@ -36,16 +36,16 @@ const GIVEN: [(&str, &str); 16] = [
     ("guides/topics.md", "agent; echo 'a=1' | tee alarms trade readings changes; slow() { cat; }"),
 ];
 
-/// Files that a page's commands read: the page, the page that prints the file, the beginning of the
-/// first block in that file's language, which is its content, and the file's name.
+/// Input files for documentation examples, as tuples: the page that needs the file, the page that
+/// shows its content, the opening fence of that block, and the file name.
 const FILES: [(&str, &str, &str, &str); 3] = [
     ("guides/certificates.md", "guides/certificates.md", "```ini\n", "openssl.cnf"),
     ("guides/certificates.md", "reference/access-rules.md", "```toml\n", "policy.toml"),
     ("reference/access-rules.md", "reference/access-rules.md", "```toml\n", "policy.toml"),
 ];
 
-/// The script before a page's commands. A reader runs commands that do not end by themselves in
-/// their own terminals. Here they run in the background, and must still run when the page ends.
+/// The shell prologue for a documentation page's commands. It runs long-lived commands in the
+/// background, where they must still be running when the page ends.
 const AROUND: &str = r#"
 set -u
 ip link set lo up 2>/dev/null
@@ -93,7 +93,8 @@ curl() { timeout 3 curl --fail-with-body "$@" || [ $? = 124 ]; }
 trap 'fails "$BASH_COMMAND"' ERR
 "#;
 
-/// The script after a page's commands.
+/// The shell epilogue for a documentation page's commands. It checks that background commands are
+/// still running, then stops them.
 const AFTER: &str = r#"
 trap - ERR
 for index in "${!running[@]}"; do
@@ -108,7 +109,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-/// README.md, and all pages in docs/ and its folders, by their path there.
+/// Reads README.md and every Markdown page under docs/, keyed by relative path.
 fn pages() -> BTreeMap<String, String> {
     let docs = root().join("docs");
     let readme = fs::read_to_string(root().join("README.md")).expect("the README is readable");
@@ -128,7 +129,8 @@ fn pages() -> BTreeMap<String, String> {
     pages
 }
 
-/// The blocks of a page that run.
+/// Returns the shell code blocks of a documentation page, except those marked as not run by the
+/// tests.
 fn blocks(name: &str, page: &str) -> Vec<String> {
     let mut blocks = Vec::new();
     let mut before = "";
@@ -173,7 +175,8 @@ fn run(name: &str) {
     assert!(status.success(), "{name}: {said}");
 }
 
-/// A test for each page that has commands.
+/// Generates one test per documentation page that runs its shell examples, and one that checks that
+/// no page is missing.
 macro_rules! pages {
     ($($test:ident: $name:literal,)*) => {
         $(#[test]

@@ -14,7 +14,8 @@ fn document() -> Value {
     serde_json::from_str(text).expect("the document is JSON")
 }
 
-/// All operations, with method and path.
+/// Iterates over the operations in the API specification `api`, as HTTP method, path and
+/// definition.
 fn operations(api: &Value) -> impl Iterator<Item = (String, &str, &Value)> {
     entries(&api["paths"]).flat_map(|(path, methods)| {
         let methods = entries(methods).filter(|(method, _)| *method != "parameters");

@@ -11,7 +11,8 @@ use std::path::Path;
 use crate::released::running::{HttpAgent, wait_for};
 use crate::released::{Folder, spinglass};
 
-/// Compares a file with its generated text, or replaces it.
+/// Asserts that the repository file `name` equals the generated `text`, first overwriting it if
+/// `UPDATE_REFERENCE` is set.
 fn check_file(name: &str, text: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(name);
     if std::env::var_os("UPDATE_REFERENCE").is_some() {
@@ -27,7 +28,8 @@ fn check_page(name: &str, title: &str, body: &str) {
     check_file(&format!("docs/reference/{name}.md"), &page);
 }
 
-/// The output of a command that needs no agent. Help shows the values of variables, so none is set.
+/// Runs a `spinglass` command that needs no agent, and returns its output. The environment is
+/// cleared, since help text shows variable values.
 fn output(words: &str) -> String {
     let output =
         spinglass().env_clear().args(words.split_whitespace()).output().expect("spinglass runs");
@@ -36,7 +38,8 @@ fn output(words: &str) -> String {
     text.lines().flat_map(|line| [line.trim_end(), "\n"]).collect()
 }
 
-/// An agent with a key, a service and an alarm, so that few of its lists are empty.
+/// Starts an agent with a store key, a service and an alarm, so that few API responses are empty
+/// lists.
 fn populated_agent(folder: &Folder) -> HttpAgent {
     let services = folder.0.join("services");
     fs::create_dir(&services).expect("the folder is writable");

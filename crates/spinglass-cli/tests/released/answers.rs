@@ -8,9 +8,10 @@ use serde_json::Value as Json;
 use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape, spinglass};
 
-/// Finds all hosts with all their attributes.
+/// The HTTP path of a query for all hosts with all their attributes.
 const HOSTS: &str = "/v1/query?sql=SELECT+*+FROM+hosts";
-/// Routes that are read, after the group has settled.
+/// The GET routes whose responses are compared with earlier releases, once the test fleet has
+/// converged.
 const READ: [&str; 16] = [
     "/healthz",
     "/readyz",
@@ -30,7 +31,8 @@ const READ: [&str; 16] = [
     "/v1/topics/%23?json=true&buffered=true",
 ];
 
-/// Requests that change something, or compute.
+/// The non-GET requests whose responses are compared with earlier releases, as method, path and
+/// body.
 const CHANGE: [(&str, &str, &str); 5] = [
     ("PATCH", "/v1/self", r#"{"rack": 7, "tags": ["a"], "up": true}"#),
     (
@@ -44,7 +46,7 @@ const CHANGE: [(&str, &str, &str); 5] = [
     ("POST", "/v1/topics/news?for_all=true", "second"),
 ];
 
-/// Commands that ask an agent.
+/// The commands that need a running agent and whose JSON output is compared with earlier releases.
 const ASK: [&[&str]; 14] = [
     &["table"],
     &["table", "show", "/eu"],
@@ -62,7 +64,7 @@ const ASK: [&[&str]; 14] = [
     &["leave"],
 ];
 
-/// Commands that need no agent.
+/// The commands that need no agent and whose JSON output is compared with earlier releases.
 const ALONE: [&str; 10] = [
     "keygen --group group.key --identity me.key --public me.pub",
     "ca init example.org --dir ca",
@@ -78,7 +80,8 @@ const ALONE: [&str; 10] = [
 
 const POLICY: &str = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"join /**\"]\n";
 
-/// A running group of two agents in two regions, and everything that it answers.
+/// Starts two agents in two regions, and checks their HTTP, metrics, SQL and CLI output against the
+/// fields recorded from earlier releases.
 #[test]
 fn agent_responses_keep_all_released_fields() {
     let folder = Folder::new("answers");
@@ -138,7 +141,8 @@ fn agent_responses_keep_all_released_fields() {
     hold("json.txt", "Output of commands with --json: the names and types of values.", &found);
 }
 
-/// Reads every route.
+/// Requests every route in `READ` and the static pages, and adds the response fields and documented
+/// routes to `found`.
 fn read(agent: &HttpAgent, other: &HttpAgent, found: &mut BTreeSet<String>) {
     for path in READ {
         let route = path.split('?').next().expect("a split has a first part");
@@ -170,7 +174,7 @@ fn read(agent: &HttpAgent, other: &HttpAgent, found: &mut BTreeSet<String>) {
     }
 }
 
-/// The samples of an exposition, without their values.
+/// Scrapes `/metrics` and returns the metric names with their types and labels, but no values.
 pub(super) fn metrics(agent: &HttpAgent) -> BTreeSet<String> {
     let (status, text) = agent.http("GET", "/metrics", "");
     assert_eq!(status, 200, "{text}");
@@ -180,7 +184,7 @@ pub(super) fn metrics(agent: &HttpAgent) -> BTreeSet<String> {
     kinds.chain(samples).map(str::to_owned).collect()
 }
 
-/// The columns that PostgreSQL's catalogue names.
+/// Returns the table, name and type of every column in the agent's public SQL schema.
 fn columns(agent: &HttpAgent) -> BTreeSet<String> {
     let (host, port) = agent.at("sql").rsplit_once(':').expect("an address has a port");
     let sql = "SELECT table_name, column_name, data_type FROM information_schema.columns \
@@ -194,7 +198,8 @@ fn columns(agent: &HttpAgent) -> BTreeSet<String> {
     text.lines().map(str::to_owned).collect()
 }
 
-/// The exit codes on which scripts rely.
+/// Checks the exit codes that scripts rely on: 0 for success, 1 for failure and 2 for a usage
+/// error.
 #[test]
 fn released_exit_codes_are_unchanged() {
     let folder = Folder::new("codes");

@@ -2,11 +2,12 @@
 
 use super::{lines, said, spinglass};
 
-/// An option that no command has. The parser reads from left to right, so it complains about this
-/// one only if it accepts everything before it; and nothing is run.
+/// An invalid option appended to test a command line without running it: the parser reports it only
+/// if it accepted everything before it.
 const UNKNOWN: &str = "--no-such-option";
 
-/// `commands.txt` has each command with all its options, and a value for each.
+/// Parses each line of `commands.txt`, which lists every released command with all its options and
+/// sample values.
 #[test]
 fn all_released_commands_and_options_are_accepted() {
     for line in lines("commands.txt") {
@@ -17,7 +18,7 @@ fn all_released_commands_and_options_are_accepted() {
     }
 }
 
-/// The words of a line, in which single quotes may stand around spaces.
+/// Splits a command line into arguments at whitespace, keeping single-quoted text together.
 fn words(line: &str) -> Vec<String> {
     let parts = line.split('\'').enumerate();
     let words = parts.flat_map(|(at, part)| {
@@ -27,7 +28,7 @@ fn words(line: &str) -> Vec<String> {
     words.map(str::to_owned).collect()
 }
 
-/// Every line of the list is about a command that the program explains.
+/// Checks that `--help` succeeds for every command listed in `commands.txt`.
 #[test]
 fn all_released_commands_have_help() {
     for line in lines("commands.txt") {

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::{Folder, compare, hold};
 
-/// Commands write files under the same names, with the same permissions.
+/// Checks that commands write files with the same names and permissions as in earlier releases.
 #[test]
 fn commands_keep_the_released_file_names_and_permissions() {
     let folder = Folder::new("files");
@@ -27,7 +27,8 @@ fn commands_keep_the_released_file_names_and_permissions() {
     hold("files.txt", "Files that commands write, with their permissions.", &found);
 }
 
-/// Files that people copy, or name in their own deployments.
+/// Checks that the files in `deploy/` and the Helm values of earlier releases still exist, since
+/// users copy or refer to them.
 #[test]
 fn released_deployment_files_still_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -53,7 +54,7 @@ fn list(folder: &Path, root: &Path, found: &mut BTreeSet<String>) {
     }
 }
 
-/// The names of a chart's values: keys of its two upper levels.
+/// Returns the keys in the top two levels of a Helm chart's `values.yaml`.
 fn keys(yaml: &str) -> Vec<String> {
     let (mut outer, mut keys) = (String::new(), Vec::new());
     for line in yaml.lines().filter(|line| !line.trim_start().starts_with(['#', '-'])) {

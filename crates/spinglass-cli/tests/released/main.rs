@@ -24,21 +24,24 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value as Json;
 
-/// The program whose surfaces are to be written down, instead of compared.
+/// The environment variable that names a released binary whose interfaces the tests should record
+/// as the compatibility baseline.
 const RECORDED: &str = "SPINGLASS_RELEASED";
 
-/// The folders of the releases that have a store. The files of the first release are beside them.
+/// The fixture directories, named by commit, of the releases that have a key-value store. The first
+/// release's files are in their parent.
 const FOLDERS: [&str; 2] = ["13de4b8a", LATEST];
 const LATEST: &str = "be049dba";
 
-/// Ends of lines in the releases' lists that were wrong results, and are corrected.
+/// Suffixes of recorded interface entries that were bugs in earlier releases, and are exempt from
+/// the compatibility check.
 const CORRECTED: [&str; 1] = [
     // Traefik 2 refuses the whole answer for it. The scenario `traefik_applies_weights` covers the
     // current form.
     ".loadBalancer.servers[].weight number",
 ];
 
-/// A file in `tests/released/`.
+/// Returns the path of the fixture `name` in `tests/released/`.
 fn released(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").join(name)
 }
@@ -48,7 +51,7 @@ fn read(name: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The files of this name of all releases that have one, as paragraphs.
+/// Reads the fixture `name` of every release that has one, and joins the contents with blank lines.
 fn read_all(name: &str) -> String {
     let names = [name.to_owned()].into_iter().chain(FOLDERS.map(|it| format!("{it}/{name}")));
     let texts: Vec<String> =
@@ -57,14 +60,15 @@ fn read_all(name: &str) -> String {
     texts.join("\n")
 }
 
-/// The lines of these files, without comments.
+/// Returns the lines of the fixture `name` from all releases, without comments and blank lines.
 fn lines(name: &str) -> Vec<String> {
     let text = read_all(name);
     let lines = text.lines().map(str::trim_end);
     lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned).collect()
 }
 
-/// Today's program, with no settings but those of its arguments.
+/// Builds a command for the `spinglass` binary under test, isolated from `SPINGLASS_*` variables
+/// and from any local agent.
 pub(crate) fn spinglass() -> Command {
     let recorded = std::env::var_os(RECORDED);
     let mut command =
@@ -83,7 +87,8 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-/// Compares today's names with those of the releases, or first writes down the latest release's.
+/// Asserts that `found` has every interface entry that releases recorded in the file `name`. In
+/// recording mode, first writes `found` as the latest release's file.
 fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     if std::env::var_os(RECORDED).is_some() {
         let text: String = found.iter().map(|line| format!("{line}\n")).collect();
@@ -93,7 +98,8 @@ fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     compare(name, found);
 }
 
-/// Compares today's names with those of the release.
+/// Asserts that `found`, the current build's interface entries, includes every entry that releases
+/// recorded in the file `name`.
 fn compare(name: &str, found: &BTreeSet<String>) {
     // A value that is null in one run has a type in another.
     let nulls = |line: &str| line.rsplit_once(' ').map(|(place, _)| format!("{place} null"));
@@ -108,7 +114,7 @@ fn compare(name: &str, found: &BTreeSet<String>) {
     assert!(gone.is_empty(), "{name} of a release has, and today's program lacks: {gone:#?}");
 }
 
-/// The names and types of all values in some JSON, such as `rows[].id text`.
+/// Adds to `found` the path and type of every value in `json`, such as `rows[].id text`.
 fn shape(place: &str, json: &Json, found: &mut BTreeSet<String>) {
     let kind = match json {
         Json::Object(members) => {
@@ -129,7 +135,7 @@ fn shape(place: &str, json: &Json, found: &mut BTreeSet<String>) {
     found.insert(format!("{place} {kind}"));
 }
 
-/// A folder of a test's own, removed with it.
+/// A temporary directory for one test, removed on drop.
 pub(crate) struct Folder(pub(crate) PathBuf);
 
 impl Folder {
@@ -140,7 +146,8 @@ impl Folder {
         Self(path)
     }
 
-    /// Copies a stored file of the release, with the permissions that its program gave it.
+    /// Copies the release fixture `name` into this directory with owner-only permissions, and
+    /// returns the new path.
     fn copy(&self, name: &str) -> PathBuf {
         use std::os::unix::fs::PermissionsExt as _;
         let to = self.0.join(Path::new(name).file_name().expect("the path has a file name"));

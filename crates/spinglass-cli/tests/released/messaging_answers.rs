@@ -7,7 +7,8 @@ use super::answers::metrics;
 use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape};
 
-/// Requests, in this order: the method, the path and the body.
+/// The HTTP requests about items, workers, MQTT and store status to check against earlier releases,
+/// in order, as method, path and body.
 const REQUESTS: [(&str, &str, &str); 8] = [
     ("PUT", "/v1/items?topic=ships&key=2&ttl=10m", r#"{"speed": 18}"#),
     ("GET", "/v1/items?topic=ships", ""),
@@ -19,7 +20,8 @@ const REQUESTS: [(&str, &str, &str); 8] = [
     ("GET", "/v1/store", ""),
 ];
 
-/// Commands with `--json`, in this order.
+/// The CLI commands whose `--json` output is checked against earlier releases, in the order in
+/// which they run.
 const COMMANDS: [&str; 7] = [
     "item list ships",
     "request echo hello --timeout 30s",

@@ -7,7 +7,8 @@ use spinglass_core::record::Entry;
 
 use super::released;
 
-/// Today's code reads a recording of the release from its first to its last entry.
+/// Checks that every entry of a protocol recording made by a released agent still decodes, and
+/// re-encodes to the same bytes.
 #[test]
 fn a_released_recording_is_read_to_the_end() {
     let recording = std::fs::read(released("stored/recording")).expect("the file is read");

@@ -11,9 +11,9 @@ use spinglass_testbed::Agent;
 
 use super::{Folder, said, spinglass};
 
-/// The longest time that anything here takes.
+/// The timeout for HTTP reads and for conditions that these tests wait for.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The interval between polls.
+/// The interval at which `wait_for` rechecks its condition.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// An agent that serves HTTP and SQL, with an HTTP client for it.
@@ -36,7 +36,7 @@ impl HttpAgent {
         Self(Agent::start(&mut command))
     }
 
-    /// Runs a command about this agent. Returns its standard output.
+    /// Runs a `spinglass` command against this agent, and returns its standard output.
     pub(crate) fn run(&self, words: &[&str]) -> String {
         let output = self.command(words).output().expect("the program runs");
         // `query` and `doctor` also report what is missing by their exit code.
@@ -45,7 +45,7 @@ impl HttpAgent {
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
-    /// Sends a request. Returns the status, the head and the body.
+    /// Sends an HTTP request to the agent, and returns the response's status code and body.
     pub(crate) fn http(&self, method: &str, path: &str, body: &str) -> (u16, String) {
         let mut stream = self.request(method, path, body);
         let mut answer = String::new();
@@ -55,7 +55,7 @@ impl HttpAgent {
         (status.expect("an HTTP status code"), body.to_owned())
     }
 
-    /// The first event of a stream.
+    /// Opens the server-sent event stream at `path`, and returns the data of its first event.
     pub(crate) fn event(&self, path: &str) -> String {
         let end = Instant::now() + PATIENCE;
         let lines = BufReader::new(self.request("GET", path, "")).lines().map_while(Result::ok);

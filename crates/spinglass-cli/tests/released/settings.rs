@@ -4,12 +4,13 @@ use std::fs;
 
 use super::{Folder, read_all, said, spinglass};
 
-/// The settings of the release, in groups that can stand together.
+/// Returns the settings of earlier releases as TOML snippets, each a set of mutually compatible
+/// settings.
 fn groups() -> Vec<String> {
     read_all("settings.toml").split("\n\n").map(str::to_owned).collect()
 }
 
-/// Today's agent reads every setting from a file.
+/// Checks that the current agent accepts every setting of earlier releases in a settings file.
 #[test]
 fn all_settings_are_read_from_a_file() {
     let folder = Folder::new("settings");
@@ -23,7 +24,8 @@ fn all_settings_are_read_from_a_file() {
     }
 }
 
-/// Each setting but the attributes is also a variable.
+/// Checks that every released setting except `attributes` is accepted as a `SPINGLASS_*`
+/// environment variable.
 #[test]
 fn all_settings_are_read_from_the_environment() {
     for group in groups() {

@@ -9,7 +9,8 @@ use super::answers::metrics;
 use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape};
 
-/// Requests, in this order: the method, the path and the body.
+/// The HTTP requests about the store, locks and services to check against earlier releases, in
+/// order, as method, path and body.
 const REQUESTS: [(&str, &str, &str); 27] = [
     ("PUT", "/v1/kv/config/colour", "blue"),
     ("PUT", "/v1/kv/alive?ttl=3600", "yes"),
@@ -40,7 +41,8 @@ const REQUESTS: [(&str, &str, &str); 27] = [
     ("GET", "/v1/alarms", ""),
 ];
 
-/// Commands with `--json`, in this order.
+/// The store and service commands whose `--json` output is checked against earlier releases, in the
+/// order in which they run.
 const COMMANDS: [&str; 15] = [
     "kv set config/size 7",
     "kv cas config/new 0 8",

@@ -7,7 +7,8 @@ use serde_json::Value as Json;
 use super::running::{HttpAgent, wait_for};
 use super::{Folder, lines, said, spinglass};
 
-/// The private files of a member and of its group.
+/// The secret fixture files written by an earlier release: keys, a token, SQL users and agent
+/// state.
 const PRIVATE: [&str; 9] = [
     "group.key",
     "relay.key",
@@ -22,7 +23,8 @@ const PRIVATE: [&str; 9] = [
 const PUBLIC: [&str; 8] =
     ["n1.crt", "n2.crt", "n3.crt", "n4.crt", "n5.crt", "policy.toml", "n1.pub", "state.peers"];
 
-/// A folder with all stored files, as the release's program left them.
+/// Creates a temporary directory with copies of the keys, certificates and state files that an
+/// earlier release wrote.
 fn folder(name: &str) -> Folder {
     let folder = Folder::new(name);
     for file in PRIVATE.iter().chain(&PUBLIC) {
@@ -43,7 +45,8 @@ fn json(folder: &Folder, words: &str) -> Json {
     serde_json::from_str(&folder.run(&format!("{words} --json"))).expect("valid JSON")
 }
 
-/// Authorities, certificates and revocations go on: they are valid, and new ones can be issued.
+/// Checks that an earlier release's certificates and revocation list still apply, and that its CAs
+/// can issue new certificates.
 #[test]
 fn released_certificates_and_authorities_remain_usable() {
     let folder = folder("authorities");
@@ -98,7 +101,8 @@ fn an_agent_restarts_from_released_identity_and_state_files() {
     });
 }
 
-/// The files of settings and rules that the release's documents and package have.
+/// Guards against truncated fixtures: the recorded lists of commands, HTTP fields, metrics and SQL
+/// columns must have a minimum length.
 #[test]
 fn lists_of_the_release_are_complete() {
     assert!(lines("commands.txt").len() > 100 && lines("http.txt").len() > 100);

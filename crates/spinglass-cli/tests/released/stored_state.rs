@@ -9,7 +9,8 @@ use serde_json::Value as Json;
 use super::running::{HttpAgent, wait_for};
 use super::{FOLDERS, Folder, read, released, said};
 
-/// The files of one fleet, and the answers of the released agents before they ended.
+/// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
+/// agents gave before stopping.
 struct Stored {
     /// The fleet's folder in `tests/released/`.
     name: String,
@@ -45,7 +46,7 @@ impl Stored {
         Self { name, expected, folders }
     }
 
-    /// Starts all agents on their files.
+    /// Starts an agent of the current build on each restored state directory.
     fn start(&self) -> Vec<HttpAgent> {
         self.start_with(&[])
     }
@@ -83,7 +84,8 @@ impl Stored {
         assert_eq!(found, comparable(&self.expected["keys"]), "{}", self.name);
     }
 
-    /// Checks that `--once` work stays done, and that a new write gets a higher revision.
+    /// Checks that tasks completed under `lock --once` do not run again after the restore, and that
+    /// a new write gets a higher revision.
     fn assert_continues(&self, agent: &HttpAgent) {
         for (lock, work, runs) in
             [("first", "work", false), ("second", "work", false), ("first", "other", true)]
@@ -102,7 +104,7 @@ impl Stored {
     }
 }
 
-/// Runs a test on the files of each release, all at once.
+/// Calls `test` with the fixture directory name of each release, in parallel.
 fn for_each_release(test: fn(&str)) {
     std::thread::scope(|scope| {
         for release in FOLDERS {
@@ -167,7 +169,8 @@ fn open_fleet(release: &str) {
     });
 }
 
-/// The release 13de4b8a itself never frees this lock.
+/// Checks that a lock held at a power loss can be acquired again with a higher fencing token.
+/// Release 13de4b8a never freed such a lock.
 #[test]
 fn a_lock_that_was_held_when_the_fleet_lost_power_passes_on() {
     for_each_release(take_held_lock);

@@ -12,7 +12,8 @@ use crate::machines::chaos::number;
 use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, require};
 
-/// The mean time of a request at a machine.
+/// Returns the mean service time of the test server on `machine`: 10 ms on even-numbered machines
+/// and 20 ms on odd ones.
 const fn milliseconds(machine: usize) -> usize {
     10 + 10 * (machine % 2)
 }

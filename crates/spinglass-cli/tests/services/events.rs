@@ -7,7 +7,8 @@ use super::folder;
 use crate::agents::start_agent_with;
 use crate::machines::fleet::wait_for;
 
-/// Reads the event from the environment, and name, address, role and tags from the lines.
+/// A Serf-style handler script that logs the event from its environment, and the payload or member
+/// details from standard input.
 const SCRIPT: &str = r#"
 if [ "$SERF_EVENT" = user ]; then
     echo "$SERF_USER_EVENT: $(cat)" >> "$SERF_TAG_LOG"

@@ -17,19 +17,22 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/holder
 const PARTITIONS: usize = 30;
 const VICTIM: usize = 3;
 
-/// The hooks' records.
+/// The parsed log in which the test's hooks record when each machine starts and stops serving a
+/// partition or role.
 #[derive(Debug, Default)]
 struct Journal {
-    /// The machines that serve each partition, and the role `primary`.
+    /// The machines that currently serve each partition or the `primary` role, keyed by its name.
     holders: BTreeMap<String, Vec<usize>>,
     /// The machine and term of the last start of each partition or role.
     terms: BTreeMap<String, (usize, u64)>,
-    /// The records of the `once` handler's runs.
+    /// The status, such as `hung` or `done`, logged by each run of the handler that should run once
+    /// per event.
     runs: Vec<String>,
 }
 
 impl Journal {
-    /// Reads the journal. Panics if anything was ever served twice.
+    /// Parses the hooks' log. Panics if two machines ever served the same partition or role, or ran
+    /// the handler, at the same time.
     fn read(fleet: &Fleet) -> Self {
         let text = fs::read_to_string(fleet.folder.join("journal")).unwrap_or_default();
         let mut journal = Self::default();
@@ -69,7 +72,8 @@ impl Journal {
     }
 }
 
-/// Starts an agent with the `once` handler, unless it has a file of settings already.
+/// Starts an agent on `machine`, first writing a settings file with the `once` handler unless the
+/// machine already has one.
 fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Process {
     let handler = format!(
         "[[on]]\nevent = 'topic:work'\nonce = true\n\
@@ -90,7 +94,7 @@ fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Process {
     fleet.agent(machine, &options)
 }
 
-/// Waits until the store at a machine has this many keepers.
+/// Waits until the agent on `machine` reports `count` voting replicas (keepers) of the store.
 fn wait_for_keepers(fleet: &Fleet, machine: usize, count: usize) {
     wait_for("the store has all its keepers", 90, || {
         fleet.says(machine, "kv get nothing");
@@ -107,7 +111,8 @@ fn declare(fleet: &Fleet, machine: usize, name: &str, settings: &str) {
     fs::rename(&path, path.with_extension("toml")).expect("the file is renamed");
 }
 
-/// Declares both services on these machines, and waits until they run. The first is the primary.
+/// Declares a partitioned service and a failover group on `machines`, and waits until both are
+/// served. The first machine becomes the primary.
 fn declare_all(fleet: &Fleet, machines: &[usize]) {
     let hook = |name, machine| format!("'sh {SCRIPT} {name} {machine}'");
     for machine in machines {
@@ -138,7 +143,8 @@ fn declare_all(fleet: &Fleet, machines: &[usize]) {
     fs::write(fleet.folder.join("slow"), "").expect("the folder is writable");
 }
 
-/// Sends events until the handler runs at the victim, where it hangs. The others then wait for it.
+/// Publishes events until the `once` handler runs on the machine that will fail (`VICTIM`), where
+/// it hangs while the others wait for its lock.
 fn start_handler(fleet: &Fleet) {
     wait_for("the handler runs at the victim", 120, || {
         let before = Journal::read(fleet).runs.len();
@@ -151,7 +157,8 @@ fn start_handler(fleet: &Fleet) {
     });
 }
 
-/// Starts three agents, of which the victim is the primary and owns partitions.
+/// Starts three agents, making the one that will fail (`VICTIM`) the primary and an owner of
+/// partitions.
 fn start(fleet: &Fleet) -> Vec<Process> {
     let agents = (1..=3).map(|machine| agent(fleet, machine, &[1, 2, 3])).collect();
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
@@ -170,7 +177,8 @@ fn wait_until_handled(fleet: &Fleet) {
     wait_for("the event is handled", 120, || Journal::read(fleet).count("done") > 0);
 }
 
-/// Waits until the victim serves partitions again, and checks that the event was handled once.
+/// Waits until the failed machine (`VICTIM`) serves partitions again, and checks that the `once`
+/// handler completed exactly once.
 fn wait_until_back(fleet: &Fleet) {
     fs::remove_file(fleet.folder.join("slow")).expect("the file is removed");
     wait_for("the victim serves partitions again", 120, || {
@@ -180,7 +188,8 @@ fn wait_until_back(fleet: &Fleet) {
     assert_eq!(Journal::read(fleet).count("done"), 1);
 }
 
-/// The victim fails, the others take over, and it returns.
+/// Runs a failover scenario: applies `fail` to the primary's machine, waits until the others take
+/// over, applies `heal`, and waits until it serves again.
 fn fail_over(
     test: &str,
     fail: impl FnOnce(&Fleet, &Process),
@@ -226,7 +235,8 @@ fn roles_fail_over_when_their_holder_stops_cleanly() {
     fail_over("stop", |_, agent| agent.signal(Signal::TERM), restart);
 }
 
-/// The holder's writes reach the store, and it never learns their outcome.
+/// Drops all traffic to the primary's machine, so that its writes reach the store but it never
+/// learns their outcome.
 #[test]
 fn roles_fail_over_when_their_holder_can_send_but_not_receive() {
     if !require(&[Need::Program("tc")]) {
@@ -243,7 +253,8 @@ fn roles_fail_over_when_their_holder_can_send_but_not_receive() {
     );
 }
 
-/// Waits until everything that `before` shows was started again, and is served.
+/// Waits until `machines` serve every partition and the primary role, each in a higher term than in
+/// `before`.
 fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
     wait_for("everything is served in a new term", 120, || {
         let now = Journal::read(fleet);
@@ -252,7 +263,8 @@ fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
     });
 }
 
-/// The victim is killed, and is back before the others take over.
+/// Runs a scenario in which `kill` ends the primary's agent, which restarts before the other
+/// machines can take over.
 fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
     let Some(fleet) = Fleet::new(test, 3) else { return };
     let _teardown = Teardown(&fleet, 3);
@@ -330,7 +342,8 @@ fn roles_stay_exclusive_when_their_keys_are_deleted_or_rolled_back() {
     });
 }
 
-/// Two machines run both services in a store of their own, which then gives way to a larger one.
+/// Two isolated machines run the services on a store of their own, which the larger side's store
+/// replaces when the network heals.
 #[test]
 fn roles_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };

@@ -102,7 +102,8 @@ fn files_declare_services_and_invalid_edits_change_nothing() {
     fs::remove_dir_all(files).expect("the folder is removed");
 }
 
-/// The lines that `dig` prints.
+/// Runs `dig` with the arguments in `words` against the DNS server `at`, and returns its output
+/// lines.
 fn dig(at: &str, words: &str) -> Vec<String> {
     let (ip, port) = at.rsplit_once(':').expect("an address with a port");
     let output = Command::new("dig")

@@ -20,7 +20,7 @@ use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, require};
 
 const MACHINES: usize = 3;
-/// The machine without a server.
+/// The machine that runs no PostgreSQL server, and whose agent only votes in the store.
 const VOTER: usize = 1;
 
 /// The folder with PostgreSQL's server programs.
@@ -30,7 +30,7 @@ fn programs() -> Option<PathBuf> {
     found.find(|folder| folder.join("initdb").exists())
 }
 
-/// The manual's block that begins with these words.
+/// Returns the code block of the PostgreSQL failover guide that begins with `start`.
 fn documented(start: &str) -> &'static str {
     let manual = include_str!("../../../../docs/guides/postgres-failover.md");
     manual[manual.find(start).expect("the manual has the block")..]
@@ -61,12 +61,14 @@ fn as_postgres(fleet: &Fleet, machine: usize, programs: &Path, words: &[&str]) {
     assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// The folder for the servers' sockets. Other tests may run servers at the same ports.
+/// Returns a per-test directory for PostgreSQL's Unix sockets, since other tests may run servers on
+/// the same ports.
 fn sockets(fleet: &Fleet) -> String {
     fleet.folder.join("sockets").display().to_string()
 }
 
-/// Makes the first server, and an empty folder for the other one.
+/// Initializes the data directory of the first PostgreSQL server, and creates an empty one for the
+/// standby.
 fn make(fleet: &Fleet, programs: &Path) {
     for folder in [data(fleet, 2), data(fleet, 3), sockets(fleet)] {
         fs::create_dir_all(&folder).expect("mkdir succeeds");
@@ -118,12 +120,14 @@ fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Process {
     fleet.start(machine, command)
 }
 
-/// Servers share a folder for their sockets, so each has a port of its own.
+/// Returns the PostgreSQL port of `machine`. The ports differ because the servers share one
+/// directory for Unix sockets.
 const fn port(machine: usize) -> u16 {
     5430 + machine as u16
 }
 
-/// The machine whose server is the primary, as the voter sees it.
+/// Returns the machine that runs the PostgreSQL primary, according to the agent on the machine
+/// without a database.
 fn primary(fleet: &Fleet) -> Option<usize> {
     let shown =
         fleet.ours(VOTER, "service show ledger --json").output().expect("spinglass runs").stdout;
@@ -145,7 +149,8 @@ fn sql(fleet: &Fleet, machine: usize, sql: &str) -> Option<String> {
     is_acknowledged.then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
-/// A row that a server has acknowledged.
+/// A row whose insertion a PostgreSQL server acknowledged, with the server's machine and the time
+/// the insert began.
 #[derive(Clone)]
 struct Written {
     machine: usize,
@@ -153,7 +158,8 @@ struct Written {
     begun: Instant,
 }
 
-/// Keeps writing to a server from its own machine, whether it is the primary or not.
+/// Inserts rows into the PostgreSQL server on `machine`, primary or not, until `ended` is set.
+/// Returns the acknowledged ones.
 fn write(fleet: &Fleet, machine: usize, ended: &AtomicBool) -> Vec<Written> {
     let numbers = (machine..).step_by(2).take_while(|_| !ended.load(Ordering::Relaxed));
     let insert = |number| {

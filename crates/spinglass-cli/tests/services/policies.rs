@@ -9,7 +9,8 @@ use super::{folder, refusal};
 use crate::agents::start_agent_with;
 use crate::machines::fleet::wait_for;
 
-/// The weights of the instances that an agent's clients use; 0 for the others.
+/// Returns the load-balancing weight of each instance of the service `web` at `agent`, with 0 for
+/// instances that clients do not use.
 fn weights(agent: &Agent) -> Vec<u64> {
     let shown: Vec<Value> =
         serde_json::from_str(&agent.text(&["service", "show", "web", "--json"]))

@@ -17,11 +17,12 @@ use crate::machines::chaos::number;
 use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, clients, require};
 
-/// The proxy's machine; the servers follow.
+/// The number of the machine that runs the proxy. The backend servers run on the higher-numbered
+/// machines.
 const PROXY: usize = 1;
 const PORT: u16 = 8000;
 
-/// The first block of this language in their guides that holds these words.
+/// Returns the first fenced code block of `language` in the proxy guides that contains `words`.
 fn documented(language: &str, words: &str) -> String {
     let document = concat!(
         include_str!("../../../../docs/guides/haproxy.md"),
@@ -49,7 +50,8 @@ fn server(fleet: &Fleet, machine: usize) -> Process {
     fleet.start(machine, nginx)
 }
 
-/// Envoy, which is among the clients. `None` if they are not installed: see [`require`].
+/// Returns the path of the Envoy binary among the installed third-party test clients, or `None` if
+/// it is missing: see [`require`].
 pub(crate) fn envoy() -> Option<PathBuf> {
     if !require(&[Need::Clients]) {
         return None;
@@ -87,7 +89,8 @@ pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Process> {
     vec![fleet.start(PROXY, proxy)]
 }
 
-/// Sends requests through the proxy while something happens. Returns what came of them.
+/// Sends `rate` requests per second through the proxy for `seconds`, running `happens` meanwhile.
+/// Returns the load generator's JSON report.
 pub(super) fn under_load(fleet: &Fleet, rate: u64, seconds: u64, happens: impl FnOnce()) -> Value {
     let mut load = fleet.run_at(PROXY, "python3");
     load.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/load.py"));

@@ -7,40 +7,46 @@ use super::frame::{PACKET_HEAD_MAX, PARTS_MAX};
 use super::seal::SEAL_BYTES_MAX;
 use crate::crypto::Epoch;
 
-/// How a new packet reaches other nodes.
+/// The strategy for forwarding a new packet through an ad hoc (wireless mesh) network.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Spread {
-    /// Every node repeats the packet.
+    /// Every node rebroadcasts each new packet.
     Flood,
     /// A node repeats a packet unless its neighbours have received it from others.
     #[default]
     Relays,
-    /// The nodes on one tree between all members repeat it: MAODV.
+    /// Only the nodes on a shared multicast tree that connects all members rebroadcast a packet, as
+    /// in MAODV.
     Tree,
 }
 
 /// Settings of an ad hoc node. All nodes of a network need the same `spread` and `frame_bytes`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
-    /// How new packets spread.
+    /// The forwarding strategy for new packets: flooding, selective relaying or a multicast tree.
     pub spread: Spread,
-    /// The most that this node sends, of all kinds together. Default: 50,000, a fifth of 2 Mbit/s.
+    /// This node's transmission budget for all traffic, in bytes per second. Default: 50,000, a
+    /// fifth of 2 Mbit/s.
     pub air_bytes_per_second: u32,
-    /// The largest datagram. Default: 1,200.
+    /// The maximum size of a datagram, in bytes. Default: 1,200.
     pub frame_bytes: usize,
     /// How long after its publication a packet is kept. Default: 10 minutes.
     pub keep: Duration,
-    /// The memory for kept packets. Default: 4 MiB.
+    /// The memory limit for packets retained for repair, in bytes. Default: 4 MiB.
     pub keep_bytes: usize,
-    /// How long a reader waits for a missing packet before it gets a gap. Default: 2 minutes.
+    /// How long a subscriber waits for a missing packet before the loss is reported as a gap.
+    /// Default: 2 minutes.
     pub wait: Duration,
-    /// Whether this node keeps and fetches all topics, and not only those that it reads.
+    /// Whether this node retains and fetches packets of all topics for other nodes, not only of
+    /// those that it subscribes to.
     pub carries: bool,
-    /// Whether missed packets are repaired. Only comparisons turn this off.
+    /// Whether missed packets are requested from other nodes. Turn this off only for comparative
+    /// experiments.
     pub repairs: bool,
-    /// The time between two hellos; more if the budget is small. Default: 1 s.
+    /// The interval between hello beacons to neighbours, lengthened if `air_bytes_per_second` is
+    /// low. Default: 1 s.
     pub hello: Duration,
-    /// The group key under which this node seals.
+    /// The epoch (generation number) of the group key with which this node encrypts datagrams.
     pub epoch: Epoch,
 }
 
@@ -88,33 +94,35 @@ impl Config {
         rules.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, why)| Err(BadConfig(why)))
     }
 
-    /// The largest message.
+    /// Returns the maximum size of a message in bytes, which depends on `frame_bytes`.
     #[must_use]
     pub const fn message_bytes_max(&self) -> usize {
         self.part_bytes() * PARTS_MAX as usize
     }
 
-    /// Bytes of a message in one packet.
+    /// Returns the maximum number of message payload bytes that one packet carries.
     pub(super) const fn part_bytes(&self) -> usize {
         self.capacity().saturating_sub(PACKET_HEAD_MAX)
     }
 
-    /// Bytes of frames in one datagram.
+    /// Returns the bytes available for frames in one datagram, after the encryption overhead.
     pub(super) const fn capacity(&self) -> usize {
         self.frame_bytes.saturating_sub(SEAL_BYTES_MAX)
     }
 
-    /// The time in which the budget allows so many bytes.
+    /// Returns how long sending `bytes` takes at the rate `air_bytes_per_second`.
     pub(super) fn time_of(&self, bytes: usize) -> Duration {
         Duration::from_secs(bytes as u64) / self.air_bytes_per_second
     }
 
-    /// The unit of short waits. It grows on slow carriers.
+    /// Returns the base unit of short protocol delays: the time to send 200 bytes, but at least 4
+    /// ms, so it grows on slow links.
     pub(super) fn tick(&self) -> Duration {
         self.time_of(200).max(Duration::from_millis(4))
     }
 
-    /// The time between two hellos, and the unit of long waits.
+    /// Returns the effective interval between hello beacons, which is also the base unit of long
+    /// protocol timeouts.
     #[must_use]
     pub fn beat(&self) -> Duration {
         self.hello.max(self.tick() * 10)

@@ -9,39 +9,43 @@ use crate::MemberId;
 use crate::crypto::{Hash, PublicKey, Signature};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// The longest topic.
+/// The maximum length of a topic name in an ad hoc network, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 96;
-/// The most packets of a message.
+/// The maximum number of packets into which one message may be split.
 pub(super) const PARTS_MAX: u8 = 64;
 pub(super) const RANGES_MAX: usize = 10;
 pub(super) const NEIGHBOURS_MAX: usize = 64;
-/// Bytes of an answer's frame without the content.
+/// The maximum framing overhead of a packet in bytes: the size of an `Answer` frame without its
+/// payload.
 pub(super) const PACKET_HEAD_MAX: usize = 3 + 8 + 8 + 5 + 3 + 3 + 1 + 64;
 
-/// A node's name among its neighbours.
+/// A short identifier by which an ad hoc node's radio neighbours address it.
 pub type Tag = u32;
-/// A stream's name: the start of its record's hash.
+/// A stream's identifier: the first eight bytes of the hash of the `Record` that describes it.
 pub type StreamTag = u64;
 
-/// Describes a stream: the packets of one start of one origin on one topic.
+/// Describes a stream: the packets that one originating node publishes on one topic during one run
+/// of its process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     pub(super) key: PublicKey,
     pub(super) incarnation: [u8; 12],
     pub(super) topic: String,
-    /// The member of a fleet whose messages the origin passes on as a bridge.
+    /// If the originating node is a bridge, the fleet member whose messages this stream forwards.
     pub(super) bridged: Option<MemberId>,
 }
 
-/// A part of a message. The signature covers all but the age.
+/// A numbered, signed fragment of a message. The signature covers every field but `age`, which
+/// grows in transit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Packet<'a> {
     pub(super) stream: StreamTag,
     pub(super) sequence: u32,
-    /// Tenths of a second since its publication, and from that of the packet before to this one's.
+    /// The time since this packet was published, in tenths of a second. `pause` is the time between
+    /// the previous packet's publication and this one's, in the same unit.
     pub(super) age: u32,
     pub(super) pause: u32,
-    /// [`FIRST`] and [`LAST`].
+    /// The bits [`FIRST`] and [`LAST`], which mark the first and the last packet of a message.
     pub(super) flags: u8,
     pub(super) signature: Signature,
     pub(super) content: &'a [u8],
@@ -50,21 +54,24 @@ pub struct Packet<'a> {
 pub(super) const FIRST: u8 = 1;
 pub(super) const LAST: u8 = 2;
 
-/// A question for missing packets.
+/// A repair request for a stream's missing packets, forwarded on a random walk until a node can
+/// answer it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Walk {
     pub(super) id: u32,
     pub(super) to: Tag,
-    /// Steps that the walk may take beyond that neighbour.
+    /// The number of further hops that the request may take after reaching the neighbour `to`.
     pub(super) steps: u8,
-    /// Whether the walk follows the route of the last answer, as far as that is still valid.
+    /// Whether the request follows the cached route of the stream's last repair reply, where still
+    /// valid, instead of random hops.
     pub(super) is_cached: bool,
     pub(super) needs_record: bool,
     pub(super) stream: StreamTag,
     pub(super) missing: Vec<Range<u32>>,
 }
 
-/// A position in a tree: its leader, the leader's last count, and the hops to it.
+/// A node's position in the multicast tree: the tree's leader, the leader's latest sequence number,
+/// and the hop count to the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rank {
     pub(super) leader: Tag,
@@ -72,7 +79,7 @@ pub struct Rank {
     pub(super) hops: u8,
 }
 
-/// A message that builds the tree. `tree.rs` explains the kinds.
+/// A control message that builds or maintains the multicast tree. `tree.rs` explains the kinds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Control {
     pub(super) kind: u8,
@@ -82,24 +89,27 @@ pub struct Control {
     pub(super) rank: Rank,
 }
 
-/// A message between neighbours.
+/// One typed protocol message within a datagram between neighbouring ad hoc nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Frame<'a> {
     /// A new packet, with the hops that it may still take.
     Data(u8, Packet<'a>),
-    /// The sender's hops to a node that keeps packets, and the neighbours that it receives from.
+    /// A periodic beacon with the sender's hop count to a node that retains packets, and the
+    /// neighbours that it receives from.
     Hello(u8, Vec<Tag>),
     /// A request for missing packets, on a random walk.
     Walk(Walk),
-    /// A packet for the question with this id, on its way back by this neighbour.
+    /// A reply to a repair request: the request's id, the next hop back to the requester, and one
+    /// missing packet.
     Answer(u32, Tag, Packet<'a>),
-    /// A stream's record.
+    /// A stream's description, with its topic and the public key that verifies its packets.
     Record(Record),
-    /// A stream that the sender knows, and some ranges of it that it keeps.
+    /// Advertises a stream that the sender knows, and some ranges of its packet numbers that the
+    /// sender retains.
     Have(StreamTag, Vec<Range<u32>>),
-    /// A message of the tree.
+    /// A control message that builds or maintains the multicast tree.
     Tree(Control),
-    /// A frame of a later version.
+    /// The type and body of an unrecognized frame, such as one from a later protocol version.
     Unknown(u8, &'a [u8]),
 }
 
@@ -107,7 +117,8 @@ fn number(reader: &mut Reader<'_>) -> Result<u32, Malformed> {
     u32::try_from(reader.varint()?).or(Err(Malformed))
 }
 
-/// Reads rising ranges up to the end: each is its distance from the one before, and its length.
+/// Decodes up to `RANGES_MAX` ascending ranges of packet numbers, each encoded as its distance from
+/// the previous range and its length.
 fn ranges(reader: &mut Reader<'_>) -> Result<Vec<Range<u32>>, Malformed> {
     let (mut ranges, mut end) = (Vec::new(), 0_u32);
     while !reader.is_empty() && ranges.len() < RANGES_MAX {
@@ -167,7 +178,8 @@ impl<'a> Packet<'a> {
         out.put(self.content);
     }
 
-    /// The bytes that the origin signs.
+    /// Returns the bytes that the packet's signature covers, including `record`, the hash of its
+    /// stream's description.
     pub(super) fn signed(&self, record: Hash) -> Vec<u8> {
         let (sequence, pause) = (self.sequence.to_le_bytes(), self.pause.to_le_bytes());
         [&b"spinglass ad hoc v1"[..], &record.0, &sequence, &pause, &[self.flags], self.content]
@@ -238,7 +250,7 @@ impl<'a> Frame<'a> {
         if body.is_empty() { Ok(frame) } else { Err(Malformed) }
     }
 
-    /// Encodes the frame.
+    /// Serializes the frame as its type byte, body length and body.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut body = Vec::new();
@@ -248,7 +260,7 @@ impl<'a> Frame<'a> {
         frame
     }
 
-    /// Writes the body, and returns the type.
+    /// Appends the frame's body to `out`, and returns its type byte.
     fn put(&self, out: &mut Vec<u8>) -> u8 {
         match self {
             Self::Data(hops, packet) => {

@@ -18,35 +18,39 @@ use super::transmit::Repair;
 use crate::Instant;
 
 const STEPS_MAX: u8 = 12;
-/// Walks whose steps are remembered.
+/// The maximum number of repair requests whose previous hop is remembered for routing replies back.
 const NOTED_MAX: usize = 256;
-/// Streams that wait to be asked for.
+/// The maximum number of streams with a scheduled repair request.
 const WANTS_MAX: usize = 64;
-/// Datagrams in an answer.
+/// The maximum size of the reply to one repair request, in datagrams.
 const ANSWER_DATAGRAMS: usize = 12;
-/// Ranges of a stream in a hello.
+/// The maximum number of ranges of retained packets that a hello beacon advertises per stream.
 const HAVE_RANGES: usize = 4;
-/// Beats between two walks while nothing is known to be missing.
+/// The number of hello intervals between random-walk requests for new packets while none is known
+/// to be missing.
 const IDLE_BEATS: u32 = 5;
 
 #[derive(Debug, Default)]
 pub(super) struct Gossip {
     wants: BTreeMap<StreamTag, Want>,
-    /// Walks that came by, and from whom; `None` for this node's own.
+    /// The ids of recent repair requests, each with the neighbour that it came from, or `None` if
+    /// this node sent it.
     noted: VecDeque<(u32, Option<Tag>)>,
-    /// The stream whose turn it is for a walk.
+    /// The round-robin cursor from which the stream for the next random-walk repair request is
+    /// chosen.
     turn: StreamTag,
     idle_beats: u32,
 }
 
-/// A question that is due soon.
+/// A repair request for one stream, scheduled to be sent to a neighbour.
 #[derive(Debug)]
 struct Want {
     due: Instant,
     to: Tag,
-    /// The first packet of interest.
+    /// The sequence number from which missing packets are requested.
     from: u32,
-    /// Whether the request follows up on an answer.
+    /// Whether this request asks for more after a useful reply, and so follows that reply's cached
+    /// route.
     is_cached: bool,
 }
 
@@ -55,7 +59,8 @@ impl Gossip {
         self.wants.values().map(|want| want.due).min()
     }
 
-    /// Keeps the first visit of a walk, so that its answer leaves out the loops.
+    /// Records the neighbour from which repair request `id` first arrived. Later visits are
+    /// ignored, so that the reply skips loops in the walk.
     fn note(&mut self, id: u32, from: Option<Tag>) {
         if self.way_back(id).is_none() {
             self.noted.truncate(NOTED_MAX - 1);
@@ -69,7 +74,8 @@ impl Gossip {
 }
 
 impl Node {
-    /// Plans a question to a neighbour. The wait lets late packets come, and one of many ask first.
+    /// Schedules a repair request for `stream` to the neighbour `to`. A random delay lets late
+    /// packets arrive, and keeps neighbours from all asking at once.
     pub(super) fn want(&mut self, now: Instant, stream: StreamTag, to: Tag, from: u32) {
         if self.neighbours.is_mutual(to) && self.gossip.wants.len() < WANTS_MAX {
             let tick = self.config.tick();
@@ -91,7 +97,8 @@ impl Node {
         }
     }
 
-    /// The frame that lists a stream in a hello. Packets that are still spreading are left out.
+    /// Builds the frame that advertises a stream's retained packets in a hello beacon, omitting
+    /// recent ones that are still being forwarded.
     pub(super) fn have(&mut self, now: Instant, tag: StreamTag) -> Option<Frame<'static>> {
         let stream = self.history.streams.get(&tag)?;
         let ranges = if stream.is_followed && self.config.repairs { HAVE_RANGES } else { 0 };
@@ -102,7 +109,7 @@ impl Node {
         Some(Frame::Have(tag, runs.map(|run| run.start..run.end.min(end)).collect()))
     }
 
-    /// Sends the questions that are due.
+    /// Sends the scheduled repair requests that are due at `now`.
     pub(super) fn ask_neighbours(&mut self, now: Instant) {
         while let Some(tag) = self.gossip.wants.iter().find(|it| it.1.due <= now).map(|it| *it.0) {
             let Some(Want { to, from, is_cached, .. }) = self.gossip.wants.remove(&tag) else {
@@ -136,8 +143,8 @@ impl Node {
         }));
     }
 
-    /// Begins this beat's walk, for the next stream with holes. Now and then one asks for news of a
-    /// silent stream.
+    /// Starts this hello interval's random-walk repair request, for the next stream with missing
+    /// packets. Occasionally it polls a silent stream for new ones.
     pub(super) fn begin_walk(&mut self, now: Instant) {
         let Gossip { wants, turn, idle_beats, .. } = &mut self.gossip;
         *idle_beats = (*idle_beats + 1) % IDLE_BEATS;
@@ -182,8 +189,8 @@ impl Node {
         }
     }
 
-    /// Answers with the oldest packets first, since readers wait for those. Returns whether there
-    /// are any.
+    /// Replies to a repair request with retained packets, oldest first since subscribers wait for
+    /// those. Returns whether this node had anything to send.
     fn answer(&mut self, now: Instant, to: Tag, walk: &Walk) -> bool {
         let Some(stream) = self.history.streams.get(&walk.stream) else { return false };
         if walk.needs_record {
@@ -204,7 +211,8 @@ impl Node {
         has_any
     }
 
-    /// Takes a verified packet of an answer, and passes it on if the walk came by here.
+    /// Stores a verified packet from a repair reply if it was missing, and forwards it if this node
+    /// is on the path back to the requester.
     pub(super) fn on_answer(
         &mut self,
         now: Instant,
@@ -239,7 +247,8 @@ impl Node {
         }
     }
 
-    /// Asks for more once an answer is over. Those that overhear it let its asker go first.
+    /// Schedules another repair request for when the current reply ends, if more packets may be
+    /// missing. Nodes that only overheard the reply wait longer than its requester.
     fn follow_up(&mut self, now: Instant, to: Tag, packet: &Packet<'_>, is_asker: bool) {
         self.gossip.wants.remove(&packet.stream);
         let Some(stream) = self.history.streams.get(&packet.stream) else { return };

@@ -17,18 +17,18 @@ use crate::crypto::{Crypto, Domain, Hash, Signature};
 use crate::{Instant, MemberId};
 
 pub(super) const STREAMS_MAX: usize = 1024;
-/// The unit of ages.
+/// The unit in which packet ages are encoded: a tenth of a second.
 pub(super) const TENTH: Duration = Duration::from_millis(100);
-/// The memory of a kept packet beyond its content.
+/// The estimated memory overhead of a retained packet in bytes, excluding its payload.
 const HELD_BYTES: usize = 160;
-/// Beats for which a packet stays that is of no use to others any more: for readers, and to know it
-/// if it comes again.
+/// The number of hello intervals for which a packet is kept when no longer needed for repair, for
+/// local subscribers and to detect duplicates.
 const LINGER_BEATS: u32 = 3;
 
 #[derive(Debug)]
 pub(super) struct Held {
     pub(super) came: Instant,
-    /// The packet's age on arrival.
+    /// The time between the packet's publication and its arrival here, in tenths of a second.
     age: u32,
     pub(super) pause: u32,
     pub(super) flags: u8,
@@ -47,22 +47,25 @@ pub(super) struct Stream {
     pub(super) record: Record,
     pub(super) hash: Hash,
     pub(super) source: Arc<Source>,
-    /// Whether this node keeps and fetches it. Else its packets only pass.
+    /// Whether this node retains the stream's packets and requests missing ones. Otherwise it only
+    /// forwards them.
     pub(super) is_followed: bool,
-    /// Packets before this one are gone for good.
+    /// The lowest sequence number still of interest. Earlier packets have expired or been evicted,
+    /// and are never requested.
     pub(super) floor: u32,
     pub(super) packets: BTreeMap<u32, Box<Held>>,
-    /// The ranges of the held packets, as start and end.
+    /// The contiguous ranges of retained sequence numbers, as a map from start to exclusive end.
     runs: BTreeMap<u32, u32>,
     bytes: usize,
     /// When the stream's last packet came.
     pub(super) active: Instant,
-    /// The neighbour by which the last answer came.
+    /// The neighbour that delivered the stream's latest repair reply, cached as a route for later
+    /// requests.
     pub(super) answered_by: Option<Tag>,
 }
 
 impl Stream {
-    /// The number behind the newest packet.
+    /// Returns the sequence number after the newest retained packet, or `floor` if there is none.
     pub(super) fn end(&self) -> u32 {
         self.runs.last_key_value().map_or(self.floor, |(_, end)| *end)
     }
@@ -71,7 +74,8 @@ impl Stream {
         self.runs.iter().map(|(start, end)| *start..*end)
     }
 
-    /// The ranges that the stream lacks. The last one has no end.
+    /// Returns the ranges of sequence numbers from `floor` on that this node lacks. The last range
+    /// extends to `u32::MAX`.
     pub(super) fn missing(&self) -> impl Iterator<Item = Range<u32>> {
         let starts = core::iter::once(self.floor).chain(self.runs.values().copied());
         let ends = self.runs.keys().copied().chain([u32::MAX]);
@@ -117,8 +121,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// Notes a stream. If there are too many, it takes the place of one without packets that is not
-    /// this node's own.
+    /// Registers the stream that `record` describes, and returns its tag. At `STREAMS_MAX`, evicts
+    /// another node's stream that has no packets, or else returns `None`.
     pub(super) fn open(
         &mut self,
         now: Instant,
@@ -159,7 +163,8 @@ impl History {
         Some(tag)
     }
 
-    /// Keeps a verified packet that the stream lacks.
+    /// Stores a verified packet that was missing, and evicts old packets if memory use exceeds
+    /// `keep_bytes`.
     pub(super) fn keep(&mut self, now: Instant, packet: &Packet<'_>, config: &Config) {
         let Packet { stream, sequence, age, pause, flags, signature, content } = *packet;
         let Some(stream) = self.streams.get_mut(&stream) else { return };
@@ -171,7 +176,8 @@ impl History {
         while self.bytes > config.keep_bytes && self.shed(config.keep_bytes / 64).is_some() {}
     }
 
-    /// Drops some bytes of the largest stream of the origin that has most.
+    /// Evicts about `bytes` of the oldest packets, but no more than about half, from the largest
+    /// stream of the publisher that uses the most memory.
     fn shed(&mut self, bytes: usize) -> Option<()> {
         let mut origins = BTreeMap::<MemberId, usize>::new();
         self.streams
@@ -188,7 +194,8 @@ impl History {
         Some(())
     }
 
-    /// Drops the packets whose time is over, and gives up the missing ones that are as old.
+    /// Drops packets whose retention time has passed, and stops requesting missing packets that are
+    /// equally old.
     pub(super) fn expire(&mut self, now: Instant, config: &Config) {
         let linger = config.beat() * LINGER_BEATS;
         for stream in self.streams.values_mut() {
@@ -205,7 +212,8 @@ impl History {
         }
     }
 
-    /// A kept packet, as it is sent now.
+    /// Returns a retained packet for transmission, with its age updated to `now`, or `None` if it
+    /// is not held.
     pub(super) fn packet(
         &self,
         now: Instant,
@@ -226,7 +234,8 @@ impl History {
     }
 }
 
-/// A time in tenths of a second, up to what three bytes hold: more than two days.
+/// Converts `time` to tenths of a second, saturating at the largest three-byte varint, which is
+/// more than two days.
 pub(super) fn tenths(time: Duration) -> u32 {
     (time.as_millis() / TENTH.as_millis()).min((1 << 21) - 1) as u32
 }

@@ -7,7 +7,7 @@ use super::config::Config;
 use super::frame::{NEIGHBOURS_MAX, Tag};
 use crate::{Instant, Prng};
 
-/// The greatest distance to a node that keeps packets; it also stands for none.
+/// The maximum hop count to a node that retains packets. It also means that no such node is known.
 const FAR: u8 = 15;
 
 #[derive(Debug)]
@@ -17,7 +17,7 @@ pub(super) struct Neighbour {
     pub(super) hears: Vec<Tag>,
     /// Whether the neighbour receives from this node, or its hello is too full to say so.
     is_mutual: bool,
-    /// The neighbour's hops to a node that keeps packets.
+    /// The hop count from the neighbour to the nearest node that retains packets.
     distance: u8,
 }
 
@@ -34,7 +34,8 @@ impl Neighbours {
         Self { own, most: (config.capacity() / 4 - 1).min(NEIGHBOURS_MAX), all: BTreeMap::new() }
     }
 
-    /// Notes a datagram. Returns whether its sender is a new neighbour.
+    /// Records that a datagram arrived from `from`. Returns whether the sender was added as a new
+    /// neighbour.
     pub(super) fn on_heard(&mut self, now: Instant, from: Tag) -> bool {
         if let Some(known) = self.all.get_mut(&from) {
             known.last_seen = now;
@@ -51,23 +52,24 @@ impl Neighbours {
         (known.hears, known.distance) = (hears, distance.min(FAR));
     }
 
-    /// Forgets those that have missed two hellos.
+    /// Removes the neighbours that have been silent for more than two hello intervals.
     pub(super) fn expire(&mut self, now: Instant, config: &Config) {
         self.all.retain(|_, it| now.since(it.last_seen) <= config.beat() * 9 / 4);
     }
 
-    /// Whether a question may go to this node. One for which there is no room gets the benefit of
-    /// the doubt.
+    /// Whether the link to `tag` works in both directions, so that repair requests may use it.
+    /// Assumed true for an unknown node if the neighbour table is full.
     pub(super) fn is_mutual(&self, tag: Tag) -> bool {
         self.all.get(&tag).map_or(self.all.len() >= self.most, |it| it.is_mutual)
     }
 
-    /// The hops to a node that keeps packets, by the best neighbour.
+    /// The hop count to the nearest node that retains packets, according to the neighbours' hellos.
     pub(super) fn distance(&self) -> u8 {
         self.all.values().map(|it| it.distance + 1).fold(FAR, u8::min)
     }
 
-    /// Draws the next step of a walk: more likely towards a node that keeps packets.
+    /// Picks the next hop of a random walk, other than `not`, favouring neighbours close to a node
+    /// that retains packets.
     pub(super) fn step(&self, not: Option<Tag>, rng: &mut Prng) -> Option<Tag> {
         let open = self.all.iter().filter(|(tag, it)| it.is_mutual && Some(**tag) != not);
         let mut weights = open.map(|(tag, it)| (*tag, 256 / u64::from(it.distance + 1).pow(2)));

@@ -21,15 +21,19 @@ use crate::crypto::{Crypto, Signature};
 use crate::wire::Reader;
 use crate::{Instant, MemberId, Pattern, Prng, Reject};
 
-/// Streams that a hello lists, by turns; and after a meeting, at most once in so many beats.
+/// How many streams a hello lists, in rotation. After a new neighbour appears it lists
+/// `MEETING_STREAMS`, at most once in `MEETING_BEATS` hello intervals.
 const HELLO_STREAMS: usize = 8;
 const MEETING_STREAMS: usize = 128;
 const MEETING_BEATS: u32 = 5;
-/// Own packets that may wait. One that waits for long would be asked for before it is sent.
+/// Maximum number of this node's own packets queued for sending. In a longer queue, a packet would
+/// be requested for repair before it is sent.
 const UNSENT_MAX: usize = 8;
-/// The air is crowded if others send so many times this node's budget.
+/// The radio channel counts as congested if other nodes send more than this multiple of this node's
+/// bandwidth budget.
 const CROWDED: u32 = 3;
-/// Looks for lost neighbours in a beat. Hellos are at least one check apart.
+/// Number of checks for lost neighbours per hello interval (beat). Hellos are at least one check
+/// apart.
 const CHECKS: u32 = 4;
 
 /// The reason why a message is not published.
@@ -37,11 +41,12 @@ const CHECKS: u32 = 4;
 pub enum NotPublished {
     /// The topic is malformed.
     Topic,
-    /// The message has more than so many bytes.
+    /// The message exceeds the size limit, given here in bytes.
     TooLarge(usize),
-    /// Earlier messages still wait for the budget: try again after the next datagram.
+    /// Earlier messages are still queued behind the bandwidth limit: try again after the next
+    /// datagram is sent.
     Busy,
-    /// There is no room for another stream, or this one has used up its numbers.
+    /// The limit on streams is reached, or this topic's stream has run out of sequence numbers.
     Streams,
 }
 
@@ -60,7 +65,7 @@ impl fmt::Display for NotPublished {
 
 impl core::error::Error for NotPublished {}
 
-/// Checks a topic's text.
+/// Checks that a topic name is valid for publishing.
 ///
 /// # Errors
 /// It is empty, too long, or a pattern.
@@ -85,13 +90,13 @@ pub struct Node {
     pub(super) tree: Tree,
     pub(super) gossip: Gossip,
     pub(super) outbox: Outbox,
-    /// The patterns of the node's readers.
+    /// The topic patterns of the node's subscriptions.
     pub(super) patterns: Vec<Pattern>,
     pub(super) stats: Stats,
     hello: Hello,
     check_due: Instant,
     checks: u32,
-    /// Bytes received in this beat.
+    /// Bytes received in the current hello interval (beat).
     received_bytes: usize,
 }
 
@@ -99,15 +104,15 @@ pub struct Node {
 struct Hello {
     due: Instant,
     sent: Instant,
-    /// The stream that the next one lists first.
+    /// The stream that the next hello lists first.
     turn: StreamTag,
     has_met: bool,
-    /// When the next long one may be sent.
+    /// The earliest time of the next long hello, which lists more streams for a new neighbour.
     meeting_due: Instant,
 }
 
 impl Node {
-    /// A node that knows no other. Its random choices follow from `boot`, which must never repeat.
+    /// Creates a node without neighbours. `boot` seeds its random choices and must never be reused.
     ///
     /// # Errors
     /// A setting is out of range.
@@ -160,13 +165,14 @@ impl Node {
         self.neighbours.all.keys().map(|tag| (*tag, self.neighbours.is_mutual(*tag)))
     }
 
-    /// The packets that the node keeps, and their memory in bytes.
+    /// Returns the number of retained packets and their memory use in bytes.
     #[must_use]
     pub fn kept(&self) -> (usize, usize) {
         (self.history.streams.values().map(|it| it.packets.len()).sum(), self.history.bytes)
     }
 
-    /// Publishes a message. A bridge names the member of the fleet that sent it.
+    /// Publishes a message on `topic`. A node that bridges from a fleet passes the original sender
+    /// in `bridged`.
     ///
     /// # Errors
     /// See [`NotPublished`]; nothing was sent.
@@ -223,7 +229,7 @@ impl Node {
         tag
     }
 
-    /// Handles a datagram from any carrier.
+    /// Decrypts a datagram received over any transport and applies its frames.
     ///
     /// # Errors
     /// It is refused, from the first bad frame on.
@@ -332,7 +338,8 @@ impl Node {
         others.into_iter().flatten().fold(self.hello.due.min(self.check_due), Instant::min)
     }
 
-    /// Does what is due.
+    /// Runs the timers that are due: neighbour expiry, hellos, repair requests and tree
+    /// maintenance.
     pub fn handle_timeout(&mut self, now: Instant) {
         if self.check_due <= now {
             self.check(now);

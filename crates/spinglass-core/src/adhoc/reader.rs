@@ -23,20 +23,21 @@ pub struct Source {
     pub origin: MemberId,
     /// The topic of the messages.
     pub topic: String,
-    /// The stream's name. It changes when the origin restarts.
+    /// The stream's identifier. It changes when the publishing node restarts.
     pub stream: u64,
-    /// The member of a fleet that sent them, if the origin is a bridge: this is the bridge's word.
+    /// The fleet member that first sent the messages, if the origin is a bridge. This is the
+    /// bridge's unverified claim.
     pub bridged: Option<MemberId>,
 }
 
-/// A message.
+/// A message delivered to a subscriber on an ad hoc network.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
     /// The message's stream.
     pub source: Arc<Source>,
     /// The number of the message's first packet.
     pub sequence: u32,
-    /// The time since its publication, as reported by the nodes that carried it.
+    /// The time since the message was published, as reported by the nodes that carried it.
     pub age: Duration,
     /// The message's content.
     pub payload: Bytes,
@@ -51,10 +52,10 @@ pub struct Gap {
     pub packets: Range<u32>,
 }
 
-/// The next thing in a stream.
+/// An event that a subscriber reads from a stream: a message, or a notice of lost packets.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// A message.
+    /// The next complete message of the stream.
     Message(Message),
     /// Lost packets, reported at their position in the stream.
     Gap(Gap),
@@ -77,8 +78,8 @@ struct Cursor {
 }
 
 impl Node {
-    /// Begins to read the topics that match: all that is still kept, here or by others, or else
-    /// only what follows the packets that are here.
+    /// Subscribes to the topics that match `pattern`, starting with all packets that any node still
+    /// retains or, with `only_new`, after those that this node has.
     pub fn subscribe(&mut self, pattern: Pattern, only_new: bool) -> Reader {
         let known = self.history.streams.iter().filter(|_| only_new);
         let cursors = known.map(|(tag, it)| (*tag, Cursor { next: it.end(), ..Cursor::default() }));
@@ -97,7 +98,8 @@ impl Node {
         self.choose_followed();
     }
 
-    /// A reader's next event. There may be one after any input or timeout.
+    /// Returns the next message or gap for `reader`. One may become available after any input or
+    /// timeout.
     pub fn read(&mut self, now: Instant, reader: &mut Reader) -> Option<Event> {
         let streams = &self.history.streams;
         if reader.cursors.len() > 2 * STREAMS_MAX {

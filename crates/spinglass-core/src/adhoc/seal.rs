@@ -18,19 +18,22 @@ use crate::wire::{Put as _, Reader};
 use crate::{Instant, MemberId, Reject};
 
 const VERSION: u8 = 0xa1;
-/// The header with a counter of 42 bits, and the tag.
+/// Maximum bytes that encryption adds to a datagram: the header with a 42-bit counter, and the
+/// authentication tag.
 pub(super) const SEAL_BYTES_MAX: usize = 14 + 6 + TAG_BYTES;
-/// Stands for the sender in the derivation, so that no key of a fleet comes out.
+/// Replaces the sender's id in key derivation, so that ad hoc keys never equal the keys of a fleet.
 const PURPOSE: MemberId = MemberId(*b"spinglass ad hoc");
-/// Senders whose keys and counters are kept. The one that was silent for longest goes first.
+/// Maximum number of senders whose keys and replay windows are cached. The one that was silent for
+/// longest is evicted first.
 const SENDERS_MAX: usize = 512;
 
-/// Bytes that the host draws from the system's randomness at each start.
+/// Identifies one start of a node: bytes that the host draws from the system's randomness each
+/// time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Boot(pub [u8; 12]);
 
 impl Boot {
-    /// The name by which neighbours know the node.
+    /// The short identifier by which neighbours know the node: the first four of the random bytes.
     pub(super) const fn tag(self) -> Tag {
         let [a, b, c, d, ..] = self.0;
         u32::from_le_bytes([a, b, c, d])
@@ -76,7 +79,8 @@ impl Seal {
         datagram
     }
 
-    /// Returns the sender and the frames.
+    /// Authenticates and decrypts a datagram in place, rejecting replays. Returns the sender and
+    /// the frames.
     pub(super) fn open<'a>(
         &mut self,
         now: Instant,

@@ -14,14 +14,14 @@ use super::node::Node;
 use crate::{Instant, MemberId};
 
 pub(super) const HOPS_MAX: u8 = 32;
-/// Packets that wait to be repeated, and those of one origin among them.
+/// Maximum number of packets waiting to be rebroadcast. `OF_ORIGIN_MAX` is the limit per publisher.
 const WAITING_MAX: usize = 256;
 const OF_ORIGIN_MAX: usize = 64;
-/// The need of a neighbour in range of none of the senders. One in range of a single sender has a
-/// need of 1, since that frame may have been lost. A relay sends if all needs add up to this.
+/// The need score of a neighbour in range of no sender of a packet. In range of one sender it
+/// scores 1, as that frame may be lost. A relay rebroadcasts if the scores add up to this.
 const UNHEARD: u32 = 5;
 
-/// A packet that waits to be repeated.
+/// A received packet that is scheduled for rebroadcast.
 #[derive(Debug)]
 pub(super) struct Repeat {
     pub(super) due: Instant,
@@ -30,12 +30,13 @@ pub(super) struct Repeat {
     pub(super) hops: u8,
     origin: MemberId,
     came: Instant,
-    /// The neighbours' needs.
+    /// A score per neighbour for how much it still needs the packet, from 0 to `UNHEARD`.
     needs: Vec<(Tag, u32)>,
 }
 
 impl Repeat {
-    /// Notes that a node has sent the packet. Returns the need that is left.
+    /// Lowers the need scores of the neighbours in range of `sender`, which has broadcast the
+    /// packet. Returns the sum of the remaining scores.
     fn on_sent_by(&mut self, sender: Tag, neighbours: &Neighbours) -> u32 {
         let hears = neighbours.all.get(&sender).map(|it| it.hears.as_slice()).unwrap_or_default();
         for (tag, need) in &mut self.needs {
@@ -48,7 +49,7 @@ impl Repeat {
 }
 
 impl Node {
-    /// Plans to repeat a packet that came for the first time.
+    /// Schedules the rebroadcast of a packet received for the first time.
     pub(super) fn spread(&mut self, now: Instant, from: Tag, hops: u8, packet: &Packet<'_>) {
         let Packet { stream, sequence, .. } = *packet;
         let origin = self.history.streams.get(&stream).map(|it| it.source.origin);
@@ -68,7 +69,8 @@ impl Node {
         self.on_repeated(from, packet);
     }
 
-    /// Notes that a neighbour has sent a packet that may wait here.
+    /// Delays or cancels the pending rebroadcast of a packet, now that the neighbour `from` has
+    /// sent it.
     pub(super) fn on_repeated(&mut self, from: Tag, packet: &Packet<'_>) {
         if self.config.spread != Spread::Relays {
             return;

@@ -15,10 +15,11 @@ use crate::Instant;
 
 const CONTROLS_MAX: usize = 256;
 const REPAIRS_MAX: usize = 512;
-/// The first packets of a stream, which come with its record.
+/// How many of a stream's first packets are sent together with the record that describes the
+/// stream.
 const INTRODUCED: u32 = 2;
 
-/// A packet of an answer.
+/// A packet queued in answer to a repair request.
 #[derive(Debug)]
 pub(super) enum Repair {
     Kept {
@@ -27,7 +28,7 @@ pub(super) enum Repair {
         stream: StreamTag,
         sequence: u32,
     },
-    /// The frame of another node's answer.
+    /// An encoded repair frame that this node forwards for another node.
     Passing(Vec<u8>),
 }
 
@@ -44,17 +45,18 @@ pub(super) struct Outbox {
     controls: VecDeque<Vec<u8>>,
     pub(super) own: VecDeque<(StreamTag, u32)>,
     repairs: VecDeque<(Instant, Repair)>,
-    /// Frames whose turn has come, and that did not fit the last datagram.
+    /// Frames already selected for sending that did not fit in the last datagram.
     ready: VecDeque<Vec<u8>>,
     turn: usize,
-    /// When the budget allows the next datagram.
+    /// The earliest time at which the bandwidth budget allows the next datagram.
     free: Instant,
-    /// Whether others sent so much in the last beat that this node uses only half of its budget.
+    /// Whether other nodes sent so much in the last hello interval that this node uses only half of
+    /// its bandwidth budget.
     pub(super) is_crowded: bool,
 }
 
 impl Node {
-    /// Sends a frame without a packet soon.
+    /// Queues a control frame for sending, unless it is already queued or the queue is full.
     pub(super) fn post(&mut self, frame: &Frame<'_>) {
         let bytes = frame.encode();
         if self.outbox.controls.len() >= CONTROLS_MAX {
@@ -67,7 +69,8 @@ impl Node {
         }
     }
 
-    /// Adds a packet to the answers. A neighbour overhears one that waits for another node.
+    /// Queues a repair packet. One for a neighbour is skipped if it is already queued for another
+    /// node, since the neighbour overhears it.
     pub(super) fn post_repair(&mut self, now: Instant, repair: Repair, is_for_neighbour: bool) {
         let name = |repair: &Repair| match *repair {
             Repair::Kept { stream, sequence, .. } => Some((stream, sequence)),
@@ -81,7 +84,8 @@ impl Node {
         }
     }
 
-    /// Drops what has waited for so long that its receivers have moved on.
+    /// Drops repairs and rebroadcasts queued for over two hello intervals, since their receivers
+    /// have moved on.
     pub(super) fn drop_stale(&mut self, now: Instant) {
         let (before, oldest) =
             (self.outbox.repairs.len() + self.repeats.len(), now - self.config.beat() * 2);
@@ -99,14 +103,14 @@ impl Node {
         self.repeats.iter().map(|repeat| repeat.due.max(*free)).min()
     }
 
-    /// Whether all own packets were sent once.
+    /// Whether every packet that this node published has been sent once.
     #[must_use]
     pub fn is_flushed(&self) -> bool {
         self.outbox.own.is_empty() && self.outbox.ready.is_empty()
     }
 
-    /// The next datagram, for all neighbours on all carriers. The host calls this after each input,
-    /// until there is none.
+    /// Returns the next datagram to broadcast on all transports. The host calls this after each
+    /// input, until it returns `None`.
     pub fn poll_transmit(&mut self, now: Instant) -> Option<Vec<u8>> {
         self.transmit_due().filter(|due| *due <= now)?;
         let (mut frames, capacity) = (Vec::new(), self.config.capacity());
@@ -140,7 +144,8 @@ impl Node {
         self.outbox.ready.pop_front()
     }
 
-    /// Makes a lane's next entry ready, unless its packet is gone. `None` if nothing is due.
+    /// Moves the next entry of the send queue `lane` to the ready frames, unless its packet was
+    /// discarded. `None` if nothing is due.
     fn take(&mut self, now: Instant, lane: Lane) -> Option<()> {
         match lane {
             Lane::Control => self.outbox.ready.push_back(self.outbox.controls.pop_front()?),

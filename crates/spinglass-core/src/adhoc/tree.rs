@@ -19,27 +19,29 @@ use super::neighbours::Neighbours;
 use super::spread::HOPS_MAX;
 use crate::{Instant, Prng};
 
-/// The sender's rank, and its parent in `to`.
+/// Tree message that announces the sender's rank in the multicast tree, and its parent in `to`.
 const POSITION: u8 = 0;
-/// A leader's announcement, which all repeat.
+/// Tree message in which a tree's leader announces itself. All nodes rebroadcast it.
 const LEADER: u8 = 1;
-/// A search for a better rank, for so many more hops.
+/// Tree message that searches for a parent with a better rank. `hops` is the remaining hop limit.
 const SEARCH: u8 = 2;
-/// An offer of a position, so many hops from the tree.
+/// Tree message that answers a search with a route to the multicast tree. `hops` is the route's
+/// length.
 const REPLY: u8 = 3;
-/// The choice of an offer.
+/// Tree message that accepts an offered route and makes the sender a child of the receiver.
 const GRAFT: u8 = 4;
 
-/// The hops of a search's attempts.
+/// The hop limit of each attempt of an expanding ring search.
 const RINGS: [u8; 4] = [1, 3, 7, HOPS_MAX];
 const LEADER_BEATS: u32 = 5;
-/// Searches and announcements that are remembered, and messages that wait.
+/// Maximum number of remembered searches and leader announcements, and of queued tree messages.
 const NOTED_MAX: usize = 128;
 /// The rank of a node that is on no tree.
 const OUTSIDE: Rank = Rank { leader: Tag::MAX, count: 0, hops: u8::MAX };
 
 impl Rank {
-    /// Less is better. No node has a better rank than its parent.
+    /// The key by which ranks in the tree are compared; lower is better. No node has a better rank
+    /// than its parent.
     const fn order(self) -> (Tag, Reverse<u32>, u8) {
         (self.leader, Reverse(self.count), self.hops)
     }
@@ -49,7 +51,8 @@ impl Rank {
     }
 }
 
-/// A search that came by, and the best reply: its sender is in `to`.
+/// The reverse route of a search that passed this node, and the best reply so far, whose sender is
+/// in `to`.
 #[derive(Debug)]
 struct Route {
     id: u32,
@@ -84,7 +87,7 @@ impl Tree {
         Self { own, tick, rng, rank: OUTSIDE, parent, children, search, routes, beats: 0, waiting }
     }
 
-    /// Whether this node has a link of the tree to another one than this.
+    /// Whether this node has a parent or child in the tree other than `from`.
     pub(super) fn leads_beyond(&self, from: Tag) -> bool {
         self.parent.iter().chain(&self.children).any(|it| *it != from)
     }
@@ -93,7 +96,8 @@ impl Tree {
         self.waiting.iter().map(|it| it.0).chain(self.search.map(|it| it.until)).min()
     }
 
-    /// The next message that is due.
+    /// Concludes a search that has timed out, and returns the next tree message that is due for
+    /// sending.
     pub(super) fn poll(&mut self, now: Instant) -> Option<Control> {
         if let Some(search) = self.search.take_if(|it| it.until <= now) {
             self.conclude(now, search);
@@ -122,7 +126,7 @@ impl Tree {
         }
     }
 
-    /// Sends a message for one neighbour twice, as its radio would repeat it.
+    /// Queues a message for one neighbour twice, in place of a radio's unicast retries.
     fn send_to(&mut self, now: Instant, to: Tag, control: Control) {
         self.send(now, Control { to, ..control });
         self.send(now + self.tick * 2, Control { to, ..control });
@@ -135,7 +139,8 @@ impl Tree {
         (self.parent, self.rank) = (parent, rank);
     }
 
-    /// Notes a search or an announcement. Returns whether it is new.
+    /// Remembers the id and previous hop of a search or leader announcement. Returns whether it is
+    /// new.
     fn note(&mut self, id: u32, back: Tag) -> bool {
         let is_new = self.routes.iter().all(|it| it.id != id);
         if is_new {
@@ -162,7 +167,8 @@ impl Tree {
         }
     }
 
-    /// Drops broken links, and then searches or leaves.
+    /// Drops tree links to lost neighbours, then searches for a new parent, or leaves the tree if
+    /// this node is a childless non-member.
     pub(super) fn repair(&mut self, now: Instant, neighbours: &Neighbours, is_member: bool) {
         self.children.retain(|child| neighbours.all.contains_key(child));
         self.parent.take_if(|parent| !neighbours.all.contains_key(parent));
@@ -203,7 +209,8 @@ impl Tree {
         true
     }
 
-    /// Handles the message of a neighbour.
+    /// Applies a neighbour's tree message: updates parent and children, and answers or forwards
+    /// searches.
     pub(super) fn on_control(&mut self, now: Instant, from: Tag, control: Control) {
         let Control { kind, id, to, hops, rank } = control;
         match kind {

@@ -34,23 +34,26 @@ use crate::wire::{Malformed, Put as _, Reader};
 
 const EXTENSION: &[u8] = b"extension";
 
-/// Release be049dba had no extensions. It recorded calls as [`Call::Stretch`] with these factors.
+/// The first of the magic factors by which release be049dba, which had no extension encoding,
+/// recorded newer calls as [`Call::Stretch`].
 const FAST_REJOIN_OFF: usize = 0xca11_0000;
 const FAST_REJOIN_ON: usize = 0xca11_0001;
 const SKIP_STALE: usize = 0xca11_0002;
 const REPLAY: usize = 0xca11_0003;
 const ALLOW_JUMBO: usize = 0xca11_0004;
-/// Release be049dba recorded two more calls as [`Call::Roots`], with these first items.
+/// One of two marker items by which release be049dba recorded newer calls as [`Call::Roots`]. The
+/// marker is first in the list.
 const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
 const SEND_DIRECT: &[u8] = b"send direct";
 
 impl Call<'_> {
-    /// Has a node make the call. Its result is dropped.
+    /// Executes this call on `node` and discards the result.
     pub fn make(self, node: &mut Node, now: Now) {
         self.with_complete(|call| call.make(node, now));
     }
 
-    /// Passes the complete form of this call on, unless it is a malformed extension.
+    /// Converts this call to the internal call type and passes it to `take`, unless it is a
+    /// malformed extension.
     fn with_complete(self, take: impl FnOnce(call::Call<'_>)) {
         let complete = match self {
             Self::Stretch { times: FAST_REJOIN_OFF, .. } => {
@@ -120,7 +123,7 @@ macro_rules! steps {
             )*
         }
 
-        /// The types of the calls' entries.
+        /// The type codes of all recording entries that hold a call.
         pub(crate) const CALLS: &[u8] = &[$($kind),*];
 
         $(#[$call_doc])*
@@ -132,7 +135,7 @@ macro_rules! steps {
         }
 
         impl<$b> Call<$b> {
-            /// The complete type's variant of the same name.
+            /// Converts this call to the variant of the same name in the internal call type.
             fn into_namesake(self) -> call::Call<$b> {
                 match self {
                     $(
@@ -143,7 +146,8 @@ macro_rules! steps {
                 }
             }
 
-            /// The released form of a call: its namesake, or else an extension.
+            /// Converts an internal call to the public variant of the same name, or encodes it as
+            /// an extension if there is none.
             pub(crate) fn of(call: call::Call<$b>) -> Self {
                 match call {
                     $(
@@ -155,7 +159,7 @@ macro_rules! steps {
                 }
             }
 
-            /// The entry of this call, made at this time.
+            /// Converts this call to a recording entry with the time `now`.
             #[must_use]
             pub fn at(self, now: Now) -> Entry<$b> {
                 match self {
@@ -197,7 +201,7 @@ macro_rules! steps {
                 }
             }
 
-            /// Reads the body of a call's entry of this type.
+            /// Decodes the time and arguments of a recorded call with the type code `kind`.
             pub(crate) fn decode_call(
                 kind: u8,
                 reader: &mut Reader<$a>,
@@ -217,13 +221,14 @@ macro_rules! steps {
 }
 
 steps! {
-    /// One step of a run: a call, another input, an output, or an answer of the cryptography.
+    /// One step in the recording of a node's run: a call, another input, an output, or the result
+    /// of a cryptographic operation.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Entry<'a> {
         /// The version that made the recording. Recordings of the first release, 0.1.0, lack it.
         Version(Cow<'a, str>),
-        /// The node was made. The answers that its cryptography gave meanwhile come before this
-        /// entry.
+        /// The node was created. The results of cryptographic operations during its creation
+        /// precede this entry.
         Beginnings(Box<Beginnings>),
         /// Datagrams came in.
         Datagrams {
@@ -238,44 +243,45 @@ steps! {
             /// The time of the call.
             now: Now,
         },
-        /// The text of a topic was registered, so that rules can be checked by it. This call has no
-        /// time.
+        /// A topic name was registered, so that access rules can be matched against it. This entry
+        /// has no timestamp.
         Topic(String),
-        /// The node was asked for datagrams.
+        /// The host polled the node for datagrams to send.
         Transmit {
             /// The time of the call.
             now: Now,
-            /// Maximum number of segments.
+            /// Maximum number of datagrams that the host allowed in the batch.
             segments_max: usize,
-            /// The run of datagrams, if there was one.
+            /// The batch of datagrams that the node returned, if any.
             transmit: Option<Transmit>,
-            /// Bytes of all its segments.
+            /// The total size of the batch's datagrams in bytes.
             bytes: usize,
         },
         /// The node handed out an event.
         Event {
-            /// The event.
+            /// The event that the application received.
             event: Event,
         },
-        /// The node handed out an answer.
+        /// The node returned the answer to a distributed query.
         Answered {
-            /// The question.
+            /// The id of the query that was answered.
             question: QuestionId,
             /// How many agents the answer covers, and its age.
             reach: Reach,
             /// A fingerprint of the answer's content.
             found: [u64; 3],
         },
-        /// `Crypto::sign` answered.
+        /// The signature that `Crypto::sign` returned.
         Signed([u8; 64]),
-        /// `Crypto::verify` answered.
+        /// The result of `Crypto::verify`: whether the signature was valid.
         Verified(bool),
-        /// `Crypto::verify_certificate` answered. Some details of invalid names are not kept.
+        /// The result of `Crypto::verify_certificate`. Some details of invalid names are not
+        /// recorded.
         Certified(Result<Box<Claims>, Refusal>),
-        /// A method of `Crypto` about epochs' keys, roots or revocations answered: with a hash, an
-        /// offer or a sealed key, never a key itself. Empty bytes stand for yes, `None` for no.
+        /// The result of a `Crypto` method for group keys, roots or revocations: a hash, an offer
+        /// or an encrypted key, never a plain key. Empty bytes mean yes, `None` no.
         Exchanged(Option<Cow<'a, [u8]>>),
-        /// `Crypto::link_key` answered.
+        /// The key handle that `Crypto::link_key` returned, if any.
         LinkKey(Option<u32>),
         /// `Crypto::seal` was given frames with this hash (`Domain::Leaf`) and length.
         Sealed {
@@ -284,7 +290,7 @@ steps! {
             /// The length of the frames.
             bytes: usize,
         },
-        /// `Crypto::open` answered: the opened frames, or `None` if it failed.
+        /// The result of `Crypto::open`: the decrypted frames, or `None` if it failed.
         Opened(Option<Cow<'a, [u8]>>),
     }
 
@@ -294,17 +300,17 @@ steps! {
     pub enum Call<'a> {
         /// Publishes a message: see [`Node::publish`].
         3 Publish {
-            /// The topic.
+            /// The topic to publish on.
             topic: TopicId,
-            /// The message.
+            /// The message to publish.
             draft: Draft,
         },
 
         /// Subscribes to a topic: see [`Node::subscribe`].
         4 Subscribe {
-            /// The topic.
+            /// The topic to subscribe to.
             topic: TopicId,
-            /// The point at which the member joins streams.
+            /// Where delivery starts in each sender's stream.
             start: Start,
         },
 
@@ -319,55 +325,56 @@ steps! {
 
         /// Installs a summary function, or removes it: see [`Node::set_summary`].
         16 SetSummary {
-            /// The zone.
+            /// The zone in which the summary function applies.
             zone: ZonePath,
-            /// The function's name.
+            /// The name of the summary function to install or remove.
             name: String,
-            /// How long it applies, in whole milliseconds; `None`: until it is removed.
+            /// The summary function's time to live, in whole milliseconds; `None`: until it is
+            /// removed.
             lasts: Option<Duration>,
-            /// The function's text; `None` removes it.
+            /// The summary function's SQL; `None` removes the function.
             sql: Option<String>,
         },
 
         /// Offers a summary function: see [`Node::offer_summary`].
         45 OfferSummary {
-            /// The zone.
+            /// The zone for which the summary function is offered.
             zone: ZonePath,
-            /// The function's name.
+            /// The name of the offered summary function.
             name: String,
-            /// The function's text.
+            /// The SQL of the offered summary function.
             sql: Cow<'a, str>,
         },
 
-        /// Asks other agents a question: see [`Node::ask`].
+        /// Starts a distributed query of other agents: see [`Node::ask`].
         17 Ask {
-            /// The question.
+            /// The query to send to the other agents.
             question: Question,
         },
 
         /// Puts an object under an attribute of the member's row: see [`Node::put_object`].
         24 PutObject {
-            /// The attribute.
+            /// The name of the attribute that will refer to the object.
             name: Name,
-            /// The object.
+            /// The content of the object to publish.
             bytes: Bytes,
         },
 
         /// Begins to fetch an object: see [`Node::fetch_object`].
         25 FetchObject {
-            /// The object's name.
+            /// The name of the object to fetch.
             object: ObjectName,
         },
 
         /// Adds addresses to join by: see [`Node::add_seeds`].
         28 AddSeeds {
-            /// The addresses.
+            /// The addresses of members through which to join.
             seeds: Vec<SocketAddr>,
         },
 
-        /// Gives a directive to all members: see [`Node::give_directive`].
+        /// Publishes a signed command (directive) to all members: see [`Node::give_directive`].
         33 Order {
-            /// The directive.
+            /// The command to publish to all members.
             order: NewDirective,
         },
 
@@ -379,13 +386,13 @@ steps! {
 
         /// Applies a list of revocations at this member alone: see [`Node::heed_revocations`].
         35 Heed {
-            /// The list.
+            /// The encoded certificate revocation list.
             list: Cow<'a, [u8]>,
         },
 
         /// Changes the port for answers: see [`Node::set_reply_port`].
         36 SetReplyPort {
-            /// The port; `None`: the usual one.
+            /// The port to which peers should send replies; `None`: the member's usual port.
             port: Option<NonZeroU16>,
         },
 
@@ -399,7 +406,7 @@ steps! {
         39 AskPath {
             /// The address of the member that is asked.
             whom: SocketAddr,
-            /// The question.
+            /// The reachability request to send.
             question: PathQuestion,
         },
 
@@ -409,27 +416,27 @@ steps! {
             roots: Cow<'a, [Vec<u8>]>,
         },
 
-        /// Sets the share taken of a topic's messages: see [`Node::rate`].
+        /// Sets the fraction of a topic's messages that the member receives: see [`Node::rate`].
         41 Rate {
-            /// The topic.
+            /// The topic whose subscription changes.
             topic: TopicId,
-            /// The share.
+            /// The fraction of the topic's messages to receive.
             rating: Rating,
         },
 
-        /// Keeps messages of a topic: see [`Node::keep`].
+        /// Retains messages of a topic for later subscribers: see [`Node::keep`].
         42 Keep {
-            /// The topic.
+            /// The topic whose messages are retained.
             topic: TopicId,
-            /// The messages to keep.
+            /// Selects which messages are retained.
             keep: Keep,
         },
 
         /// Sends a busy topic in larger bursts: see [`Node::stretch`].
         47 Stretch {
-            /// The topic.
+            /// The topic to send in larger bursts.
             topic: TopicId,
-            /// The factor.
+            /// The factor by which the topic's bursts grow.
             times: usize,
         },
 
@@ -438,11 +445,12 @@ steps! {
 
         /// Subscribes to topics by a pattern: see [`Node::subscribe_pattern`].
         43 SubscribePattern {
-            /// The point at which the member joins streams.
+            /// Where delivery starts in each sender's stream.
             start: Start,
-            /// The share; zero ends the subscription.
+            /// The fraction of the matching topics' messages to receive; zero ends the
+            /// subscription.
             rating: Rating,
-            /// The pattern's text. A malformed one does nothing.
+            /// The topic pattern, with wildcards. The call does nothing if it is malformed.
             pattern: Cow<'a, str>,
         },
     }

@@ -20,16 +20,17 @@ use crate::wire::frame::{ReplyPort, TimeReport, types};
 /// The highest type of frame that has a variant here.
 const LAST_TYPE: u8 = 44;
 
-/// Defines [`Frame`], whose variants have namesakes in the complete type.
+/// Defines the public [`Frame`] and its conversions to and from the same-named variants of the
+/// internal frame type.
 macro_rules! frames {
     ($($(#[$doc:meta])* $name:ident($body:ty),)*) => {
-        /// A frame.
+        /// One protocol message inside a datagram.
         #[derive(Debug, Clone)]
         pub enum Frame<'a> {
             $($(#[$doc])* $name($body),)*
             /// Announces the sender to all that receive it; never answered.
             Announce,
-            /// A frame, or a kind of row, of a later version.
+            /// A frame type or table row kind that a later protocol version added.
             Unknown,
         }
 
@@ -60,21 +61,21 @@ frames! {
     Repair(PacketRef<'a>),
     /// The packets that the sender of the datagram holds.
     Digest(Digest),
-    /// A digest of streams that went quiet.
+    /// Announces the newest packets of idle streams, so that receivers can detect their loss.
     Tail(Digest),
-    /// A request for packets.
+    /// A request to retransmit missing packets.
     Solicit(Solicit),
-    /// A member's record.
+    /// A member's signed statement of its key, address and region, not yet verified.
     Record(UnverifiedRecord),
-    /// A request for these members' records.
+    /// A request for these members' signed records of key, address and region.
     WhoIs(Vec<MemberId>),
-    /// Numbers for each level of the sender's table; equal ones mean equal rows.
+    /// Checksums for each level of the sender's membership table; equal checksums mean equal rows.
     TableDigest(TableDigest),
-    /// The sender's rows of one level.
+    /// Lists the rows that the sender holds at one level of the membership table.
     Inventory(Inventory),
-    /// A request for rows.
+    /// A request for membership table rows that the sender lacks.
     Want(Want),
-    /// A row.
+    /// A membership table row, not yet verified.
     Row(UnverifiedRow<'a>),
     /// Asks whether the receiver is alive, with a number of the sender's choice.
     Probe(u64),
@@ -82,7 +83,7 @@ frames! {
     Answer(u64),
     /// A request to probe an agent or a zone, which the sender suspects.
     Doubt(RowKey),
-    /// Accusations of one agent, unverified.
+    /// Reports that one agent has failed, not yet verified.
     Accusations(Verdict),
     /// Asks whether the receiver has an object.
     Seek(ObjectName),
@@ -96,31 +97,31 @@ frames! {
     Certificate(Chain),
     /// A request for these members' certificates.
     Whose(Vec<MemberId>),
-    /// A request for an epoch's key, unverified.
+    /// A request for the group key of an epoch (key generation), not yet verified.
     KeyAsk(KeyAsk),
-    /// The epoch's key.
+    /// The group key of an epoch (key generation), in reply to a request.
     KeyGive(KeyGive),
     /// The port for answers to the frames that follow in the datagram.
     ReplyPort(ReplyPort),
-    /// Asks how the sender is reached.
+    /// A reachability request: asks how the sender can be reached over the network.
     PathQuestion(PathQuestion),
-    /// The answer to a path question.
+    /// The reply to a reachability request.
     PathAnswer(PathAnswer),
-    /// A request for these topics' texts.
+    /// A request for the topic names that belong to these ids.
     WhatTopic(Vec<TopicId>),
-    /// A topic's text.
+    /// A topic's name, for a member that knows only its id.
     Topic(&'a str),
     /// The time of the host that answers a probe.
     Time(TimeReport),
     /// Asks a receiver of the sender's packets whether it keeps up.
     PaceAsk(PaceAsk),
-    /// The answer to a request for pace feedback.
+    /// A receiver's flow control feedback: whether it keeps up with the sender.
     PaceTell(PaceReport),
-    /// A message about a query.
+    /// A message of the distributed query protocol.
     Query(Message),
     /// Half of a proof that a member equivocated.
     Exhibit(ExhibitRef<'a>),
-    /// Members against which the sender holds proofs, or asks for them.
+    /// Members for which the sender holds or requests proofs of equivocation.
     Proven(Proven),
 }
 

@@ -16,7 +16,7 @@ use crate::wire::frame::ReplyPort;
 macro_rules! released {
     ($($name:ident($body:ident: $type:ty) = $frame:expr;)*) => {
         $(
-            /// Appends a frame.
+            /// Encodes the argument as a frame and appends it to `buffer`.
             #[deprecated(note = "make a `Frame` and call its `encode`")]
             pub fn $name($body: $type, buffer: &mut Vec<u8>) {
                 $frame.encode(buffer);
@@ -49,7 +49,7 @@ released! {
     put_ask(ask: &Ask) = Frame::Ask(ask.clone());
 }
 
-/// Appends a frame.
+/// Appends a frame that announces the sender to `buffer`.
 #[deprecated(note = "make a `Frame` and call its `encode`")]
 pub fn put_announce(buffer: &mut Vec<u8>) {
     Frame::Announce.encode(buffer);

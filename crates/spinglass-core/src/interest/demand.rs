@@ -23,9 +23,10 @@ pub struct Demand {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DemandKind {
-    /// Possibly: a row has no room to list its subscriptions.
+    /// The topic may have subscribers: some table row has too many subscriptions to list them
+    /// exactly.
     Possible,
-    /// By a pattern.
+    /// A subscription by a wildcard pattern matches the topic.
     Pattern,
     /// A subscription by the topic's name.
     Name,
@@ -53,13 +54,14 @@ impl Demand {
         }
     }
 
-    /// Whether the fleet has members of a release that follows 4,096 streams at most.
+    /// Whether some member runs an older release that can track at most 4,096 streams.
     #[must_use]
     pub const fn has_stream_limit(&self) -> bool {
         self.has_stream_limit
     }
 
-    /// The most specific demand for a topic, given by its id and its name.
+    /// Returns the most specific way in which any member subscribes to the topic with this id and
+    /// name, or `None`.
     #[must_use]
     pub fn kind(&self, topic: TopicId, name: &str) -> Option<DemandKind> {
         let matches = |matching: Matching| self.patterns.iter().any(|it| matching.has(*it));

@@ -12,24 +12,27 @@ use core::time::Duration;
 
 use crate::time::Instant;
 
-/// Steps per power of two: one step is 19 %, and a byte covers all 64-bit rates.
+/// Steps per doubling on the logarithmic scale of data rates: one step is 19 %, and a byte covers
+/// all 64-bit rates.
 const STEPS: u8 = 4;
-/// The powers of two of the steps, in 2^16ths.
+/// The factor `2^(step / 4)` for each step of the rate scale, in 16.16 fixed point.
 const POWERS: [u64; STEPS as usize] = [65_536, 77_936, 92_682, 110_218];
-/// The part of a share that is left after so many steps, in 2^16ths.
+/// The fraction of a subscriber's packets that it still gets when a stream is 0 to 3 steps above
+/// its rate ceiling, in 16.16 fixed point.
 const SHARES: [u64; STEPS as usize] = [65_536, 55_109, 46_341, 38_968];
 
-/// Bytes per second, encoded in one byte: in quarters of an octave.
+/// A data rate in bytes per second, encoded logarithmically in one byte with four steps per
+/// doubling.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Load(pub u8);
 
 impl Load {
-    /// Next to nothing, which all members accept.
+    /// The lowest data rate, which is within every member's rate ceiling.
     pub const NONE: Self = Self(0);
-    /// More than any stream.
+    /// The highest data rate. As a ceiling, it means no limit.
     pub const ANY: Self = Self(u8::MAX);
 
-    /// The highest load that does not exceed this rate.
+    /// Encodes a data rate, rounding down to a step of the logarithmic scale.
     #[must_use]
     pub fn of(bytes_per_second: u64) -> Self {
         let Some(octave) = bytes_per_second.checked_ilog2() else { return Self::NONE };
@@ -38,7 +41,7 @@ impl Load {
         Self(octave as u8 * STEPS + step as u8)
     }
 
-    /// In bytes per second.
+    /// Decodes the data rate to bytes per second.
     #[must_use]
     pub fn bytes_per_second(self) -> u64 {
         let power = POWERS.get(usize::from(self.0 % STEPS)).copied().unwrap_or_default();
@@ -51,13 +54,14 @@ impl Load {
         (self.0 / STEPS).into()
     }
 
-    /// A load that is higher by this many steps.
+    /// Returns this data rate raised by `steps` steps of about 19 % each.
     #[must_use]
     pub const fn more(self, steps: u8) -> Self {
         Self(self.0.saturating_add(steps))
     }
 
-    /// The part of `share` that is left of a stream with load `of`, with `self` as the ceiling.
+    /// Scales the sampling fraction `share` down by the factor by which the stream rate `of`
+    /// exceeds the ceiling `self`.
     pub(crate) fn leaves(self, of: Self, share: u32) -> u32 {
         let steps = of.0.saturating_sub(self.0);
         let part = SHARES.get(usize::from(steps % STEPS)).copied().unwrap_or_default();
@@ -65,13 +69,14 @@ impl Load {
     }
 }
 
-/// Slots of the window in which a stream's bytes are counted.
+/// Number of time slots in the sliding window that measures a stream's data rate.
 const SLOTS: usize = 10;
-/// The length of a slot.
+/// The duration of one slot of the sliding window that measures a stream's data rate.
 const SLOT: Duration = Duration::from_millis(10);
-/// Windows in a second.
+/// Measurement windows per second; converts bytes per window to bytes per second.
 const WINDOWS: u64 = 10;
-/// Packets of a window that do not count: two that happen to be close are no storm.
+/// Packets per window that the rate measurement ignores, so that two which happen to be close do
+/// not look like a burst.
 const FREE_PACKETS: u64 = 2;
 
 /// Measures a stream's load at its sender, over the last tenth of a second. With a much longer
@@ -79,15 +84,15 @@ const FREE_PACKETS: u64 = 2;
 #[derive(Debug, Default)]
 pub(crate) struct LoadMeter {
     slots: [u64; SLOTS],
-    /// The slot counted last, since the clock's zero.
+    /// The number of the time slot last counted in, numbered from the clock's zero.
     last: u64,
     load: Load,
 }
 
 impl LoadMeter {
-    /// Counts a packet, and returns the stream's load with it. The load does not change within a
-    /// message, so that its packets have the same receivers, and falls by two steps at least, since
-    /// all members compute anew for each load which of them take what.
+    /// Counts a packet and returns the stream's data rate. The rate is fixed within a message, so
+    /// that its packets have the same receivers, and falls only by two or more steps, since each
+    /// change makes all members recompute the receivers.
     pub(crate) fn note(&mut self, bytes: usize, is_in_message: bool, now: Instant) -> Load {
         let slot = now.as_nanos() / SLOT.as_nanos() as u64;
         for passed in self.last.max(slot.saturating_sub(SLOTS as u64)) + 1..=slot {

@@ -38,32 +38,35 @@ use crate::wire::{Put, Reader};
 
 /// The row attribute that holds the subscriptions.
 pub(crate) const TOPICS: &str = "&topics";
-/// Bytes of the longest value: 90 topics taken in full, or 64 with partial shares.
+/// Maximum size of the encoded subscriptions in a table row: 90 topics received in full, or 64
+/// sampled ones.
 const BYTES_MAX: usize = 453;
 const LIST: u8 = b'L';
-/// Position of the number of patterns in a value.
+/// The byte offset of the pattern count in encoded subscriptions.
 const PATTERNS_AT: usize = 2;
 const FILTER: u8 = b'F';
-/// Bytes of a filter: with 300 topics, 9 % of other topics are false positives.
+/// Size of the Bloom filter of subscribed topics: with 300 topics, 9 % of other topics are false
+/// positives.
 const FILTER_BYTES: usize = 192;
 const FILTER_BITS: u64 = FILTER_BYTES as u64 * 8;
-/// Bits set per topic.
+/// Number of bits that each topic sets in the Bloom filter.
 const FILTER_HASHES: u64 = 3;
-/// Maximum number of patterns in a row.
+/// Maximum number of wildcard subscriptions that a table row lists.
 const PATTERNS_MAX: usize = 24;
-/// A filter with this many bits set has a quarter of all topics as false positives, and is not
-/// worth its room.
+/// A Bloom filter with more bits set than this is omitted: a quarter of all topics would be false
+/// positives.
 const FILTER_FULL: u32 = FILTER_BITS as u32 * 5 / 8;
 
-/// A bit of the features: the agent forwards fast streams in longer turns, if all others do.
+/// Feature flag: the agent forwards fast streams in longer runs of packets, if all other agents
+/// have this flag too.
 const LONG_TURNS: u8 = 1;
-/// Another one: the agent frees idle streams, and lists its table for newcomers. A zone has it if
-/// all its agents do.
+/// Feature flag: the agent frees idle streams, and lists its table for joining members. A zone has
+/// the flag if all its agents do.
 const SCALES: u8 = 2;
 
 type Filter = [u8; FILTER_BYTES];
 
-/// The topics that a member, or all members of a zone, take.
+/// The subscriptions of a member, or of all members of a zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Interest {
     topics: Topics,
@@ -73,29 +76,30 @@ pub(crate) struct Interest {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Topics {
-    /// The listed topics, each with its share.
+    /// An exact list of topics, each with the fraction of its messages that is subscribed to.
     Some(BTreeMap<Tag, Rating>),
-    /// Topics in the filter, at most this share of each.
+    /// A Bloom filter of topics, and the largest fraction of messages subscribed to on any of them.
     Many(Box<Filter>, Rating),
-    /// All topics.
+    /// Every topic counts as subscribed in full.
     All,
 }
 
 impl Interest {
-    /// The interest of a member that subscribes to these topics, with this ceiling.
+    /// Creates a member's subscription set from topics with their sampling fractions, and its
+    /// per-stream rate ceiling.
     pub(crate) fn of(topics: impl Iterator<Item = (TopicId, Rating)>, ceiling: Load) -> Self {
         let (mut taken, patterns) = (Topics::Some(BTreeMap::new()), BTreeMap::new());
         topics.for_each(|(topic, rating)| taken.add(tag(topic), rating));
         Self { topics: taken, patterns, ceiling }
     }
 
-    /// Adds a share of all topics that a pattern matches.
+    /// Adds a subscription to the fraction `rating` of every topic that `pattern` matches.
     pub(crate) fn and(mut self, pattern: &Pattern, rating: Rating) -> Self {
         add(&mut self.patterns, pattern.tag(), rating);
         self
     }
 
-    /// The joint interest of the agents or zones with these rows.
+    /// The union of the subscriptions in these table rows of agents or zones.
     pub(crate) fn of_rows<'a>(rows: impl Iterator<Item = &'a Row>) -> Self {
         let mut all = Self::of(core::iter::empty(), Load::NONE);
         for row in rows {
@@ -114,8 +118,8 @@ impl Interest {
         all
     }
 
-    /// Encodes it as an attribute's value of at most `capacity` bytes: a list of topics, or else a
-    /// filter. `None`: anything, or it does not fit.
+    /// Encodes the subscriptions in at most `capacity` bytes, as a topic list or else a Bloom
+    /// filter. `None` if they cover all topics or do not fit.
     pub(crate) fn encode(self, capacity: usize) -> Option<Value> {
         let Self { topics, patterns, ceiling } = self;
         if patterns.len() > PATTERNS_MAX {
@@ -168,7 +172,8 @@ impl Topics {
         };
     }
 
-    /// `None`: anything.
+    /// Converts the topics to a Bloom filter and their largest sampling fraction. `None` if all
+    /// topics are subscribed.
     fn into_filter(self) -> Option<(Box<Filter>, Rating)> {
         match self {
             Self::All => None,
@@ -194,8 +199,8 @@ fn put_entry((tag, rating): (&Tag, &Rating), buffer: &mut Vec<u8>) {
     put_rating(*rating, buffer);
 }
 
-/// Adds the byte by which an agent announces its features, if the value then has at most `capacity`
-/// bytes. It stands where older agents do not look: after a list, or before a filter's bits.
+/// Adds the feature flags byte to encoded subscriptions, if the result fits in `capacity` bytes. It
+/// goes where older agents ignore it: after a list, or before a filter's bits.
 pub(crate) fn with_features(encoded: Value, capacity: usize) -> Value {
     let Value::Bytes(bytes) = &encoded else { return encoded };
     let bits = if bytes.first() == Some(&FILTER) { FILTER_BYTES } else { 0 };
@@ -204,17 +209,19 @@ pub(crate) fn with_features(encoded: Value, capacity: usize) -> Value {
     Some(Value::bytes(&bytes)).filter(|it| it.encoded_bytes() <= capacity).unwrap_or(encoded)
 }
 
-/// Whether an agent's encoded interest announces [`LONG_TURNS`].
+/// Whether an agent's encoded subscriptions carry the feature flag [`LONG_TURNS`].
 pub(crate) fn has_long_turns(said: Option<&[u8]>) -> bool {
     features(said) & LONG_TURNS != 0
 }
 
-/// Whether a row announces [`SCALES`].
+/// Whether a table row carries the feature flag [`SCALES`]: its agents free idle streams and list
+/// their tables for joining members.
 pub(crate) fn scales(row: &Row) -> bool {
     features(said(row).map(AsRef::as_ref)) & SCALES != 0
 }
 
-/// Whether a row announces its subscriptions, but not [`SCALES`]. A newcomer's announces neither.
+/// Whether a table row is from an older release: it lists subscriptions without the flag
+/// [`SCALES`]. A joining member's row has neither.
 pub(crate) fn is_released(row: &Row) -> bool {
     said(row).is_some() && !scales(row)
 }
@@ -229,7 +236,7 @@ fn features(said: Option<&[u8]>) -> u8 {
     if let [features] = spare { *features } else { 0 }
 }
 
-/// The encoded interest in a row.
+/// Returns the encoded subscriptions of a table row, if it has that attribute.
 pub(crate) fn said(row: &Row) -> Option<&Arc<[u8]>> {
     match row.get(TOPICS) {
         Some(Value::Bytes(bytes)) => Some(bytes),
@@ -237,12 +244,13 @@ pub(crate) fn said(row: &Row) -> Option<&Arc<[u8]>> {
     }
 }
 
-/// Whether an encoded interest has patterns.
+/// Whether the encoded subscriptions include wildcard patterns.
 pub(crate) fn has_patterns(said: Option<&[u8]>) -> bool {
     said.and_then(|bytes| bytes.get(PATTERNS_AT)).is_some_and(|count| *count > 0)
 }
 
-/// The share of a topic in an encoded interest. `matching`: the patterns that match the topic.
+/// The fraction of `topic`'s messages, and the rate ceiling, that the encoded subscriptions ask
+/// for. `matching`: the patterns that match the topic.
 pub(crate) fn share_in(said: Option<&[u8]>, topic: TopicId, matching: &Matching) -> Share {
     let wanted = tag(topic);
     let Said { topics, patterns, ceiling, .. } = Said::read(said);
@@ -261,12 +269,13 @@ pub(crate) fn share_in(said: Option<&[u8]>, topic: TopicId, matching: &Matching)
     Share { rating: rating.of_topic(topic), ceiling }
 }
 
-/// A decoded interest.
+/// A parsed view of the subscriptions that a table row advertises.
 struct Said<'a> {
     topics: SaidTopics<'a>,
     patterns: Take<Entries<'a>>,
     ceiling: Load,
-    /// A list with what follows it, or the bytes before a filter's bits.
+    /// The bytes that may end in the feature flags: the topic list and its trailer, or the bytes
+    /// before a Bloom filter's bits.
     spare: &'a [u8],
 }
 
@@ -276,7 +285,7 @@ enum SaidTopics<'a> {
     All,
 }
 
-/// The entries of a list, up to the first malformed one.
+/// Iterates over an encoded subscription list, stopping at the first malformed entry.
 struct Entries<'a>(Reader<'a>);
 
 impl Iterator for Entries<'_> {

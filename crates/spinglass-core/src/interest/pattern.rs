@@ -22,12 +22,12 @@ pub(crate) const TEXT_BYTES_MAX: usize = 255;
 const ANY: &str = "+";
 /// Matches all remaining levels, if any.
 const REST: &str = "#";
-/// The first character of inner topics.
+/// The first character of internal topic names, which leading wildcards do not match.
 pub(crate) const INNER: char = '&';
 /// The character between levels.
 const SEPARATOR: char = '/';
 
-/// A hash of a pattern, as rows hold it.
+/// A short hash that stands for a topic or pattern in a table row's subscriptions.
 pub(crate) type Tag = [u8; 4];
 
 /// A pattern of topics' texts: levels separated by `/`. `+` stands for any one level, and `#`, as
@@ -68,7 +68,7 @@ impl fmt::Display for PatternError {
 impl core::error::Error for PatternError {}
 
 impl Pattern {
-    /// Reads a pattern.
+    /// Parses and validates a topic pattern.
     ///
     /// # Errors
     /// The text is not a valid pattern.
@@ -102,7 +102,7 @@ impl Pattern {
         &self.0
     }
 
-    /// Whether the pattern matches the topic of this text.
+    /// Whether the pattern matches this topic name.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {
         let is_inner = topic.starts_with(INNER) && self.0.starts_with([ANY, REST].map(first));
@@ -121,7 +121,7 @@ impl Pattern {
         levels.next().is_none()
     }
 
-    /// The tag that rows hold for it.
+    /// The short hash by which table rows list this pattern.
     pub(crate) fn tag(&self) -> Tag {
         let levels = self.0.split(SEPARATOR).enumerate();
         finish(levels.fold(FNV_BASIS, |print, (at, level)| extend(print, at, level)))
@@ -135,14 +135,14 @@ fn first(text: &str) -> char {
 /// The patterns that may match a topic.
 #[derive(Debug, Clone)]
 pub(crate) enum Matching {
-    /// Any pattern, since the topic's text is not known.
+    /// Any pattern may match, since only the topic's id is known and not its name.
     Any,
-    /// The patterns with these tags, sorted.
+    /// The sorted hashes of all patterns that match the topic.
     Tags(Vec<Tag>),
 }
 
 impl Matching {
-    /// The patterns that match the topic of this text.
+    /// Computes the hashes of all possible patterns that match this topic name.
     pub(crate) fn of(topic: &str) -> Self {
         let mut tags = Vec::new();
         if topic.len() <= TEXT_BYTES_MAX {
@@ -233,7 +233,8 @@ mod tests {
     }
 
     proptest! {
-        /// The tags in rows and those computed from topics agree.
+        /// A pattern's hash is among those computed from a topic name exactly if the pattern
+        /// matches the topic.
         #[test]
         fn a_topic_has_the_tags_of_just_the_patterns_that_match_it(
             topic in prop::collection::vec(level(), 1..11),

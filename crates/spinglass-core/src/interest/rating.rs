@@ -17,11 +17,12 @@ use crate::id::{StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::rng::mix;
 
-/// The unit of ranks and shares: six digits in base 5, and six in base 2.
+/// The fixed-point value of 1.0 for packet ranks and sampling fractions: six digits in base 5, and
+/// six in base 2.
 const ONE: u32 = 1_000_000;
 const PAIRS: u32 = 6;
 
-/// The share of a topic's messages that a member takes, from none to all, in millionths.
+/// The fraction of a topic's messages that a subscriber receives, from none to all, in millionths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rating(u32);
 
@@ -38,15 +39,16 @@ impl fmt::Display for NoShare {
 impl core::error::Error for NoShare {}
 
 impl Rating {
-    /// Everything, with every guarantee.
+    /// Selects all of a topic's messages, with the full delivery guarantees.
     pub const ALL: Self = Self(ONE);
     /// The share that selects no messages.
     pub const NONE: Self = Self(0);
-    /// Everything, without adding to the [`Demand`](crate::Demand). Released members take it for
-    /// all but one packet in a million, which is then repaired.
+    /// Selects all messages without counting as [`Demand`](crate::Demand) for the topic. Older
+    /// releases read it as all but one packet in a million, which is then repaired.
     pub const PASSIVE: Self = Self(ONE - 1);
 
-    /// The share that serves two subscribers. It is passive only if neither is active.
+    /// The fraction of messages that satisfies both subscribers. It is `PASSIVE` only if neither
+    /// subscribes actively.
     #[must_use]
     pub fn union(self, other: Self) -> Self {
         match (self.min(other), self.max(other)) {
@@ -55,7 +57,7 @@ impl Rating {
         }
     }
 
-    /// A share of all messages, rounded to a millionth.
+    /// Creates a sampling fraction from a number between 0 and 1, rounded to a millionth.
     ///
     /// # Errors
     /// The share is below 0, above 1, or not a number.
@@ -67,7 +69,7 @@ impl Rating {
         Ok(Self((share * f64::from(ONE) + 0.5) as u32))
     }
 
-    /// A share of this many millionths.
+    /// Creates a sampling fraction from a number of millionths.
     ///
     /// # Errors
     /// The share is above 1.
@@ -75,15 +77,15 @@ impl Rating {
         if millionths > ONE { Err(NoShare) } else { Ok(Self(millionths)) }
     }
 
-    /// This share as it applies to one name of a topic: a subscriber takes all messages that are
-    /// [for all](TopicId::for_all).
+    /// The effective sampling fraction for `topic`: everything if the subscriber is passive or the
+    /// id is marked [for all](TopicId::for_all) subscribers.
     #[must_use]
     pub fn of_topic(self, topic: TopicId) -> Self {
         let is_all = self == Self::PASSIVE || topic.is_for_all() && self > Self::NONE;
         if is_all { Self::ALL } else { self }
     }
 
-    /// In millionths.
+    /// Returns the fraction of messages selected, in millionths.
     #[must_use]
     pub const fn millionths(self) -> u32 {
         self.0
@@ -120,19 +122,20 @@ impl FromStr for Rating {
 /// applies in full. Of busier streams the member takes less.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
-    /// The share of streams up to the ceiling.
+    /// The fraction of messages received from streams whose data rate is at most `ceiling`.
     pub rating: Rating,
-    /// The highest load of a stream that the member takes its full share of.
+    /// The stream data rate above which the member receives a proportionally smaller fraction.
     pub ceiling: Load,
 }
 
 impl Share {
-    /// Everything, at any load.
+    /// Selects all messages, at any data rate.
     pub const ALL: Self = Self { rating: Rating::ALL, ceiling: Load::ANY };
     /// The share that selects no messages.
     pub const NONE: Self = Self { rating: Rating::NONE, ceiling: Load::NONE };
 
-    /// The share of a stream with this load. A share above zero never drops to zero.
+    /// The fraction of messages received from a stream with the data rate `load`. A nonzero
+    /// fraction never drops to zero.
     #[must_use]
     pub fn under(self, load: Load) -> Rating {
         if load <= self.ceiling {
@@ -141,7 +144,7 @@ impl Share {
         Rating(self.ceiling.leaves(load, self.rating.0).max(1).min(self.rating.0))
     }
 
-    /// An upper bound of what two shares take together.
+    /// Combines two subscriptions into one that selects at least every packet that either selects.
     #[must_use]
     pub fn or(self, other: Self) -> Self {
         let ceiling = match (self.rating, other.rating) {
@@ -153,41 +156,42 @@ impl Share {
     }
 }
 
-/// Selects the packets of one stream that a share takes.
+/// Decides by sequence number which packets of one stream a sampling subscriber receives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sieve {
     share: Share,
-    /// The stream's offset in the sequence of ranks. Without it, a member would take packets of
-    /// streams that send in step all at once, in bursts.
+    /// A per-stream offset added to sequence numbers before sampling. Without it, streams that send
+    /// in step would be sampled at the same moments, in bursts.
     offset: u64,
 }
 
 impl Sieve {
-    /// The sieve of a stream.
+    /// Creates the sampler that selects `share` of the packets of `stream`.
     #[must_use]
     pub fn new(share: Share, stream: &StreamId) -> Self {
         Self { share, offset: offset_of(stream) }
     }
 
-    /// The share that the sieve selects.
+    /// The sampling fraction and rate ceiling by which packets are selected.
     #[must_use]
     pub const fn share(&self) -> Share {
         self.share
     }
 
-    /// The share, which applies to streams up to the ceiling.
+    /// The fraction of packets selected while the stream stays within the rate ceiling.
     #[must_use]
     pub const fn rating(&self) -> Rating {
         self.share.rating
     }
 
-    /// Whether the share includes the packet with this number.
+    /// Whether the sample includes the packet with this sequence number, ignoring the rate ceiling.
     #[must_use]
     pub fn takes(&self, sequence: u64) -> bool {
         self.is_within(sequence, self.share.rating)
     }
 
-    /// Whether the share includes the packet if the stream has this load.
+    /// Whether the sample includes the packet with this sequence number when the stream's data rate
+    /// is `load`.
     #[must_use]
     pub fn bears(&self, sequence: u64, load: Load) -> bool {
         self.is_within(sequence, self.share.under(load))
@@ -203,11 +207,11 @@ impl Sieve {
 pub(crate) struct PacketKey {
     pub(crate) stream: StreamId,
     pub(crate) sequence: u64,
-    /// The stream's load.
+    /// The stream's data rate, as the sender stated it in the packet.
     pub(crate) load: Load,
 }
 
-/// The largest share that does not take a packet.
+/// The packet's sampling threshold: only subscribers to a larger fraction of the topic receive it.
 pub(crate) fn too_small(packet: &PacketKey) -> Rating {
     Rating(rank(offset_of(&packet.stream).wrapping_add(packet.sequence)))
 }
@@ -217,7 +221,8 @@ fn offset_of(stream: &StreamId) -> u64 {
     mix(u128::from_le_bytes(stream.sender.0), topic) % u64::from(ONE)
 }
 
-/// A number's rank, in millionths; a million consecutive numbers have each rank once.
+/// Maps a sequence number to its sampling threshold (rank) in millionths; a million consecutive
+/// numbers have each rank once.
 fn rank(number: u64) -> u32 {
     let (mut rest, mut rank, mut unit) = ((number % u64::from(ONE)) as u32, 0, ONE);
     for _ in 0..PAIRS {
@@ -244,7 +249,8 @@ mod tests {
         Sieve::new(Share { rating, ceiling: Load::ANY }, &StreamId::default())
     }
 
-    /// The distances between the numbers taken, up to `numbers`.
+    /// The distances between the sequence numbers below `numbers` that sampling the fraction
+    /// `share` selects.
     fn gaps(share: f64, numbers: u64) -> Vec<u64> {
         let sieve = sieve(share);
         let taken: Vec<u64> = (0..numbers).filter(|number| sieve.takes(*number)).collect();
@@ -285,7 +291,7 @@ mod tests {
         assert!((0..10_000).all(|number| !sieve(0.0).takes(number) && sieve(1.0).takes(number)));
     }
 
-    /// As defined in docs/reference/wire.md.
+    /// The formula for a packet's sampling threshold (rank) is defined in docs/reference/wire.md.
     #[test]
     fn packet_ranks_match_the_documented_formula() {
         for number in [0_u32, 5, 123_456, 999_999, 700_001] {

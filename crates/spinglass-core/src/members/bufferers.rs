@@ -9,11 +9,13 @@ use crate::interest::load::Load;
 use crate::interest::rating::{PacketKey, Rating, too_small};
 use crate::rng::mix;
 
-/// Maximum number of bufferers computed for a packet: more than any useful setting.
+/// Maximum number of members chosen to buffer one packet for late repairs: more than any useful
+/// setting.
 const DISTINCT_MAX: usize = 32;
-/// Bufferers that a list holds without memory of its own.
+/// Inline capacity of a list of the members that buffer a packet; longer lists allocate.
 const BUFFERERS_FEW: usize = 8;
-/// Minimum number of long-term bufferers of a packet in each of many regions: one may be asleep.
+/// Minimum number of members per region that buffer a packet for late repairs in a multi-region
+/// group, since one may be paused.
 const BUFFERERS_MIN: u16 = 2;
 
 impl Members {
@@ -46,8 +48,8 @@ impl Members {
         keepers
     }
 
-    /// This member's part of the ring, if that is the same for all of a stream's packets with this
-    /// one's load.
+    /// The hash ring ranges for which this member buffers packets long-term, if they are the same
+    /// for all of the stream's packets at this packet's data rate.
     fn own_arcs(&mut self, packet: &PacketKey, count: u16) -> Option<Arcs> {
         let subscribers = self.subscribers_of(packet);
         let (agents, own) = (&self.view.agents, self.view.own());
@@ -77,7 +79,7 @@ impl BufferingDuty {
         Self { count, load: None, arcs: None }
     }
 
-    /// Whether this member is a long-term bufferer of a packet.
+    /// Whether this member is among those chosen to buffer `packet` for late repairs.
     pub(crate) fn covers(&mut self, packet: &PacketKey, members: &mut Members) -> bool {
         if self.count == 0 {
             return true;
@@ -93,7 +95,8 @@ impl BufferingDuty {
     }
 }
 
-/// The arcs of the ring that end at a member's key: the k-th covers k members.
+/// The ranges (arcs) of the hash ring that end at one member's key; the k-th covers k members. They
+/// decide which packets it buffers.
 #[derive(Debug)]
 struct Arcs {
     end: u64,
@@ -102,14 +105,16 @@ struct Arcs {
 }
 
 impl Arcs {
-    /// `before`: the other members' keys, backwards. `None` if `count` points are too many.
+    /// Computes the hash ring ranges that end at the key `end`. `before` yields the other members'
+    /// keys, backwards. `None` if `count` exceeds `BUFFERERS_FEW`.
     fn new(end: u64, mut before: impl Iterator<Item = u64>, count: u16) -> Option<Self> {
         let span = |_| end.wrapping_sub(before.next().unwrap_or(end)).wrapping_sub(1);
         let spans = core::array::from_fn(span);
         (usize::from(count) <= BUFFERERS_FEW).then_some(Self { end, spans })
     }
 
-    /// A member is selected exactly if one of its arcs has as many points as members.
+    /// Whether a packet's hash ring `points` select this member to buffer it: one of its ranges
+    /// must contain at least as many points as members.
     fn are_selected(&self, points: impl Iterator<Item = u64>) -> bool {
         let mut hits = [0; BUFFERERS_FEW];
         for distance in points.map(|point| self.end.wrapping_sub(point)) {
@@ -121,7 +126,7 @@ impl Arcs {
     }
 }
 
-/// A packet's points on the ring.
+/// Hashes a packet to points on the ring of member keys, one for each member that is to buffer it.
 fn points(packet: &PacketKey, count: u16, doublings: u16) -> impl Iterator<Item = u64> + use<> {
     let PacketKey { stream, sequence, .. } = *packet;
     let stream = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0)
@@ -130,7 +135,8 @@ fn points(packet: &PacketKey, count: u16, doublings: u16) -> impl Iterator<Item 
     (0..wanted as u64).map(move |point| mix(u128::from(stream) << 64 | u128::from(sequence), point))
 }
 
-/// The positions that points select on a ring: each the next one that is eligible and free.
+/// For each point on the hash ring, selects the next eligible member that is not yet selected.
+/// Returns their positions.
 fn select<T>(
     ring: &[T],
     key: impl Fn(&T) -> u64,
@@ -147,8 +153,8 @@ fn select<T>(
     positions
 }
 
-/// How many bufferers a packet has in each region, if it would have `count` in a single one.
-/// `doublings` lead from the region's size to the group's.
+/// How many members per region buffer a packet long-term, given `count` for a single-region group.
+/// `doublings` is log2 of the group's size over the region's.
 fn bufferers_of(sequence: u64, count: u16, doublings: u16) -> u32 {
     let whole = u32::from(count) * 2;
     let halves = whole.saturating_sub(doublings.into());

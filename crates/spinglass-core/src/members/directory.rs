@@ -10,11 +10,11 @@ use crate::compact::{Index, Pieces};
 use crate::id::{Incarnation, MemberId};
 use crate::wire::link::BootName;
 
-/// Rounds for which packets of incarnations that a restart ended are still accepted: the last ones
-/// are under repair, and so may be the first ones of a short incarnation. Default rounds: 5 s.
+/// Gossip rounds (5 s by default) for which packets from before a member's restart are still
+/// accepted: the last ones, or all of a short incarnation, may still be under repair.
 const PAST_INCARNATION_ROUNDS: u32 = 50;
 
-/// Result of learning a record.
+/// How a received member record compares with the stored one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Learned {
     /// A member that was not known.
@@ -23,11 +23,11 @@ pub(crate) enum Learned {
     Newer,
     /// The same record as before.
     Known,
-    /// An incarnation that is over, or an old key.
+    /// The record is of an earlier incarnation or an old key, and is ignored.
     Stale,
 }
 
-/// The records, with indexes by name, boot and address.
+/// The signed records of known members, indexed by member id, process start (boot) and address.
 #[derive(Debug)]
 pub(super) struct Directory {
     /// The known members, in no order.
@@ -51,11 +51,12 @@ struct Positions {
 #[derive(Debug)]
 struct Met {
     record: Arc<MemberRecord>,
-    /// This member's own records sent to it.
+    /// The backoff state for sending the local member's record to this peer.
     backoff: Backoff,
-    /// The back of its boot's name; the index has the front.
+    /// The last four bytes of the id of the peer's process start (boot); the index uses the first
+    /// four.
     boot: u32,
-    /// This member's round in which it was last introduced.
+    /// The local gossip round in which the peer's record was last received.
     last_seen: u32,
 }
 
@@ -82,8 +83,8 @@ impl Directory {
         self.met.get(self.position_of(id)?).map(|met| &met.record)
     }
 
-    /// The member whose boot has this name. Only parts of names are compared: one in some trillions
-    /// may be mistaken for it.
+    /// Finds a member's record by the id of its process start (boot). Only part of the id is
+    /// compared, so one in some trillions is a false match.
     pub(super) fn named(&self, boot: BootName) -> Option<&Arc<MemberRecord>> {
         let [front, back] = halves(boot);
         let mut met = self.positions.by_boot.positions(front).filter_map(|at| self.met.get(at));
@@ -169,7 +170,7 @@ impl Directory {
 
     // --- introductions
 
-    /// The note of this member's records sent to the member at this address.
+    /// The backoff state for sending this member's record to the member at `address`.
     pub(super) fn backoff(&self, address: SocketAddr) -> Option<&Backoff> {
         self.met.get(self.first_at(address)?).map(|met| &met.backoff)
     }

@@ -4,23 +4,24 @@ use core::time::Duration;
 
 use crate::time::Instant;
 
-/// Number of records sent to a new destination before the backoff begins. At a loss of 20 %, one of
-/// five arrives with a probability of 0.9997.
+/// How often a member record is sent to a new destination before the backoff begins. At a loss of
+/// 20 %, one of five arrives with a probability of 0.9997.
 const SENDS_BEFORE_BACKOFF: u8 = 5;
-/// Wait between the first records: a round.
+/// The initial interval between sends of a member record to one destination: one gossip round.
 const RESEND_INTERVAL: Duration = Duration::from_millis(100);
-/// Maximum number of doublings of that wait, in case the destination has forgotten: 12.8 s.
+/// Maximum doublings of the interval (to 12.8 s) at which a member record is resent, in case the
+/// destination has forgotten it.
 pub(super) const BACKOFF_DOUBLINGS: u8 = 7;
 /// Maximum number of backoff doublings for the IP multicast group, where newcomers listen: 800 ms.
 pub(super) const BACKOFF_GROUP_DOUBLINGS: u8 = 3;
 
-/// Bits for the number of records sent. The other bits hold the time of the last one, and last for
-/// 36 years.
+/// Number of low bits of a `Backoff` that count the sends. The other bits hold the time of the last
+/// send, with a range of 36 years.
 const TIMES_BITS: u32 = 4;
 const TIMES_MAX: u64 = (1 << TIMES_BITS) - 1;
 
-/// Records of one member sent to one destination: the time of the last one, and their number, up to
-/// the highest that matters.
+/// Backoff state for sending one member's record to one destination: the time of the last send and
+/// a saturating count of sends.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Backoff(u64);
 
@@ -33,7 +34,7 @@ impl Backoff {
         (self.0 & TIMES_MAX) as u8
     }
 
-    /// Whether the next record is due; it then counts as sent.
+    /// Returns whether the member record is due to be sent again, and if so records the send.
     pub(super) fn note_send(&mut self, now: Instant, doublings_max: u8) -> bool {
         let doublings = self.times().saturating_sub(SENDS_BEFORE_BACKOFF).min(doublings_max);
         if self.times() > 0 && now < self.at() + RESEND_INTERVAL * (1 << doublings) {
@@ -52,7 +53,7 @@ impl Backoff {
         }
     }
 
-    /// Notes that no record was sent.
+    /// Resets the backoff, so that the member record is sent again at once.
     pub(super) const fn forget(&mut self) {
         self.0 &= !TIMES_MAX;
     }
@@ -61,12 +62,12 @@ impl Backoff {
         self.times() > 0
     }
 
-    /// Whether the only record was sent at this moment.
+    /// Whether the member record has been sent exactly once, at `now`.
     pub(super) fn is_first(self, now: Instant) -> bool {
         self.times() == 1 && self.at() == now
     }
 
-    /// Whether the last record was one of the first, and sent just now: later datagrams may
+    /// Whether one of the initial sends of the member record is so recent that later datagrams may
     /// overtake it.
     pub(super) fn is_fresh(self, now: Instant) -> bool {
         (1..=SENDS_BEFORE_BACKOFF).contains(&self.times()) && now.since(self.at()) < RESEND_INTERVAL

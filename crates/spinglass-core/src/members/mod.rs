@@ -61,34 +61,36 @@ use view::View;
 
 /// Maximum number of records sent in one datagram on request: they fit 1,200 bytes.
 pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
-/// Introductions remembered, without those of this member to known ones. When full, one is
-/// forgotten, and made again if it is needed.
+/// Maximum number of entries that track which member records were sent where, excluding this
+/// member's record to known peers. An evicted entry only causes a resend.
 const INTRODUCTIONS_MAX: usize = 32_768;
 
-/// Whether a datagram must come with its sender's record.
+/// Whether an outgoing datagram must include this member's signed record, which the receiver needs
+/// to decrypt it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Introduction {
-    /// No: the destination has the record.
+    /// The sender's record can be omitted: the destination already has it.
     Needless,
-    /// Yes, since the record may have been lost, or may be overtaken.
+    /// The sender's record must be sent again, since the earlier copy may be lost or overtaken.
     Again,
-    /// Yes, for the first time.
+    /// The sender's record must be sent to this destination for the first time.
     First,
 }
 
-/// Records to send before a run of packets.
+/// The destinations that need member records before they can verify a batch of packets.
 #[derive(Debug)]
 pub(crate) struct Introductions {
-    /// The destinations that must get records first.
+    /// The destinations that must be sent member records before the packets.
     pub(crate) unintroduced: Option<Destinations>,
-    /// Whether some got records just now, so that the packets may overtake them.
+    /// Whether some destinations were sent member records so recently that the packets may overtake
+    /// them.
     pub(crate) just_now: bool,
 }
 
 /// Destination of a datagram; `None` is the IP multicast group.
 type To = Option<SocketAddr>;
 
-/// Records that several agents of one process share, as they share the table's rows.
+/// Deduplicates member records among several agents in one process, as is done for table rows.
 pub trait RecordPool: Send {
     /// The shared copy of a verified record.
     fn share(&mut self, record: Arc<MemberRecord>) -> Arc<MemberRecord>;
@@ -106,10 +108,10 @@ pub(crate) struct Members {
     own: Arc<MemberRecord>,
     directory: Directory,
     view: View,
-    /// Texts of topics, once one is named or asked for.
+    /// The map from topic ids to topic names, allocated on first use.
     texts: Option<Box<Texts>>,
-    /// Records sent so far, sorted by (destination, member). The directory notes when known members
-    /// got this member's own record.
+    /// The backoff state of each member record sent, sorted by (destination, member). `directory`
+    /// holds that of this member's own record to known peers.
     introductions: Vec<((To, MemberId), Backoff)>,
     round: u32,
     /// Number of agents in the group.
@@ -151,7 +153,8 @@ impl Members {
         Arc::clone(&self.own)
     }
 
-    /// The copy to keep of a verified record.
+    /// Returns the pooled copy of a verified member record, or the record itself if there is no
+    /// pool.
     pub(crate) fn shared(&mut self, record: Arc<MemberRecord>) -> Arc<MemberRecord> {
         match &mut self.pool {
             Some(pool) => pool.share(record),
@@ -166,7 +169,7 @@ impl Members {
 
     // --- records
 
-    /// Takes in a record whose signature has been checked.
+    /// Stores a verified member record, and returns whether it is new, newer, known or stale.
     pub(crate) fn on_record(&mut self, record: &Arc<MemberRecord>, boot: BootName) -> Learned {
         let learned = self.directory.learn(record, boot, self.round);
         if matches!(learned, Learned::New | Learned::Newer) {
@@ -178,7 +181,8 @@ impl Members {
         learned
     }
 
-    /// Forgets the records sent to this address and to the group: a newcomer there has none yet.
+    /// Resets the backoff of member records sent to `address` and to the IP multicast group, since
+    /// a newcomer there has none of them.
     pub(crate) fn forget_introductions(&mut self, address: SocketAddr) {
         self.directory.forget_introductions(Some(address));
         self.introductions.retain(|((to, _), _)| *to != Some(address) && to.is_some());
@@ -194,12 +198,12 @@ impl Members {
         departed.into_iter().for_each(|id| self.directory.forget(id));
     }
 
-    /// Records that were evicted at their limit.
+    /// The number of member records evicted because the directory was full.
     pub(crate) const fn records_evicted(&self) -> u64 {
         self.directory.evicted
     }
 
-    /// A member's record.
+    /// Looks up a member's signed record of key, address and region, including this member's own.
     pub(crate) fn find(&self, id: MemberId) -> Option<&Arc<MemberRecord>> {
         if id == self.own.id() { Some(&self.own) } else { self.directory.find(id) }
     }
@@ -209,7 +213,8 @@ impl Members {
         self.find(id).map(|record| record.address)
     }
 
-    /// The member whose boot has this name, or rarely another one by mistake.
+    /// Finds a member's record by the id of its process start (boot). A false match is possible but
+    /// rare.
     pub(crate) fn boot_named(&self, name: BootName) -> Option<&Arc<MemberRecord>> {
         self.directory.named(name)
     }
@@ -264,8 +269,8 @@ impl Members {
         }
     }
 
-    /// Notes that the member at this address has answered: it could open what this member sealed,
-    /// so it has this member's record.
+    /// Records that the member at `from` has replied. It could decrypt this member's datagram, so
+    /// it already has this member's record.
     pub(crate) fn note_answer(&mut self, from: SocketAddr) {
         self.was_answered = true;
         if let Some(backoff) = self.directory.backoff_mut(from) {
@@ -312,9 +317,9 @@ impl Members {
         of_met.or_else(of_others)
     }
 
-    /// The destinations of a run that must first get the records of this member and of the packets'
-    /// sender. These then count as sent. A path that `resends` the packets if they are of no use
-    /// needs the records once, and again only with those.
+    /// Returns the destinations that need this member's and `sender`'s records before a batch of
+    /// packets, and marks them sent. Where `resends` holds, records go once, and again only with
+    /// retransmitted packets.
     pub(crate) fn introduces(
         &mut self,
         to: &Destinations,
@@ -346,8 +351,8 @@ impl Members {
         Introductions { unintroduced, just_now }
     }
 
-    /// Whether the record of `id` must be sent to `to` now, and the note about it. It then counts
-    /// as sent.
+    /// Returns whether the member record of `id` is due to be sent to `to`, and its backoff state.
+    /// A due record is marked as sent.
     fn note_send(&mut self, to: To, id: MemberId, now: Instant) -> (bool, Backoff) {
         let doublings_max = if to.is_some() { BACKOFF_DOUBLINGS } else { BACKOFF_GROUP_DOUBLINGS };
         let of_met = to.filter(|_| id == self.own.id());
@@ -370,21 +375,22 @@ impl Members {
         })
     }
 
-    /// The index of an introduction's note, or (the error) the one at which to insert it.
+    /// Finds the backoff entry for sending the record of `id` to `to`: its index, or `Err` with the
+    /// index at which to insert it.
     fn introduction_position(&self, to: To, id: MemberId) -> Result<usize, usize> {
         self.introductions.binary_search_by_key(&(to, id), |(whom, _)| *whom)
     }
 
     // --- members present
 
-    /// Updates the view if the table has changed.
+    /// Rebuilds the cached view of the membership if the table has changed.
     pub(crate) fn follow_table(&mut self, table: &Table) {
         if self.view.is_older_than(table) {
             self.view = View::of(table);
         }
     }
 
-    /// A number that changes with the members present, and with the topics that they take.
+    /// A revision number that changes whenever the members or their subscriptions change.
     pub(crate) const fn revision(&self) -> u64 {
         self.view.revision()
     }
@@ -400,31 +406,32 @@ impl Members {
         self.directory.records().map(|record| &record.region)
     }
 
-    /// A topic's text, if it is known.
+    /// The name of the topic with this id, if it is known.
     pub(crate) fn text(&self, topic: TopicId) -> Option<&Arc<str>> {
         self.texts.as_ref()?.of(topic.plain())
     }
 
-    /// A topic's text, if it is known and may be sent in this round.
+    /// Returns a topic's name for a reply, if it is known and fits in this round's byte budget,
+    /// which it is charged to.
     pub(crate) fn text_to_send(&mut self, topic: TopicId) -> Option<Arc<str>> {
         let texts = self.texts.as_mut()?;
         let text = Arc::clone(texts.of(topic.plain())?);
         texts.may_send(self.round, text.len() + FRAME_HEADER_BYTES).then_some(text)
     }
 
-    /// Learns the text of a topic that the application names. Returns whether it is new.
+    /// Stores the name of a topic that the local application uses. Returns whether it is new.
     pub(crate) fn name_text(&mut self, topic: TopicId, text: &str) -> bool {
         let is_new = self.texts.get_or_insert_default().name(topic, text);
         self.note_text(topic, is_new)
     }
 
-    /// Learns the text of a topic from another member. Returns whether it is new.
+    /// Caches a topic name received from another member. Returns whether it is new.
     pub(crate) fn learn_text(&mut self, topic: TopicId, text: &str) -> bool {
         let is_new = self.texts.get_or_insert_default().learn(topic, text);
         self.note_text(topic, is_new)
     }
 
-    /// Notes that the application no longer names a topic.
+    /// Marks a topic's name as no longer used by the application, so that it may be evicted.
     pub(crate) fn release_text(&mut self, topic: TopicId) {
         self.texts.iter_mut().for_each(|texts| texts.release(topic.plain()));
     }
@@ -435,7 +442,7 @@ impl Members {
         self.view.forget_topic(topic);
     }
 
-    /// Forgets the oldest texts that are not in use.
+    /// Evicts the oldest unused topic names beyond the cache's limit.
     pub(crate) fn trim_texts(&mut self, is_used: impl Fn(TopicId) -> bool) {
         self.texts.iter_mut().for_each(|texts| texts.trim(&is_used));
     }
@@ -451,18 +458,18 @@ impl Members {
         is_new
     }
 
-    /// Whether to ask for a topic's text now, and how often that was done before. It then counts as
-    /// asked for.
+    /// If a request for a topic's name is due, records it and returns the number of earlier
+    /// requests.
     pub(crate) fn asks_text(&mut self, topic: TopicId) -> Option<u32> {
         self.texts.get_or_insert_default().ask(topic.plain(), self.round)
     }
 
-    /// Whether a topic's text was asked for and is not known yet.
+    /// Whether a topic's name was requested from a peer and has not arrived yet.
     pub(crate) fn is_text_asked(&self, topic: TopicId) -> bool {
         self.texts.as_ref().is_some_and(|texts| texts.is_asked(topic))
     }
 
-    /// Whether any row on the path shows that topics are subscribed to by patterns.
+    /// Whether any known agent or zone has a wildcard subscription.
     pub(crate) const fn know_patterns(&self) -> bool {
         self.view.has_patterns()
     }

@@ -23,56 +23,60 @@ use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Bytes of a question's body, zeros at its end included.
+/// Size in bytes of a reachability request's body, including the zero padding that prevents traffic
+/// amplification.
 pub const QUESTION_BYTES: usize = 320;
-/// Bytes of the body of a *pass*. It is smaller than the question that it comes from, whichever
-/// member passes it on.
+/// Body size in bytes of a forwarded reachability request. Its datagram is smaller than the
+/// original request's, whichever member forwards it.
 const PASS_BYTES: usize = 200;
 /// Bytes of the shortest record: an address of IPv4, the region `/`, no certificate.
 const RECORD_BYTES_MIN: usize = 133;
-/// Maximum bytes of an answer's body: kind, number, address.
+/// Maximum size in bytes of a reachability reply's body: kind, request number and address.
 const ANSWER_BYTES_MAX: usize = 1 + 8 + 19;
-/// Maximum number of questions answered or passed on per round: enough for a handful of members
-/// that start at once.
+/// Maximum number of reachability requests answered or forwarded per round: enough for a handful of
+/// members that start at once.
 const ANSWERS_PER_ROUND: u32 = 8;
 
 // Each is sent behind its sender's record, and is larger than the datagram that it causes.
 const _: () = assert!(QUESTION_BYTES + RECORD_BYTES_MIN >= PASS_BYTES + RECORD_BYTES_MAX);
 const _: () = assert!(PASS_BYTES + RECORD_BYTES_MIN >= ANSWER_BYTES_MAX + RECORD_BYTES_MAX);
 
-/// The task of a question.
+/// The action that a reachability request asks of its receiver.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Task {
-    /// Say which address this comes from.
+    /// Reply with the source address that the request arrived from.
     Look,
-    /// Have another member send to the address that this comes from.
+    /// Have a third member send to the request's source address, to test whether unsolicited
+    /// traffic gets through.
     Try,
-    /// Send to this address, for another member.
+    /// Send a test datagram to this address, on behalf of the member that was first asked.
     Pass(SocketAddr),
 }
 
-/// A question.
+/// A reachability request, by which a member learns its external address or tests whether others
+/// can reach it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PathQuestion {
-    /// The asker's number for the question.
+    /// A request id chosen by the sender, which the reply echoes.
     pub number: u64,
-    /// The task.
+    /// The action that the receiver is asked to perform.
     pub task: Task,
 }
 
 /// The answer to a `PathQuestion`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PathAnswer {
-    /// The question's number.
+    /// The id of the reachability request that this answers.
     pub number: u64,
-    /// Whether the answer comes from a new port, so that its arrival is the proof.
+    /// Whether the reply is sent from a fresh port, so that its arrival proves that unsolicited
+    /// traffic gets through.
     pub is_try: bool,
     /// The address that the question came from, as the member that was asked saw it.
     pub address: SocketAddr,
 }
 
 impl Task {
-    /// Bytes of the question's body.
+    /// The padded size in bytes of a reachability request with this action.
     const fn bytes(self) -> usize {
         match self {
             Self::Look | Self::Try => QUESTION_BYTES,
@@ -82,7 +86,7 @@ impl Task {
 }
 
 impl PathQuestion {
-    /// Reads a body.
+    /// Parses a reachability request from a frame body, checking its padding.
     ///
     /// # Errors
     /// The body is malformed.
@@ -101,7 +105,7 @@ impl PathQuestion {
         if fits { Ok(Self { number, task }) } else { Err(Malformed) }
     }
 
-    /// Appends the body.
+    /// Appends the encoded request to `buffer`, padded with zeros to its fixed size.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         let end = buffer.len() + self.task.bytes();
         let kind = match self.task {
@@ -119,7 +123,7 @@ impl PathQuestion {
 }
 
 impl PathAnswer {
-    /// Reads a body.
+    /// Parses a reachability reply from a frame body.
     ///
     /// # Errors
     /// The body is malformed.
@@ -133,7 +137,7 @@ impl PathAnswer {
         Ok(Self { number, is_try: kind == 1, address })
     }
 
-    /// Appends the body.
+    /// Appends the encoded reachability reply to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(u8::from(self.is_try));
         buffer.put_u64(self.number);
@@ -141,21 +145,23 @@ impl PathAnswer {
     }
 }
 
-/// A question or an answer to send.
+/// A reachability request or reply that is queued for sending.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Intent {
     Ask(PathQuestion),
     Answer(PathAnswer),
 }
 
-/// A node's own questions, and its budget for others'.
+/// The state of reachability checks: this node's last request, and its per-round budget for
+/// answering others.
 #[derive(Debug)]
 pub(crate) struct Paths {
-    /// The last question, and the address that it went to.
+    /// The last reachability request sent, and its destination.
     asked: Option<Box<(PathQuestion, SocketAddr)>>,
-    /// The answer to the last question.
+    /// The reply to the last reachability request, once it has arrived.
     received: Option<PathAnswer>,
-    /// The source of the last question that this member has answered. Few members are ever asked.
+    /// The source of the last reachability request that this member answered. Boxed, since few
+    /// members are ever asked.
     pub(crate) asker: Option<Box<SocketAddr>>,
     /// The address of the last member that has answered this one.
     pub(crate) responder: Option<Box<SocketAddr>>,
@@ -193,8 +199,8 @@ impl Paths {
         others.get(self.rng.index(others.len())).copied()
     }
 
-    /// Takes in an answer; `by` is the address of the member that gave it. Answers to other
-    /// questions do not count, nor do proofs by the very member that was asked.
+    /// Stores a reachability reply from the member at `by`. Ignores replies to other requests, and
+    /// test datagrams from the very member that was asked.
     pub(crate) fn on_answer(&mut self, answer: PathAnswer, by: Option<SocketAddr>) {
         let Some(&(PathQuestion { number, task }, whom)) = self.asked.as_deref() else { return };
         let fits = match task {

@@ -22,15 +22,15 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass member v1";
 pub struct MemberRecord {
     /// The member's public key, whose hash is its ID.
     pub public_key: PublicKey,
-    /// The member's incarnation.
+    /// The run (incarnation) of the member that the record describes; it rises with each restart.
     pub incarnation: Incarnation,
-    /// The salt of this incarnation's sealing keys.
+    /// The salt from which this incarnation's datagram encryption keys are derived.
     pub salt: Salt,
-    /// The generation of the sealing key in use.
+    /// The generation number of the datagram encryption key in use.
     pub generation: u32,
     /// The address at which the member receives.
     pub address: SocketAddr,
-    /// The member's region.
+    /// The path of the zone that directly contains the member.
     pub region: ZonePath,
     /// The hash of the member's certificate, if it has one.
     pub certificate: Option<Hash>,
@@ -66,13 +66,13 @@ impl MemberRecord {
         record
     }
 
-    /// The member's name.
+    /// The member's id: the hash of its public key.
     #[must_use]
     pub const fn id(&self) -> MemberId {
         self.id
     }
 
-    /// The key of the member's line in its region's table.
+    /// The key of the member's row in its region's membership table.
     pub(crate) fn key(&self) -> RowKey {
         RowKey::of_hash(Hash(self.id.0))
     }
@@ -89,7 +89,7 @@ impl MemberRecord {
         (self.incarnation, self.generation) > (other.incarnation, other.generation)
     }
 
-    /// Appends the record.
+    /// Appends the record's wire encoding, including the signature, to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.encode_body(buffer);
         buffer.put(&self.signature.0);
@@ -115,7 +115,7 @@ impl MemberRecord {
 }
 
 impl UnverifiedRecord {
-    /// Reads a record.
+    /// Parses a member record without checking its signature.
     ///
     /// # Errors
     /// The bytes are not a valid record.
@@ -150,7 +150,7 @@ impl UnverifiedRecord {
         self.0.encode(buffer);
     }
 
-    /// The name that the record's key gives.
+    /// Computes, stores and returns the member id: the hash of the record's public key.
     pub fn name(&mut self, crypto: &mut dyn Crypto) -> MemberId {
         self.0.id = MemberId::of_key(&self.0.public_key, crypto);
         self.0.id
@@ -167,7 +167,8 @@ impl UnverifiedRecord {
         self.0 == *known
     }
 
-    /// The record, if its own key signed it.
+    /// Checks the signature against the record's own public key, and returns the record if it is
+    /// valid.
     pub fn verify(mut self, crypto: &mut dyn Crypto) -> Option<MemberRecord> {
         self.name(crypto);
         let Self(record) = self;

@@ -10,25 +10,26 @@ use crate::interest::rating::PacketKey;
 use crate::rng::Prng;
 use crate::table::TableRow;
 
-/// A member that takes a packet.
+/// A randomly chosen receiver of a packet, which the sender asks for flow control feedback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Subscriber {
     pub(crate) address: SocketAddr,
-    /// How many other members take the packet, according to the summaries.
+    /// The number of other members that receive the packet, estimated from the zone summaries.
     pub(crate) of: usize,
 }
 
-/// A member through which others get a packet.
+/// A member that forwards a packet to others in the multicast tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Feeder {
     pub(crate) address: SocketAddr,
-    /// How many it hands the packet to: agents of this region, or those of its own.
+    /// How many members the forwarder serves: its children in this region, or all agents of the
+    /// zone that it represents.
     pub(crate) feeds: usize,
 }
 
 impl Members {
-    /// The members that forward a packet of this one. Empty if subscribers take turns at that: then
-    /// each of them stands for all. With `zones_only`, IP multicast serves this region.
+    /// The members that forward a packet published here. Omits this region's if its subscribers
+    /// rotate as forwarders, so that any is typical, or if IP multicast serves it (`zones_only`).
     pub(crate) fn feeders(
         &mut self,
         packet: &PacketKey,
@@ -56,8 +57,8 @@ impl Members {
         feeders
     }
 
-    /// A random one of the other members that take a packet: an agent of this region, or a
-    /// representative of another zone, which is drawn as often as the zone has members.
+    /// Picks a random receiver of `packet`: another agent of this region, or a representative of
+    /// another zone, weighted by the zone's size.
     pub(crate) fn choose_subscriber(
         &mut self,
         packet: &PacketKey,

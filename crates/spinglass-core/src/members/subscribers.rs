@@ -14,48 +14,52 @@ use crate::interest::pattern::Matching;
 use crate::interest::rating::{PacketKey, Rating, Share, too_small};
 use crate::rng::mix;
 
-/// Packets in a row that go the same way while members take turns at forwarding, so that they share
-/// system calls.
+/// Consecutive packets that use the same tree before the forwarding role rotates, so that they
+/// share system calls.
 pub(super) const TURN_PACKETS: u64 = 8;
-/// If all agents of the region have announced it, turns double with each doubling of a stream's
-/// load beyond 2^19 bytes a second, up to 256 packets. So most of a burst stays together.
+/// Log2 of the byte rate above which the packets per forwarder rotation double with the rate, up to
+/// 256, if the whole region supports it. Most of a burst then stays together.
 const TURN_OCTAVE: u32 = 19;
 const TURN_DOUBLINGS_MAX: u32 = 5;
-/// Denominator of a turn.
+/// The fixed-point denominator of the offset by which the forwarding role rotates among
+/// subscribers.
 const TURNS: u64 = 1 << 16;
 /// The golden ratio's fraction, in 64 bits. Its multiples are spread evenly (Weyl), also any few of
 /// them in a row.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// The subscribers of a topic whose streams have a certain load.
+/// The agents and zones that subscribe to a topic, with the fraction of messages that each receives
+/// at a given stream data rate.
 #[derive(Debug)]
 pub(super) struct Subscribers {
-    /// The region's agents that subscribe to something, by rising position. `None`: all subscribe
-    /// to everything.
+    /// The region's subscribers to the topic and their sampling fractions, sorted by position.
+    /// `None`: every agent receives all messages.
     near: Option<Vec<(u32, Rating)>>,
-    /// The shares of child zones, by the table above the region and their position in it. `None`:
-    /// all subscribe to everything.
+    /// The sampling fraction of each child zone, by table depth and position. `None`: every zone
+    /// receives all of the topic's messages.
     far: Option<Vec<Vec<Rating>>>,
-    /// The existing shares, rising, with the number of the region's agents that take as much or
-    /// more.
+    /// The distinct sampling fractions in use, ascending, each with the number of the region's
+    /// agents that receive at least that much.
     ratings: Vec<(Rating, usize)>,
-    /// The share that this agent carries for zones that it represents.
+    /// The fraction of the topic that this agent must relay for the zones that it represents.
     carried: Share,
-    /// The load of the streams.
+    /// The stream data rate for which the sampling fractions were computed.
     load: Load,
-    /// The highest load at which all subscribers still take their full share.
+    /// The highest stream data rate that exceeds no subscriber's rate ceiling.
     borne: Load,
     has_long_turns: bool,
 }
 
-/// The members that packets go to, and their order: the same for all packets of one cut.
+/// A routing class of packets: all packets with the same value go to the same subscribers in the
+/// same forwarding order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Cut {
     topic: TopicId,
     load: Load,
-    /// The position, among the existing shares, of the smallest that takes the packet.
+    /// The index, among the sampling fractions in use, of the smallest that selects the packet.
     class: usize,
-    /// The turn of forwarding in the region: the part of its subscribers that is skipped.
+    /// The rotation of the forwarding role: the fraction of the region's subscribers that is
+    /// skipped, out of `TURNS`.
     turn: u64,
 }
 
@@ -120,12 +124,13 @@ impl Subscribers {
         self.near.is_none() && self.far.is_none()
     }
 
-    /// Whether no subscriber takes only a share.
+    /// Whether every subscriber receives all of the topic's messages, rather than a sample.
     pub(super) fn have_one_rating(&self) -> bool {
         self.least() == Some(Rating::ALL)
     }
 
-    /// The smallest share above zero; `None`: no member subscribes to anything.
+    /// The smallest nonzero sampling fraction of any subscriber; `None` if the topic has no
+    /// subscribers.
     pub(super) fn least(&self) -> Option<Rating> {
         self.ratings.first().map(|(rating, _)| *rating)
     }
@@ -134,18 +139,20 @@ impl Subscribers {
         self.carried
     }
 
-    /// Whether the subscribers are the same under another load.
+    /// Whether this subscriber set is also valid for streams with the data rate `load`.
     pub(super) fn holds_under(&self, load: Load) -> bool {
         load == self.load || load.max(self.load) <= self.borne
     }
 
-    /// Packets with this load that make one turn.
+    /// How many consecutive packets at the data rate `load` use one tree before the forwarding role
+    /// rotates.
     pub(super) fn turn_packets(&self, load: Load) -> u64 {
         let octave = if self.has_long_turns { load.octave() } else { 0 };
         TURN_PACKETS << octave.saturating_sub(TURN_OCTAVE).min(TURN_DOUBLINGS_MAX)
     }
 
-    /// The cut of a packet; `None`: every member subscribes to everything.
+    /// The routing class of `packet`: its receivers and forwarding order. `None` if every member
+    /// receives the whole topic.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
         if self.are_all() {
             return None;
@@ -165,25 +172,26 @@ impl Subscribers {
         })
     }
 
-    /// The position of the smallest share above `rank`, and how many agents of the region take at
-    /// least that.
+    /// The index of the smallest sampling fraction above the threshold `rank`, and how many agents
+    /// of the region receive at least that fraction.
     fn class(&self, rank: Rating) -> (usize, usize) {
         let class = self.ratings.partition_point(|(rating, _)| *rating <= rank);
         (class, self.ratings.get(class).map_or(0, |(_, count)| *count))
     }
 
-    /// Number of the region's agents with a share above `rank`.
+    /// The number of the region's agents whose sampling fraction exceeds the threshold `rank`.
     pub(super) fn count_above(&self, rank: Rating) -> usize {
         self.class(rank).1
     }
 
-    /// The smallest share that takes a cut's packets; `None`: no subscriber's does.
+    /// The smallest sampling fraction that selects packets of the routing class `cut`; `None` if no
+    /// subscriber's does.
     pub(super) fn floor(&self, cut: &Cut) -> Option<Rating> {
         self.ratings.get(cut.class).map(|(rating, _)| *rating)
     }
 
-    /// Positions of the region's agents with a share of at least `floor`, rising; `count` is that
-    /// of all.
+    /// The ascending positions of the region's agents with a sampling fraction of at least `floor`.
+    /// `count` is the region's size.
     pub(super) fn near(
         &self,
         floor: Option<Rating>,
@@ -196,7 +204,7 @@ impl Subscribers {
         all.chain(taking.map(|(position, _)| *position as usize))
     }
 
-    /// The share of the agent at a position of the region.
+    /// The fraction of the topic's messages that the region's agent at `position` receives.
     pub(super) fn at(&self, position: usize) -> Rating {
         let Some(near) = &self.near else { return Rating::ALL };
         let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
@@ -204,7 +212,7 @@ impl Subscribers {
         subscriber.map_or(Rating::NONE, |(_, rating)| *rating)
     }
 
-    /// The share of a child zone in the table at `depth`.
+    /// The fraction of the topic's messages that the zone `child` of the table at `depth` receives.
     pub(super) fn of_zone(&self, depth: usize, child: usize) -> Rating {
         let Some(far) = &self.far else { return Rating::ALL };
         let rating = far.get(depth).and_then(|table| table.get(child));
@@ -213,7 +221,7 @@ impl Subscribers {
 }
 
 impl Cut {
-    /// The lowest cut of a topic, for searches.
+    /// The routing class of `topic` that sorts first, as the lower bound of range lookups.
     pub(super) const fn first_of(topic: TopicId) -> Self {
         Self { topic, load: Load::NONE, class: 0, turn: 0 }
     }
@@ -228,8 +236,8 @@ impl Cut {
     }
 }
 
-/// Number of turns after which all members have forwarded equally often. Large regions have fewer
-/// turns than members, so that a member that forwards always sends to the same few.
+/// Number of tree rotations after which all members have forwarded equally often. It is capped in
+/// large regions, so that a forwarder always sends to the same few.
 fn turns(members: usize, arity: usize) -> usize {
     // The root sends to all members itself if they are few.
     if members <= arity { 1 } else { members.min(arity * arity).max(1) }
@@ -239,7 +247,8 @@ fn turns(members: usize, arity: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// Above the lowest load ceiling, the set of subscribers depends on the load.
+    /// Above the lowest rate ceiling of any subscriber, the receivers of a packet depend on the
+    /// stream's data rate.
     #[test]
     fn a_subscriber_set_is_valid_up_to_the_lowest_load_ceiling() {
         let at = |load| Subscribers {

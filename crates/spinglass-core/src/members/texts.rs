@@ -12,37 +12,38 @@ use alloc::sync::Arc;
 
 use crate::id::TopicId;
 
-/// Texts that are cached, though nothing may use them.
+/// Default limit on the number of topic names that stay cached while unused.
 const CACHED_MAX: usize = 1024;
-/// Maximum number of topics whose texts are asked for at once. Further ones are asked for later.
+/// Maximum number of outstanding requests for topic names. Further names are requested later.
 const ASKED_MAX: usize = 65_536;
-/// Rounds after which a missing text is asked for again, the first times; then the wait doubles
-/// each time, up to 64.
+/// Rounds between the first requests for a missing topic name; later the wait doubles each time, up
+/// to 64.
 const AGAIN_ROUNDS: u32 = 2;
 const AGAIN_TIMES: u32 = 10;
 const AGAIN_DOUBLINGS: u32 = 5;
-/// Maximum bytes of texts sent in one round: an answer is longer than its question.
+/// Maximum bytes of topic names sent per round, since a reply is longer than its request.
 const SENT_BYTES_PER_ROUND: usize = 256 << 10;
 
 #[derive(Debug)]
 struct Known {
     text: Arc<str>,
-    /// Whether the application has named it, and not released it.
+    /// Whether the local application still uses the topic name, which prevents its eviction.
     is_own: bool,
-    /// The text's entries in the cache's queue. Only the last one evicts it.
+    /// How often the topic occurs in the eviction queue. Only its last occurrence evicts the name.
     entries: usize,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Texts {
     known: BTreeMap<TopicId, Known>,
-    /// The round in which each was last asked for, and how often it was.
+    /// For each topic with an unknown name, the round of the last request and the number of
+    /// requests.
     asked: BTreeMap<TopicId, (u32, u32)>,
-    /// Topics whose texts may no longer be used, the oldest first.
+    /// The eviction queue of topics whose names may be unused, oldest first.
     cached: VecDeque<TopicId>,
-    /// The round in which texts were last sent, and their bytes.
+    /// The round in which topic names were last sent, and the bytes charged to that round.
     sent: (u32, usize),
-    /// Replaces [`CACHED_MAX`].
+    /// Overrides [`CACHED_MAX`], the limit on cached topic names.
     pub(super) limit: Option<usize>,
 }
 
@@ -55,7 +56,8 @@ impl Texts {
         self.known.len()
     }
 
-    /// Learns a text that the application names. Returns whether it is new.
+    /// Stores a topic name that the application uses, and protects it from eviction. Returns
+    /// whether it is new.
     pub(super) fn name(&mut self, topic: TopicId, text: &str) -> bool {
         self.asked.remove(&topic);
         let count = self.known.len();
@@ -66,7 +68,7 @@ impl Texts {
         self.known.len() > count
     }
 
-    /// Learns a text from another member. Returns whether it is new.
+    /// Caches a topic name received from another member. Returns whether it is new.
     pub(super) fn learn(&mut self, topic: TopicId, text: &str) -> bool {
         self.asked.remove(&topic);
         if self.known.contains_key(&topic) {
@@ -77,7 +79,7 @@ impl Texts {
         true
     }
 
-    /// Notes that the application no longer names a topic.
+    /// Marks a topic's name as no longer used by the application, and queues it for eviction.
     pub(super) fn release(&mut self, topic: TopicId) {
         self.known.get_mut(&topic).into_iter().for_each(|known| known.is_own = false);
         self.cache(topic);
@@ -96,7 +98,7 @@ impl Texts {
         }
     }
 
-    /// Forgets the oldest cached texts beyond the limit, unless they are in use.
+    /// Evicts the oldest cached topic names beyond the limit, unless they are in use.
     pub(super) fn trim(&mut self, is_used: impl Fn(TopicId) -> bool) {
         let excess = self.cached.len().saturating_sub(self.limit.unwrap_or(CACHED_MAX));
         for topic in self.cached.drain(..excess) {
@@ -108,8 +110,8 @@ impl Texts {
         }
     }
 
-    /// Whether to ask for a text in this round; it then counts as asked for. Returns how often it
-    /// was before.
+    /// If a request for the topic's name is due in `round`, records it and returns the number of
+    /// earlier requests.
     pub(super) fn ask(&mut self, topic: TopicId, round: u32) -> Option<u32> {
         if self.known.contains_key(&topic) {
             return None;
@@ -129,14 +131,14 @@ impl Texts {
         })
     }
 
-    /// Whether a text of so many bytes may still be sent in this round.
+    /// Charges `bytes` to the round's budget for sending topic names, and returns whether they fit.
     pub(super) const fn may_send(&mut self, round: u32, bytes: usize) -> bool {
         let (last, sent) = self.sent;
         self.sent = (round, if last == round { sent.saturating_add(bytes) } else { bytes });
         self.sent.1 <= SENT_BYTES_PER_ROUND
     }
 
-    /// Whether a text was asked for and has not come.
+    /// Whether the topic's name was requested and has not arrived.
     pub(super) fn is_asked(&self, topic: TopicId) -> bool {
         self.asked.contains_key(&topic)
     }

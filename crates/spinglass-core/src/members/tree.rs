@@ -22,30 +22,33 @@ use crate::event::DESTINATIONS_MAX;
 use crate::interest::rating::PacketKey;
 use crate::table::TableRow;
 
-/// The sender of packets, and their cut.
+/// The inputs that select a multicast tree: the sender's record and, unless all members receive
+/// everything, the subscribers and routing class.
 pub(super) type Whose<'a> = (&'a MemberRecord, Option<(&'a Subscribers, Cut)>);
 
-/// This agent's part in one sender's tree.
+/// This agent's parents and children in one sender's multicast tree.
 #[derive(Debug, Default)]
 pub(crate) struct Tree {
-    /// Heads of other zones that this agent, as its zone's head, hands packets to.
+    /// The entry agents (heads) of other zones to which this agent forwards packets, as the head of
+    /// its own zone.
     heads: Vec<SocketAddr>,
     /// Agents of the region that this agent hands packets to.
     pub(crate) agents: Vec<SocketAddr>,
-    /// For each of these heads and agents, the most members that get packets through it.
+    /// The subtree size, in members, of each child in `heads` and then in `agents`.
     sizes: Vec<u32>,
-    /// Depths of the tables in which this agent is the head of its child zone.
+    /// The levels of the zone hierarchy at which this agent receives and forwards packets for its
+    /// zone.
     pub(super) headed: Vec<usize>,
-    /// The position of the region's head.
+    /// The position, among the region's agents, of the root of the region's tree.
     root: usize,
-    /// Whether this agent is the head of its region.
+    /// Whether this agent is the root of the tree within its region.
     pub(crate) is_region_head: bool,
     /// Agents that hand packets to this one.
     pub(crate) parents: Vec<SocketAddr>,
-    /// The region's head and the agents that it hands packets to.
+    /// The root of the region's tree and its direct children, except this agent.
     pub(crate) crown: Vec<SocketAddr>,
-    /// Further agents that this one hands packets to as a spare head: other zones' spare heads, and
-    /// its region's crown.
+    /// Extra destinations if this agent is its zone's backup forwarder: other zones' backup
+    /// forwarders, and the top two levels of its region's tree.
     spares: Vec<SocketAddr>,
 }
 
@@ -58,8 +61,8 @@ impl Tree {
         self.heads.iter().chain(agents).chain(spares).take(DESTINATIONS_MAX).copied().collect()
     }
 
-    /// This member's children without spares, each with the most members that get packets through
-    /// it.
+    /// This member's children in the tree, each with its subtree size in members. Redundant (spare)
+    /// routes are left out.
     pub(crate) fn subtrees(&self) -> impl Iterator<Item = (SocketAddr, u32)> + '_ {
         self.heads.iter().chain(&self.agents).copied().zip(self.sizes.iter().copied())
     }
@@ -74,10 +77,10 @@ impl Tree {
     }
 }
 
-/// The way of a sender's packets from zone to zone to this agent's region.
+/// The route of a sender's packets through the zone hierarchy to this agent's region.
 #[derive(Debug, Default)]
 struct Chain {
-    /// The head of the region; `None`: the sender is of the region.
+    /// The agent at which packets enter the region; `None` if the sender is in the region.
     head: Option<SocketAddr>,
     heads: Vec<SocketAddr>,
     sizes: Vec<u32>,
@@ -88,19 +91,19 @@ struct Chain {
 /// Nodes in the order of a k-ary heap, the root first.
 pub(super) struct Heap {
     nodes: Vec<usize>,
-    /// Children of the root.
+    /// The maximum number of children of the root.
     first: usize,
-    /// Children of each other node.
+    /// The maximum number of children of each node other than the root.
     arity: usize,
-    /// Whether the nodes of a level are dealt out to those of the one above. Otherwise the last
-    /// level, which is seldom full, could all be below one member that may miss a packet.
+    /// Whether each level's nodes are assigned to parents round-robin. Otherwise the last level,
+    /// which is seldom full, could all be below one member that may miss a packet.
     is_dealt: bool,
 }
 
 impl Heap {
-    /// `nodes` rise, and the root need not be among them. With a cut, members take turns at
-    /// forwarding, and the root has as few children as leave the heap no deeper: the subscribers do
-    /// the work.
+    /// Builds a tree from `root` and the ascending `nodes`, which need not include it. With `cut`,
+    /// the forwarding role rotates, and the root has as few children as add no depth, so that
+    /// subscribers do the work.
     pub(super) fn new(
         root: usize,
         nodes: impl Iterator<Item = usize>,
@@ -121,7 +124,7 @@ impl Heap {
         self.nodes.iter().position(|own| *own == node)
     }
 
-    /// The first position of a position's level, and the level's full size.
+    /// The start index and full size of the tree level that contains `position`.
     fn level(&self, position: usize) -> (usize, usize) {
         let (mut start, mut count) = (0, 1);
         while position >= start + count {
@@ -163,8 +166,8 @@ impl Heap {
         (first..self.nodes.len()).step_by(apart).take(children)
     }
 
-    /// Nodes other than the root that have others below them, each with the number of its children,
-    /// if the heap is not dealt.
+    /// The inner nodes other than the root, each with its number of children. Valid only if
+    /// children are not assigned round-robin.
     pub(super) fn forwarders(&self) -> impl Iterator<Item = (usize, usize)> + '_ {
         let others = self.nodes.iter().skip(1);
         others.map(|node| (*node, self.below(*node).count())).take_while(|(_, below)| *below > 0)
@@ -191,8 +194,8 @@ impl Heap {
 /// the packet for every member.
 const FIRST_MIN: usize = 3;
 
-/// The fewest children of a root above this many nodes that leave the heap no deeper than `arity`
-/// children would.
+/// The smallest root fan-out that reaches `nodes` nodes in a tree no deeper than with a root
+/// fan-out of `arity`.
 fn fewest(nodes: usize, arity: usize) -> usize {
     let mut below_each: usize = 1;
     while below_each.saturating_mul(arity) < nodes {
@@ -278,8 +281,8 @@ impl View {
         tree
     }
 
-    /// Adds this agent's part in the chain of spare heads, without destinations that it has
-    /// already.
+    /// Adds this agent's links in the redundant route through each zone's backup forwarder to
+    /// `tree`, skipping existing destinations.
     fn add_spare(&self, tree: &mut Tree, chain: Chain, head: Option<SocketAddr>, is_crowned: bool) {
         let spare = chain.head.filter(|spare| Some(*spare) != head);
         let others = chain.heads.into_iter().filter(|other| !tree.heads.contains(other));
@@ -292,8 +295,8 @@ impl View {
         }
     }
 
-    /// The way of a sender's packets down the zones to this agent's region, over each zone's
-    /// representative at this `turn`.
+    /// Computes the route of a sender's packets down the zones to this region. `turn` selects each
+    /// zone's representative: 0 the primary, 1 the backup.
     fn chain(&self, (sender, cut): Whose<'_>, arity: usize, turn: u64) -> Chain {
         let mut chain = Chain::default();
         let common = self.region().common_depth(&sender.region);
@@ -339,7 +342,8 @@ mod tests {
     use crate::interest::rating::{PacketKey, Rating};
     use crate::members::subscribers::TURN_PACKETS;
 
-    /// The cuts of packets that this many members take in full, of a larger region.
+    /// The routing classes of `packets` successive tree rotations, when `members` agents of a
+    /// larger region subscribe in full.
     fn cuts(members: u32, packets: u64, arity: usize) -> Vec<Cut> {
         let subscribers = Subscribers::some((0..members).map(|node| (node, Rating::ALL)));
         let key = |packet| PacketKey {

@@ -30,20 +30,21 @@ const FAR_ONE_IN: usize = 4;
 /// has representatives, so that each of those gets one (FACTS 8: the load on wide links does not
 /// grow with what is behind them).
 const FAR_PER_ROUND: usize = 3;
-/// Trees remembered, one per sender and cut. When full, one is forgotten for each new one.
+/// Maximum number of cached multicast trees, one per sender and routing class. When full, each new
+/// one evicts another.
 const TREES_MAX: usize = 16_384;
 /// Maximum number of topics whose subscribers are cached. Each may list all agents of the region,
 /// which bounds them further.
 const TOPICS_MAX: usize = 16_384;
 const LISTED_AGENTS_MAX: usize = 1 << 20;
-/// The distances at which a member announces packets in one turn. They are few, so that
-/// announcements of many streams share datagrams.
+/// Number of distinct peers to which a member may announce packets in one attempt. They are few, so
+/// that announcements of many streams share datagrams.
 const DISTANCES: u64 = 16;
 
 /// The agents and zones present, as the table last showed them.
 #[derive(Debug, Default)]
 pub(super) struct View {
-    /// The table's revision when this was made.
+    /// The membership table's revision from which this view was built.
     revision: u64,
     region: ZonePath,
     address: Option<SocketAddr>,
@@ -51,7 +52,7 @@ pub(super) struct View {
     pub(super) agents: Vec<Agent>,
     /// This agent's position among the region's agents.
     own: usize,
-    /// The tables above the region, root first.
+    /// The child zone tables of the region's ancestor zones, root first.
     zones: Vec<ZoneTable>,
     /// How often the region's number of members must be doubled to make the group's.
     pub(super) doublings: u16,
@@ -68,11 +69,11 @@ pub(super) struct View {
 pub(super) struct Agent {
     pub(super) key: RowKey,
     address: SocketAddr,
-    /// The topics that it subscribes to, from its row.
+    /// The agent's encoded subscriptions, from its table row.
     interest: Option<Arc<[u8]>>,
 }
 
-/// A zone's child zones, by key, and the position of the one on this agent's path.
+/// A zone's child zones, sorted by key, and the position of the child that contains this agent.
 #[derive(Debug)]
 pub(super) struct ZoneTable {
     children: Vec<Arc<TableRow>>,
@@ -129,7 +130,8 @@ impl View {
         self.has_patterns
     }
 
-    /// Whether all agents of the region have announced that they forward in long turns.
+    /// Whether all agents of the region support rotating the forwarding role less often for fast
+    /// streams.
     pub(super) fn has_long_turns(&self) -> bool {
         *self
             .has_long_turns
@@ -165,7 +167,7 @@ impl View {
         self.agents.iter().map(|agent| (agent.address, agent.interest.as_deref()))
     }
 
-    /// The keys of these agents, in the same order.
+    /// The table row keys of the region's agents, in order of position.
     pub(super) fn keys(&self) -> impl Iterator<Item = RowKey> + '_ {
         self.agents.iter().map(|agent| agent.key)
     }
@@ -179,7 +181,8 @@ impl View {
         self.zones.iter().map(|table| table.children.iter().map(AsRef::as_ref))
     }
 
-    /// The rows of the path's zones that subscribe to any share of a topic, with their shares.
+    /// The rows of the zones that contain this agent and subscribe to `topic`, each with the
+    /// fraction that it receives.
     pub(super) fn carriers(&self, topic: TopicId, matching: &Matching) -> Vec<(&TableRow, Share)> {
         let own = self.zones.iter().filter_map(|table| table.children.get(table.own?));
         let rated = own.map(|row| {
@@ -206,7 +209,8 @@ impl View {
         self.is_near(member) && self.position(member.key()) == Some(self.own)
     }
 
-    /// Positions of the region's agents that take a cut's packets, rising.
+    /// The ascending positions of the region's agents that receive packets of the routing class
+    /// `cut`.
     pub(super) fn near_subscribers<'a>(
         &self,
         cut: Option<&(&'a Subscribers, Cut)>,
@@ -217,7 +221,8 @@ impl View {
         all.chain(some.into_iter().flatten())
     }
 
-    /// Positions of the child zones that take a cut's packets, in the table at `depth`.
+    /// The positions of the child zones that receive packets of the routing class `cut`, in the
+    /// table at `depth`.
     pub(super) fn far_subscribers<'a>(
         &self,
         cut: Option<&(&'a Subscribers, Cut)>,
@@ -249,12 +254,13 @@ impl View {
         by_address.get(at).map(|(_, position)| *position as usize)
     }
 
-    /// The address at a position of the region, counted from this agent.
+    /// The address of the agent `distance` positions after this one in the region, wrapping around.
     fn at_distance(&self, distance: usize) -> Option<SocketAddr> {
         self.at((self.own + distance) % self.agents.len().max(1))
     }
 
-    /// A representative of a random zone beside the path that subscribes to a topic.
+    /// Picks a representative of a random other zone, among those that subscribe to the topic if
+    /// one is given.
     fn choose_far(&self, topic: Option<&Subscribers>, rng: &mut Prng) -> Option<SocketAddr> {
         let takes = |depth, child| topic.is_none_or(|it| it.of_zone(depth, child) > Rating::NONE);
         let others = self.zones.iter().enumerate().map(|(depth, table)| {
@@ -302,7 +308,8 @@ impl ZoneTable {
         self.children.iter().position(|row| row.name() == name)
     }
 
-    /// The head of a child zone (turn 0), or the representative that follows it at a later turn.
+    /// The representative that receives `sender`'s packets for a child zone: the primary one for
+    /// `turn` 0, the next ones in rotation after that.
     pub(super) fn deputy(&self, child: usize, sender: MemberId, turn: u64) -> Option<SocketAddr> {
         let row = self.children.get(child)?;
         let spread = mix(u128::from_le_bytes(sender.0), row.key().0);
@@ -323,8 +330,8 @@ impl Members {
         u32::try_from(self.view.agents.len()).unwrap_or(u32::MAX)
     }
 
-    /// A random gossip partner, mostly from the region. For a topic, it takes at least this much of
-    /// it, or if no agent does, anything of it.
+    /// Picks a random gossip partner, usually in the region. With `topic`, picks one that receives
+    /// at least that fraction of it, or else any subscriber.
     pub(crate) fn choose_partner(
         &mut self,
         topic: Option<(TopicId, Rating)>,
@@ -355,9 +362,8 @@ impl Members {
         })
     }
 
-    /// The member to announce a packet to in this turn: the one at a certain distance in the
-    /// region, which follows from the packet and the turn. So exactly one member announces it to
-    /// each.
+    /// The subscriber in the region to announce `packet` to in attempt `turn`. All members use the
+    /// same ring offset, so each gets exactly one announcement.
     pub(crate) fn rotation(
         &mut self,
         packet: &PacketKey,
@@ -377,10 +383,9 @@ impl Members {
         view.at(*others.get((after + distance) % others.len())?)
     }
 
-    /// The members to which a zone's head announces a packet: one in another zone for each table in
-    /// which it is its zone's head. At turn 0 that is the other zone's head: if it has missed the
-    /// packet, so have all behind it. Later it is each other representative, since a head may have
-    /// gone, or be hostile.
+    /// The members of other zones to announce `packet` to, one per level at which this agent
+    /// forwards for its zone. Attempt 0 picks that zone's forwarder, whose loss affects all behind
+    /// it; later attempts pick other representatives, in case it is gone or hostile.
     pub(crate) fn far_rotation(
         &mut self,
         packet: &PacketKey,
@@ -406,8 +411,8 @@ impl Members {
         headed.collect()
     }
 
-    /// For each head of another zone that this member hands a packet to, and that is among the
-    /// `unresponsive` addresses, another representative of that zone.
+    /// Returns a replacement representative for each zone whose usual receiver of `packet` from
+    /// this member is `unresponsive`.
     pub(crate) fn substitutes(
         &mut self,
         packet: &PacketKey,
@@ -428,7 +433,7 @@ impl Members {
         self.view.doublings > 0
     }
 
-    /// The other members of this region that take a packet.
+    /// The addresses of the other members of this region that subscribe to `packet`.
     pub(crate) fn near_subscribers(&mut self, packet: &PacketKey) -> Vec<SocketAddr> {
         let subscribers = self.subscribers_of(packet);
         let cut = subscribers.cut(packet, 1).map(|cut| (&*subscribers, cut));
@@ -484,7 +489,8 @@ impl Members {
 
     // --- subscribers
 
-    /// The subscribers of a topic whose streams have this load.
+    /// Returns the subscribers of `topic` for streams with the data rate `load`, computing and
+    /// caching them if needed.
     fn subscribers(&mut self, topic: TopicId, load: Load) -> Arc<Subscribers> {
         let borne = self.view.topics.range((topic, Load::NONE)..=(topic, load)).next_back();
         if let Some((_, subscribers)) =
@@ -508,8 +514,8 @@ impl Members {
         self.subscribers(packet.stream.topic, packet.load)
     }
 
-    /// The number of the first of `packets` whose cut differs from that of `first`. Packets of one
-    /// stream with the same cut go the same way.
+    /// The sequence number of the first of `packets` that has other receivers or another forwarding
+    /// order than `first`.
     pub(crate) fn first_of_other_cut(
         &mut self,
         first: &PacketKey,
@@ -529,12 +535,13 @@ impl Members {
         packets.find(differs).map(|packet| packet.sequence)
     }
 
-    /// Whether each member takes either all of a topic's packets with this load, or none.
+    /// Whether each member receives either all or none of a topic's packets at the data rate
+    /// `load`.
     pub(crate) fn have_one_rating(&mut self, topic: TopicId, load: Load) -> bool {
         self.subscribers(topic, load).have_one_rating()
     }
 
-    /// The share of a topic that this member carries for zones that it represents.
+    /// The fraction of `topic` that this member must relay for the zones that it represents.
     pub(crate) fn carried(&mut self, topic: TopicId) -> Share {
         self.subscribers(topic, Load::NONE).carried()
     }
@@ -560,7 +567,8 @@ impl Members {
         prints.fold(0, u64::wrapping_add)
     }
 
-    /// Number of members that may lack the same packet of a topic.
+    /// The number of the region's subscribers to `topic`, or the group's size if all subscribe: the
+    /// members that may lack the same packet.
     pub(crate) fn subscriber_count(&mut self, topic: TopicId) -> usize {
         let subscribers = self.subscribers(topic, Load::NONE);
         if subscribers.are_all() { self.count } else { subscribers.count_above(Rating::NONE) }
@@ -582,7 +590,8 @@ impl Members {
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 
-    /// Whether all rows on the path subscribe to all of a topic's streams with this load.
+    /// Whether every known agent and zone receives all of `topic`'s packets at the data rate
+    /// `load`.
     pub(crate) fn all_take_all(&mut self, topic: TopicId, load: Load) -> bool {
         self.subscribers(topic, load).are_all()
     }

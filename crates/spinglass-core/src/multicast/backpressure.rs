@@ -26,32 +26,38 @@ use crate::time::Instant;
 use crate::transport::{Delay, Run, Subtree, WINDOW_INITIAL, cost};
 use crate::wire::frame::PacketKind;
 
-/// Rounds for which a report of a queue holds. A path that carries little has one in a second.
+/// Gossip rounds for which a tree parent's report of queued packets stays valid. A slow path
+/// carries one report a second.
 const DELAY_ROUNDS: u8 = 20;
 /// Rounds after which a packet is given up although it may still be on its way.
 pub(super) const QUEUED_ROUNDS_MAX: u32 = 600;
-/// A full path that brings less needs over half a second for what waits in a publisher's queue.
+/// A saturated link counts as slow below this throughput: it needs over half a second to drain a
+/// publisher's queue.
 const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
-/// Repairs lag if more than so many packets have been missing for so many rounds and round trips.
+/// Repairs count as lagging if more than this many packets have been missing for `LAG_ATTEMPTS`
+/// rounds or round trips, whichever is longer.
 const LAG_PACKETS: usize = 16;
 const LAG_ATTEMPTS: u32 = 4;
 
-/// A parent's last report that a stream's packets wait on their way here.
+/// The queueing and drops that this member's parents in the multicast tree last reported for a
+/// stream.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Upstream {
     delayed_until: u32,
     dropping_until: u32,
-    /// The rounds until which reports of a long wait, and of a parent that resends, are valid.
+    /// The round until which a tree parent's report of a long queueing delay is valid.
+    /// `resending_until` is the same for its promise to retransmit.
     long_until: u32,
     resending_until: u32,
-    /// The last two members that have forwarded new packets. No other one is believed.
+    /// Id prefixes of the last two members that forwarded new packets of the stream. Queue reports
+    /// from others are ignored.
     parents: [u32; 2],
-    /// The number after the last packet that they have forwarded.
+    /// One past the highest sequence number that a tree parent has forwarded.
     forwarded: u64,
     /// The last round in which missing packets were probably still on their way.
     pub(super) awaited_round: u32,
-    /// Until when packets that have been missing for long are still expected: here, or by the
-    /// subscribers if this is the stream's sender.
+    /// The round until which long-missing packets are still expected to arrive: here, or at the
+    /// subscribers if this member is the stream's sender.
     pub(super) late_until: u32,
 }
 
@@ -87,18 +93,19 @@ impl Upstream {
         self.dropping_until > 0 && self.drops(round.saturating_sub(QUEUED_ROUNDS_MAX))
     }
 
-    /// Whether packets are dropped on their way here.
+    /// Whether a tree parent has recently reported that it drops the stream's packets for this
+    /// member.
     pub(super) const fn drops(self, round: u32) -> bool {
         round < self.dropping_until
     }
 }
 
-/// Limits the requests for packets of delayed streams, and all requests that back off. Many
-/// members may repair towards one link, and only the receiver sees the sum: it asks for a little
-/// more than has been arriving.
+/// Limits repair requests that back off or concern delayed streams to a little more than the recent
+/// receive rate. Many members may repair over one link, and only the receiver sees the sum.
 #[derive(Debug, Default)]
 pub(super) struct RequestLimit {
-    /// The low bits of the bytes received until the last round, and their mean per round.
+    /// The low 32 bits of the total bytes received up to the last round. `mean` is the moving
+    /// average per round.
     counted: u32,
     mean: u32,
     /// Bytes that may still be requested in this round. The last packet may exceed them.
@@ -164,7 +171,8 @@ impl Multicast {
         })
     }
 
-    /// Whether this member's next packet on a topic must wait.
+    /// Whether backpressure from congested subscribers holds back this member's next packet on
+    /// `topic`.
     pub(super) fn is_blocked(&self, topic: TopicId, cx: &mut Cx<'_>) -> bool {
         if self.pace.is_fixed() || cx.paths.windows().is_none_or(|windows| windows.are_clear()) {
             return false;
@@ -181,8 +189,8 @@ impl Multicast {
         below.blocked > tolerated
     }
 
-    /// Whether a topic of the store has one packet at most to send, and none waits for a path.
-    /// Other topics' backlog must not hold that back.
+    /// Whether `topic` belongs to the consensus store and has at most one packet to send and none
+    /// queued, so that other topics' backlog must not delay it.
     fn is_light_and_awaited(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
         let mut flows = cx.paths.windows().into_iter().flat_map(|windows| windows.flows());
         !topic.is_for_all()
@@ -213,8 +221,8 @@ impl Multicast {
         median.and_then(|(bytes, _)| usize::try_from(*bytes).ok()).unwrap_or(usize::MAX)
     }
 
-    /// The rate at which half of this member's children have acknowledged its latest topic, if
-    /// windows limit that.
+    /// The median rate at which this member's tree children acknowledge data on its most recent
+    /// topic, if congestion windows limit it.
     pub(super) fn delivery_rate(&self, cx: &mut Cx<'_>) -> Option<u64> {
         let topic = *self
             .latest_topics
@@ -230,7 +238,8 @@ impl Multicast {
         rates.get(rates.len().checked_sub(1)? / 2).copied().filter(|rate| *rate > 0)
     }
 
-    /// The subscribers that get a stream through this member.
+    /// Counts the subscribers that get a stream through this member, itself included, and how many
+    /// of them are blocked.
     pub(crate) fn subtree(&self, id: StreamId, cx: &mut Cx<'_>) -> Subtree {
         let Some(stream) = self.streams.get(&id) else {
             return Subtree::UNKNOWN;
@@ -252,9 +261,9 @@ impl Multicast {
         self.streams.get(id).filter(|_| !self.is_starting(id)).map_or(0, Stream::next)
     }
 
-    /// Whether new packets leave a stream's repairs no room on a full path that does not resend.
-    /// Windows do not see that, since the repairs come from other members. After an outage, the
-    /// missing packets may be gone instead, and no lower rate brings them back.
+    /// Whether new packets crowd out a stream's repairs on a saturated path without retransmission,
+    /// which congestion windows miss since repairs come from other members. False after an outage,
+    /// where a lower rate would not bring the packets back.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
         stream.upstream.delays(self.round)
@@ -266,8 +275,9 @@ impl Multicast {
             && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
     }
 
-    /// The report to a child on a stream. A queue between regions delays the whole region, so its
-    /// report is passed on. Within a region, others may have what a slow parent lacks.
+    /// Builds the report for the tree child `to` on whether a stream's packets are queued. Reports
+    /// from other regions are passed on, since they delay the whole region; within a region, others
+    /// may have what a slow parent lacks.
     pub(crate) fn delay(&self, id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> Delay {
         // Its assistant must stop before a publisher stops counting it as lagging.
         let is_behind = cx.paths.windows().is_some_and(|windows| {
@@ -296,7 +306,8 @@ impl Multicast {
         }
     }
 
-    /// Takes a parent's report on a stream.
+    /// Applies a tree parent's report that a stream's packets are queued or dropped on their way
+    /// here.
     pub(crate) fn on_delay(&mut self, id: StreamId, from: MemberId, delay: Delay) {
         let Some(Stream { upstream, .. }) = self.streams.peek_mut(&id) else { return };
         if !upstream.parents.contains(&fingerprint(from)) {
@@ -315,8 +326,8 @@ impl Multicast {
         }
     }
 
-    /// Takes a parent's word that it has forwarded some packets, and resends the lost ones. Returns
-    /// a mask of those. `delay` is its report on any stream of that path.
+    /// Applies a tree parent's notice that it forwarded `run` and will resend losses. Returns a bit
+    /// mask of the missing packets. `delay` is its queue report for any stream on that path.
     pub(crate) fn on_forwarded_run(
         &mut self,
         run: Run,
@@ -351,8 +362,8 @@ impl Multicast {
         run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
     }
 
-    /// Notes that a missing packet has come. If it has taken long over a link, the stream's other
-    /// missing packets may take as long. Neighbours probably lack it too, and ask seldom by now.
+    /// Extends the wait for a stream's other missing packets if this one arrived late over a link,
+    /// and holds packets longer: neighbours probably lack it too, and ask seldom by now.
     pub(super) fn on_hole_filled(&mut self, id: StreamId, hole: &Hole, cx: &Cx<'_>) {
         let is_late =
             cx.now.since(hole.since) >= self.config.round * self.config.give_up_rounds_min.into();
@@ -365,7 +376,8 @@ impl Multicast {
         }
     }
 
-    /// Whether a sender is not local, and its packets are awaited while they are on their way.
+    /// Whether `sender` is beyond a network link and the settings allow waiting past the usual
+    /// deadline for its queued packets.
     fn may_wait_for(&self, sender: MemberId, cx: &Cx<'_>) -> bool {
         self.may_wait_for_queues() && is_beyond_link(sender, cx)
     }
@@ -376,7 +388,8 @@ impl Multicast {
         self.config.give_up_rounds_max >= GIVE_UP_ROUNDS_MAX
     }
 
-    /// Until when a stream's next packets are expected from a queue, if they are.
+    /// The time until which a stream's next packets should arrive without a repair request; `None`
+    /// if none seem to be in transit.
     pub(super) fn expected_until(&self, id: &StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let is_queued = |it: &&Stream| it.upstream.delays(self.round) || self.is_flowing(it);
         let stream = self.streams.get(id).filter(is_queued)?;
@@ -384,7 +397,8 @@ impl Multicast {
         Some(stream.arrived + pause + round_trip_to(id.sender, cx)).filter(|until| *until > cx.now)
     }
 
-    /// Whether packets of a sender wait on their way here, and others have come lately.
+    /// Whether `sender`'s packets on `topic` are reported as queued upstream, and some have arrived
+    /// recently.
     pub(crate) fn is_arriving(&self, topic: TopicId, sender: MemberId, now: Instant) -> bool {
         let ids =
             self.streams.of_topic(topic).filter(|id| (id.topic, id.sender) == (topic, sender));
@@ -400,8 +414,8 @@ impl Multicast {
         self.pace.is_recovering() || stream.upstream.drops(self.round)
     }
 
-    /// Begins a round. Streams whose packets still wait for a path stay repairable, and in the
-    /// digests.
+    /// Extends, once per round, the deadlines of streams whose packets are still queued on a path,
+    /// so that they stay repairable and listed in digests.
     pub(super) fn follow_queues(&mut self, cx: &Cx<'_>) {
         self.request_limit.on_round(cx.stats.packet_bytes_received);
         let is_narrow = self.request_limit.mean < NARROW_BYTES_PER_ROUND;

@@ -11,59 +11,69 @@ use alloc::vec::Vec;
 use super::{Cx, Multicast};
 use crate::interest::load::Load;
 
-/// One stream's traffic to this member: the share that is taken of it, in millionths, and its load.
+/// One stream's traffic to this member: the sampling fraction in millionths, and the stream's data
+/// rate.
 pub(super) type Brought = (u32, Load);
 
-/// Rounds between two checks.
+/// Gossip rounds between two checks of the received traffic against the receive rate limit.
 const CHECK_ROUNDS: u32 = 10;
-/// Rounds between two changes of the ceiling at least.
+/// Minimum rounds after a change of the per-stream rate ceiling before it may rise. `FALL_ROUNDS`
+/// is the same for a fall.
 ///
 /// A rise waits for up to one more for each agent of the region, a fall for up to one for every
 /// four: each change is sent to all members, and all agents may be thinned at once.
 const RISE_ROUNDS: u32 = 100;
 const FALL_ROUNDS: u32 = 20;
-/// Steps that a ceiling rises by at least, for the same reason.
+/// The smallest rise of the per-stream rate ceiling, in steps of 19 %, since each change is sent to
+/// all members.
 const RISE_STEPS: u8 = 2;
-/// Per cent of the cap that streams may bring until they are seen to keep to it. A storm of 50
-/// times brings a third more than that in its first second, before its senders know, and digests
-/// and introductions besides.
+/// The percentage of the receive limit that streams may use until they are seen to stay within it.
+/// A 50-fold burst exceeds that by a third in its first second, plus digests and member records.
 const SURE: u64 = 50;
-/// Per cent of the cap to aim at while some streams are thinned and others leave room.
+/// The percentage of the receive limit to aim for while some streams are downsampled and others
+/// leave capacity unused.
 const AIM: u64 = 70;
-/// Per cent of the cap at which less is taken.
+/// The percentage of the receive limit at which the streams' allowance is reduced.
 const TOO_MUCH: u64 = 95;
-/// Per cent by which `trim` falls in that case.
+/// Percentage points by which the streams' allowance (`trim`) falls when traffic nears the receive
+/// limit.
 const STEP: u64 = 10;
-/// Checks at the start of a storm that are inconclusive: streams are busier than their packets say,
-/// and every member learns of all others' new ceilings.
+/// Rate checks that are inconclusive at the start of a traffic burst: streams are faster than their
+/// packets state, and all members exchange new rate ceilings.
 const ONSET_CHECKS: u32 = 4;
-/// Busy streams are counted in this many parts each. The count fades within about so many checks.
+/// The fixed-point scale of the count of busy streams. The count decays over about
+/// `BUSY_FADE_CHECKS` rate checks.
 const BUSY_PARTS: u64 = 64;
 const BUSY_FADE_CHECKS: u16 = 32;
 const TRIM_MIN: u64 = 25;
-/// Rounds of silence after which a stream counts as bringing nothing for now.
+/// Rounds of silence after which the receive limiter treats a stream's data rate as zero.
 const QUIET_ROUNDS: u32 = 20;
-/// Rounds of silence after which a stream is not counted any more.
+/// Rounds of silence after which no part of the receive limit is reserved for a stream.
 const IDLE_ROUNDS: u32 = 600;
 
-/// The cap of one member.
+/// Enforces a member's receive rate limit by adjusting the data rate above which streams are
+/// downsampled.
 #[derive(Debug)]
 pub(super) struct Cap {
-    /// Bytes per second; 0 if there is no cap.
+    /// The receive rate limit in bytes per second; 0 for no limit.
     limit: u64,
     ceiling: Load,
-    /// Bytes received until the last check: in all, and in packets.
+    /// The total bytes received up to the last rate check, and the part of them in multicast
+    /// packets.
     counted: (u64, u64),
-    /// Bytes per second outside packets, on average while nothing is thinned.
+    /// The average bytes per second of traffic other than multicast packets, measured while no
+    /// stream is downsampled.
     other: u64,
-    /// Checks in a row at which streams were thinned.
+    /// Consecutive rate checks at which some stream was downsampled.
     thinned_checks: u32,
-    /// The most streams that have lately exceeded their fair part together, weighted by their
-    /// shares, in [`BUSY_PARTS`].
+    /// The recent peak number of streams above their fair part of the receive limit, weighted by
+    /// sampling fraction and scaled by [`BUSY_PARTS`].
     busy: u16,
-    /// Correction of what streams may bring, in per cent, since they bring more than they say.
+    /// A percentage that scales down the streams' allowance, since they cause more traffic than
+    /// their stated rates.
     trim: u64,
-    /// The rounds from which the ceiling may rise, and fall.
+    /// The first round in which the per-stream rate ceiling may rise again. `falls_from` is the
+    /// same for a fall.
     rises_from: u32,
     falls_from: u32,
 }
@@ -83,19 +93,19 @@ impl Cap {
         }
     }
 
-    /// The load up to which a stream is taken in full.
+    /// The data rate up to which a stream is received in full; faster streams are downsampled.
     pub(super) const fn ceiling(&self) -> Load {
         self.ceiling
     }
 
-    /// Whether a check is due.
+    /// Whether a receive limit is set and the traffic is due to be checked against it in `round`.
     pub(super) const fn is_due(&self, round: u32) -> bool {
         self.limit > 0 && round.is_multiple_of(CHECK_ROUNDS)
     }
 
-    /// Updates the ceiling. `received` counts all bytes so far, `packets` those in packets;
-    /// `streams` is the traffic of each stream; `turn` is a random number below the number of the
-    /// region's agents. Returns whether the ceiling changed.
+    /// Updates the per-stream rate ceiling and returns whether it changed. `received` counts all
+    /// bytes so far, `packets` those in packets; `streams` is each stream's traffic; `turn` is a
+    /// random delay below the region's size.
     pub(super) fn check(
         &mut self,
         round: u32,
@@ -138,8 +148,8 @@ impl Cap {
         rises || falls
     }
 
-    /// Corrects `trim` by the bytes that came while streams were thinned: with repairs and
-    /// duplicates, streams bring more than they say.
+    /// The next allowance percentage (`trim`), given the bytes that `came` since the last check:
+    /// repairs and duplicates make downsampled streams exceed their stated rates.
     fn trimmed(&self, came: u64, is_thinned: bool) -> u64 {
         let is_too_much = came.saturating_mul(100) >= self.limit.saturating_mul(TOO_MUCH);
         if !is_thinned {
@@ -154,7 +164,8 @@ impl Cap {
 }
 
 impl Multicast {
-    /// Checks the traffic received, and updates the ceiling.
+    /// Checks the received traffic against the receive limit when due, and updates the rate above
+    /// which streams are downsampled.
     pub(super) fn update_cap(&mut self, cx: &mut Cx<'_>) {
         if !self.cap.is_due(self.round) {
             return;
@@ -179,14 +190,16 @@ impl Multicast {
 
 const WHOLE: u64 = 1_000_000;
 
-/// The load that each stream may have if all grow alike.
+/// The per-stream rate ceiling that keeps the total within `bytes` per second even if all streams
+/// reach it.
 fn fair(bytes: u64, streams: &[Brought]) -> Load {
     let shares: u64 = streams.iter().map(|(share, _)| u64::from(*share)).sum();
     let each = u128::from(bytes) * u128::from(WHOLE) / u128::from(shares.max(WHOLE));
     Load::of(u64::try_from(each).unwrap_or(u64::MAX))
 }
 
-/// The highest ceiling under which the streams, at their present loads, bring at most `bytes`.
+/// The highest per-stream rate ceiling under which the streams, at their current rates, total at
+/// most `bytes` per second.
 fn fitting(bytes: u64, streams: &[Brought]) -> Load {
     let brought = |ceiling: Load| -> u64 {
         let of = |(share, load): &Brought| {
@@ -208,7 +221,8 @@ mod tests {
 
     const ALL: u32 = 1_000_000;
 
-    /// The ceilings of a member that receives `bytes` per second under each of them.
+    /// Runs `checks` rate checks and returns the rate ceiling after each. `bytes` gives the bytes
+    /// per second received under a ceiling.
     fn after(checks: u32, streams: &[Brought], bytes: impl Fn(Load) -> u64) -> Vec<Load> {
         let mut cap = Cap::new(100_000);
         let mut came = 0;

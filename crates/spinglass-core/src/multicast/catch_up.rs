@@ -19,34 +19,35 @@ use crate::config::{MulticastConfig, REPAIR_BYTES};
 use crate::id::StreamId;
 use crate::timer::Timer;
 
-/// How often the budget may double: then it is 8 MiB per round, by default.
+/// How often the budget for requesting missing packets may double: to 8 MiB per round, by default.
 const DOUBLINGS_MAX: u8 = 5;
 /// The most bytes of repairs that the members of a small group send together in a round, if that is
 /// more than their usual budgets.
 const GROUP_REPAIR_BYTES: usize = 16 << 20;
 
-/// The budgets of a sender are those of a stream that brings this part of its buffers in a
-/// round, while its receivers lag.
+/// While its receivers lag, a sender sizes its repair budgets as if a stream carried one in this
+/// many of its buffered bytes per round.
 const OWED_PARTS: usize = 8;
 
-/// Packets are held for longer than usual only while one part in so many of the buffers is used:
-/// they must never displace young ones.
+/// Packets are held beyond their usual time only while at most `1 / SPARE_ONE_IN` of the buffers is
+/// used, so that they never displace recent ones.
 pub(super) const SPARE_ONE_IN: usize = 2;
-/// Bytes by which buffers grow for them in a round: new memory is slow, in a virtual machine above
-/// all, and this member must keep up itself.
+/// Bytes per round by which packet buffers grow while another member catches up. New memory is
+/// slow, above all in a virtual machine, and this member must keep up itself.
 const GROWTH_BYTES: usize = 512 << 10;
-/// Bytes that a stream delivers in a round beyond those that come in it. All that has waited for a
-/// hole at once would overrun the application's queue.
+/// Bytes of backlog that a stream may deliver per round, besides new arrivals. Delivering all that
+/// waited behind a missing packet at once would overrun the application's queue.
 pub(super) const BACKLOG_BYTES: usize = 8 << 20;
-/// Old packets in one request, or their bytes, from which its sender catches up. One that has
-/// lost packets at random asks for fewer.
+/// A request for this many old packets, or for `BULK_BYTES`, shows that its sender is catching up.
+/// Random loss causes smaller requests.
 const BULK_PACKETS: u64 = 4;
 const BULK_BYTES: u64 = 32 << 10;
-/// Rounds after a sleep in which a full socket is no sign of congestion.
+/// Rounds after a process pause in which a full socket buffer is no sign of congestion.
 const WAKING_ROUNDS: u32 = 10;
 
 impl Multicast {
-    /// Notes the rounds before this one that this member has slept through.
+    /// Detects rounds skipped while the process was paused, and extends the deadlines of missing
+    /// packets by them.
     pub(super) fn note_sleep(&mut self, round: u32) {
         let slept = u16::try_from(round.saturating_sub(self.round + 1)).unwrap_or(u16::MAX);
         if slept > 0 {
@@ -60,14 +61,14 @@ impl Multicast {
         }
     }
 
-    /// Whether this member has slept briefly within the last second.
+    /// Whether this process resumed from a brief pause within the last second.
     pub(super) fn has_just_slept(&self) -> bool {
         let left = u32::from(self.config.give_up_rounds_max).saturating_sub(WAKING_ROUNDS);
         self.catch_up.is_in_order(self.round.saturating_add(left))
     }
 
-    /// Begins a round of recovery from congestion, in which this member asks for `bytes` at most.
-    /// Like a round of sleep, it does not count until a packet is given up.
+    /// Starts a round of recovery from congestion, limiting repair requests to `bytes`. Like a
+    /// paused round, it does not count towards giving up on a packet.
     pub(super) fn recover(&mut self, bytes: usize, cx: &mut Cx<'_>) {
         let mut packet_bytes = 0;
         for stream in self.streams.active_mut().filter(|stream| !stream.holes().is_empty()) {
@@ -80,14 +81,16 @@ impl Multicast {
         self.hold_longer(|_| true);
     }
 
-    /// Has these streams' old packets held for longer, as far as the usual buffers have room.
+    /// Extends how long old packets are buffered for the streams that `is_awaited` selects, within
+    /// the normal buffer size.
     pub(super) fn hold_longer(&mut self, is_awaited: impl Fn(&StreamId) -> bool) {
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         let streams = self.streams.active_mut().filter(|stream| is_awaited(&stream.id));
         streams.for_each(|stream| stream.awaited_until = until);
     }
 
-    /// Whether others' streams would take over half of the usual budget of requests.
+    /// Whether other members' streams carry more bytes per round than half of the normal budget for
+    /// repair requests.
     pub(crate) fn outruns_repairs(&self) -> bool {
         let others = self.streams.active().filter(|stream| stream.id.sender != self.own);
         let rate: u128 = others.map(|stream| u128::from(stream.load().bytes_per_second())).sum();
@@ -95,7 +98,7 @@ impl Multicast {
             > self.config.solicit_bytes_per_round as u128 / 2
     }
 
-    /// The traffic that this round's budgets follow.
+    /// Measures the traffic from which this round's repair and request budgets are computed.
     pub(super) fn flow(&self) -> Flow {
         let rates = self.streams.active().map(|stream| stream.load().bytes_per_second());
         let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
@@ -130,7 +133,8 @@ impl Multicast {
     }
 }
 
-/// The traffic at a member.
+/// The traffic measurements by which a member scales its repair budgets: the fastest stream's rate
+/// and the bytes buffered.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Flow {
     /// Bytes that the fastest stream brings in a round, as its packets say.
@@ -144,8 +148,8 @@ impl Flow {
         self.fastest_bytes > buffer_bytes / 8
     }
 
-    /// The least factor for the budget of requests: enough for half of the fastest stream, whose
-    /// packets others hold for a short time only.
+    /// The minimum multiplier of the repair request budget: enough for half of the fastest stream,
+    /// whose packets others buffer only briefly.
     pub(super) fn solicit_times(self, configured: usize) -> usize {
         (self.fastest_bytes / 2 / configured.max(1)).min(1 << DOUBLINGS_MAX)
     }
@@ -162,21 +166,22 @@ impl Flow {
     }
 }
 
-/// One member's budget for packets that it asks for, and its part in others' catching up.
+/// Catch-up state: the scaling of this member's repair request budget, and the extra buffering
+/// while others catch up from it.
 #[derive(Debug, Default)]
 pub(super) struct CatchUp {
-    /// How often the budget is doubled.
+    /// How many times the repair request budget is currently doubled.
     doublings: u8,
-    /// Bytes that came in answer in this round.
+    /// Bytes of repairs received in this round.
     came: u32,
     /// Until this round, another member catches up from this one.
     served_until: u32,
     /// Rounds for which another member has been catching up from this one.
     served_rounds: u16,
-    /// Until this round, others still hold all that this member has slept through.
+    /// Until this round, other members still buffer all packets that this one missed while paused.
     in_order_until: u32,
-    /// Whether young packets may exceed the usual buffers: packets that wait for a hole have filled
-    /// them, or a stream is too fast for them.
+    /// Whether recent packets may exceed the normal buffer size, because packets stuck behind a
+    /// missing one have filled it or a stream is too fast for it.
     pub(super) has_backlog: bool,
 }
 
@@ -187,13 +192,15 @@ impl CatchUp {
         round < self.in_order_until
     }
 
-    /// The most bytes of buffers with delivered packets: more while others catch up.
+    /// The size limit in bytes for buffering delivered packets, which grows while other members
+    /// catch up.
     pub(super) fn buffer_bytes(&self, config: &MulticastConfig) -> usize {
         let extra = usize::from(self.served_rounds).saturating_mul(GROWTH_BYTES);
         config.buffer_bytes_max.saturating_add(extra).min(config.catch_up_bytes_max())
     }
 
-    /// Lets that grow in a round in which another member catches up.
+    /// Counts the consecutive rounds in which another member catches up from this one; the buffer
+    /// limit grows with them.
     pub(super) const fn on_round(&mut self, round: u32) {
         let is_served = round < self.served_until;
         self.served_rounds = if is_served { self.served_rounds.saturating_add(1) } else { 0 };
@@ -204,8 +211,8 @@ impl CatchUp {
         self.came = self.came.saturating_add(u32::try_from(bytes).unwrap_or(u32::MAX));
     }
 
-    /// Begins a round. `asked`: bytes that were asked for in the last one, of `budget`. Returns the
-    /// factor for the new budget.
+    /// Doubles or halves the repair request budget by how much of the last round's `asked` bytes,
+    /// out of `budget`, arrived. Returns the new multiplier.
     pub(super) fn begin_round(&mut self, asked: usize, budget: usize) -> usize {
         let came = core::mem::take(&mut self.came) as usize;
         if asked > budget / 4 * 3 && came >= asked / 2 {

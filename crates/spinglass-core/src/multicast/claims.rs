@@ -16,13 +16,15 @@ use crate::id::{MemberId, StreamId};
 use crate::time::Instant;
 use crate::wire::frame::ReplyPort;
 
-/// Claims followed at once. When full, some of the member that opened most are forgotten: the next
-/// digests repeat what is true.
+/// Maximum number of streams with packets that digests advertise but that have not arrived. When
+/// full, some from the member that advertised most are dropped; later digests repeat the true ones.
 const CLAIMS_MAX: usize = 16_384;
 const DROPPED_AT_ONCE: usize = CLAIMS_MAX / 16;
-/// Requests in one round. A member answers about as many within its budget.
+/// Maximum requests per round for packets known only from digests. A member answers about as many
+/// within its repair budget.
 const ASKS_PER_ROUND: usize = 512;
-/// Members remembered per claim. When full, the one that spoke first is forgotten.
+/// Maximum number of members remembered as advertising a stream's new packets. When full, the
+/// earliest is forgotten.
 const SOURCES_MAX: usize = 6;
 /// Members asked at once when the first one has not answered: few members wait for a second answer,
 /// so this costs little.
@@ -30,71 +32,76 @@ const ASKED_AGAIN: usize = 2;
 /// If an answer takes this long, one more member is asked each time: the last delivery of a message
 /// waits for the unluckiest request (`spinglass lab wan`).
 const SLOW_ANSWER: Duration = Duration::from_millis(40);
-/// Time after which the lowest age claimed of a packet no longer counts.
+/// Time without a new digest after which the lowest advertised age of a stream's newest packet is
+/// discarded.
 const STALE_AFTER: Duration = Duration::from_secs(5);
-/// Members with the same claim at which the wait ends: if so many have a packet, this one's copy is
-/// lost and not on its way.
+/// Once this many members advertise a packet, it is requested without waiting: this member's copy
+/// is lost rather than in transit.
 const CLAIMS_CERTAIN: usize = 2;
 
 /// Streams whose newest packets are known only from digests.
 #[derive(Debug, Default)]
 pub(super) struct Claims {
     claims: BTreeMap<StreamId, Claim>,
-    /// The claims by the time at which each is due.
+    /// The streams with advertised packets, ordered by when the next request is due.
     schedule: BTreeSet<(Instant, StreamId)>,
-    /// Requests in this round.
+    /// The number of requests for advertised packets made in this round.
     asked: usize,
-    /// Claims that were forgotten at the limit.
+    /// The number of streams whose advertised packets were forgotten because `CLAIMS_MAX` was
+    /// reached.
     pub(super) dropped: u64,
 }
 
-/// The times that decide when to ask again.
+/// The timeouts that control retries of requests for advertised packets.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Waits {
-    /// The time that an answer may take.
+    /// How long to wait for a requested packet before asking again.
     pub(super) retry: Duration,
     pub(super) round: Duration,
-    /// The time after which a claim that nobody has repeated is forgotten.
+    /// How long advertised packets are pursued after the last digest that listed them.
     pub(super) ttl: Duration,
-    /// Whether a request is repeated without a new claim.
+    /// Whether a request is retried although no new digest has advertised the packets.
     pub(super) may_repeat: bool,
 }
 
 #[derive(Debug)]
 struct Claim {
-    /// When to ask next.
+    /// When to send the next request for the advertised packets.
     due: Instant,
-    /// When the claim was last made.
+    /// When a digest last advertised the packets.
     last_seen: Instant,
-    /// The member that made the claim first.
+    /// The member that first advertised the packets.
     opener: Option<SocketAddr>,
     /// The lowest claimed age of the newest packet, in rounds.
     quiet: u8,
     /// Whether a member was asked, and has not answered.
     was_asked: bool,
-    /// The number up to which the stream was known at that time.
+    /// The sequence number up to which the stream was known locally when this entry was last
+    /// checked.
     known: u64,
-    /// The members to ask, the latest first, each with the number below which it claims packets. A
-    /// higher claim does not push out others: it may be a lie.
+    /// The members to ask, latest first, each with the end of the sequence range that it
+    /// advertised. A higher end does not displace others, since it may be false.
     sources: VecDeque<(u64, Source)>,
-    /// The source that was asked last, and how often it or a bufferer was asked again.
+    /// The member last asked for the packets, with the end of its advertised range. `repeats`
+    /// counts the retries to it or to a long-term bufferer.
     last: Option<(u64, Source)>,
     repeats: u32,
 }
 
-/// The member to ask.
+/// The member from which to request an advertised packet.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Source {
-    /// The member that made the claim and still has the packets.
+    /// The member that advertised the packets and still buffers them.
     Holder {
         address: SocketAddr,
-        /// The port at which it wants requests, if it has named one.
+        /// The port at which the member wants repair requests, if it has named one.
         port: Option<ReplyPort>,
         /// The member's round when it was last seen.
         round: u32,
         last_seen: Instant,
     },
-    /// A long-term bufferer of the newest packet: the member that made the claim has released it.
+    /// A member chosen to buffer the newest packet long-term, since the one that advertised it has
+    /// released it.
     Bufferer,
 }
 
@@ -116,7 +123,7 @@ pub(super) struct Ask {
 }
 
 impl Claims {
-    /// Forgets the claims about a sender's streams.
+    /// Forgets all packets that digests have advertised for `sender`'s streams.
     pub(super) fn forget(&mut self, sender: MemberId) {
         self.claims.retain(|stream, _| stream.sender != sender);
         self.schedule.retain(|(_, stream)| stream.sender != sender);
@@ -131,8 +138,8 @@ impl Claims {
         self.claims.get(stream).map(|claim| claim.quiet)
     }
 
-    /// Notes a claim that packets below `high` exist, the newest `quiet` rounds old. Returns when
-    /// to ask for them: after `patience`, or at once if others have made the claim, too.
+    /// Records that a digest advertises packets below `high`, the newest `quiet` rounds old.
+    /// Returns when to request them: after `patience`, or at once if others advertise them too.
     pub(super) fn add(
         &mut self,
         stream: StreamId,
@@ -187,7 +194,8 @@ impl Claims {
         });
     }
 
-    /// Postpones the requests that are due, for streams whose packets are `expected_until` later.
+    /// Postpones each due request until the time that `expected_until` gives for its stream, if
+    /// packets are still in transit.
     pub(super) fn postpone(
         &mut self,
         now: Instant,
@@ -202,9 +210,9 @@ impl Claims {
         }
     }
 
-    /// The requests that are due, and when to check again. `known` returns up to which number a
-    /// stream is known: claims below are forgotten. `silent` returns how often a member was asked
-    /// in vain: such members are asked last.
+    /// Returns the due requests for advertised packets, and when to check again. Packets below a
+    /// stream's `known` number are skipped; members with more unanswered requests (`silent`) are
+    /// asked last.
     pub(super) fn due(
         &mut self,
         now: Instant,
@@ -237,7 +245,8 @@ impl Claims {
 }
 
 impl Claim {
-    /// Forgets what is settled, now that the stream is known up to a number.
+    /// Drops the sources that advertised only packets below `known`, and resets the retry state if
+    /// the stream has advanced.
     fn advance(&mut self, known: u64) {
         if known > self.known {
             (self.known, self.was_asked, self.last) = (known, false, None);
@@ -245,7 +254,7 @@ impl Claim {
         self.sources.retain(|(high, _)| *high > known);
     }
 
-    /// The sources to ask now. Sets the time of the next request.
+    /// Chooses the members to ask for the advertised packets now, and schedules the next request.
     fn next_sources(
         &mut self,
         now: Instant,
@@ -315,7 +324,8 @@ mod tests {
         assert_eq!(claims.quiet_of(&stream), None);
     }
 
-    /// How many of six members with the same claim are asked each time.
+    /// How many of six members that advertise the same packet are asked in each of five attempts,
+    /// `wait` apart.
     fn asked(wait: Duration) -> [usize; 5] {
         let (mut claims, mut now) = (Claims::default(), Instant::START);
         for port in 1..=6 {

@@ -19,18 +19,20 @@ use crate::interest::rating::PacketKey;
 use crate::wire::frame::Role;
 use crate::wire::outbox::Way;
 
-/// Rounds for which a parent's report holds. A fast stream brings several in each.
+/// Rounds for which a tree parent's report that this member is behind stays valid. A fast stream
+/// brings several reports per round.
 pub(super) const REPORT_ROUNDS: u32 = 4;
 
 impl Multicast {
-    /// Takes a parent's report that this member is behind.
+    /// Starts delegating part of the forwarding to a child for `REPORT_ROUNDS`, after a tree parent
+    /// reported that this member is behind.
     pub(super) fn begin_delegating(&mut self) {
         self.runs.get_or_insert_default().delegates_until =
             self.round.saturating_add(REPORT_ROUNDS);
     }
 
-    /// Removes an assistant and its later siblings from a packet's `children`, if this member is
-    /// behind. Returns the assistant.
+    /// If this member is behind, picks a child (the assistant) to forward to its later siblings,
+    /// removes them all from `children`, and returns that child.
     pub(crate) fn delegate(
         &self,
         children: &mut Vec<SocketAddr>,

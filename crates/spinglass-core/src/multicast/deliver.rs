@@ -96,7 +96,7 @@ impl Multicast {
     }
 }
 
-/// Delivers a message if the share selects the packet in which it starts.
+/// Delivers a message if the subscriber's sample includes the packet in which it starts.
 fn emit_message(
     consumer: Consumer,
     sieve: &Sieve,

@@ -21,19 +21,21 @@ use alloc::collections::VecDeque;
 use super::MessageBatch;
 use crate::event::Event;
 
-/// A layer inside the node that takes the events of its topics.
+/// An internal component of the node that consumes the events of certain topics instead of the
+/// application.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Layer {
-    /// Directives, which also come by the table: see [`directives`](crate::security::directives).
+    /// The handler of signed fleet-wide commands, which also spread through the table: see
+    /// [`directives`](crate::security::directives).
     Directives,
 }
 
 /// The consumer of a topic's events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consumer {
-    /// The application.
+    /// The topic's events go to the application.
     Application,
-    /// A layer inside the node.
+    /// The topic's events go to this internal component of the node.
     Layer(Layer),
 }
 
@@ -44,12 +46,12 @@ enum Delivery {
     Batch(MessageBatch),
 }
 
-/// Events on their way to the application and to the layers.
+/// Queues of events for the application and for the node's internal consumers.
 #[derive(Debug, Default)]
 pub(crate) struct Deliveries {
     /// Events for the application, until the host polls.
     events: VecDeque<Delivery>,
-    /// Events for layers, until the input ends.
+    /// Events for internal consumers, queued until the node finishes processing the current input.
     inner: VecDeque<(Layer, Event)>,
 }
 
@@ -91,7 +93,7 @@ impl Deliveries {
         }
     }
 
-    /// The next event for a layer.
+    /// Removes and returns the next event for an internal consumer, together with that consumer.
     pub(crate) fn poll_inner(&mut self) -> Option<(Layer, Event)> {
         self.inner.pop_front()
     }

@@ -75,7 +75,8 @@ fn choose(candidates: &[SocketAddr], cx: &Cx<'_>) -> Option<SocketAddr> {
     able.rev().max_by_key(|it| windows.last_forwarded(*it))
 }
 
-/// Asks new candidates for an acknowledgment, which shows that they run and know the roles.
+/// Requests an acknowledgment from each untried substitute forwarder, which shows that it is alive
+/// and supports substitution.
 fn probe(candidates: &[SocketAddr], cx: &mut Cx<'_>) {
     for candidate in candidates {
         if cx.paths.windows().is_some_and(|windows| windows.is_unasked(*candidate)) {

@@ -27,26 +27,28 @@ use crate::interest::rating::{Rating, Share, Sieve};
 use crate::security::crypto::{Crypto, Domain};
 use crate::wire::{Malformed, Put, Reader};
 
-/// Ranges in one entry or solicitation at most; further ones wait for the next.
+/// Maximum number of sequence ranges in one digest entry or repair request; further ones wait for
+/// the next.
 pub const RANGES_MAX: usize = 64;
-/// Bytes of the longest entry without ranges.
+/// Maximum encoded size of a digest entry, without its ranges of missing packets.
 pub(super) const ENTRY_BYTES_MAX: usize = 32 + 10 + 10 + 1 + 1 + 4 + 3 + 1 + 1;
-/// Newest packets of a stream, of one of which a digest contains a print: a byte selects it.
+/// A digest entry carries the fingerprint of one of this many newest packets of its stream, so that
+/// one byte identifies it.
 pub(super) const SAMPLED_PACKETS: u64 = 64;
 
 /// A member's report to a partner on the packets that it holds.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Digest {
-    /// The sender's round, which a solicitation in answer quotes.
+    /// The sender's gossip round number, which a repair request in reply echoes.
     pub round: u32,
-    /// A few streams, the latest active first.
+    /// The sender's state of a few streams, the most recently active first.
     pub entries: Vec<Entry>,
 }
 
-/// One stream, as the digest's sender holds it.
+/// The part of a digest that lists which packets of one stream its sender holds and lacks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The stream.
+    /// The stream that this digest entry describes.
     pub stream: StreamId,
     /// Packets below this number are known to exist.
     pub high: u64,
@@ -54,34 +56,38 @@ pub struct Entry {
     pub low: u64,
     /// Packets that the sender lacks below `high`, the highest first. May reach below `low`.
     pub missing: Vec<Range<u64>>,
-    /// A print of one of the packets that it holds.
+    /// A fingerprint of one packet that the digest's sender holds, to detect conflicting packets
+    /// with the same number.
     pub sample: Option<Sample>,
-    /// The share that the sender takes: the entry says nothing of other packets.
+    /// The fraction of the stream that the digest's sender subscribes to; the entry says nothing
+    /// about other packets.
     pub share: Share,
-    /// How many rounds ago the newest packet was new; 255 stands for all longer times, too.
+    /// The age of the stream's newest packet in gossip rounds, saturating at 255.
     pub quiet: u8,
 }
 
 impl Entry {
-    /// Selects the packets that the digest's sender takes.
+    /// Returns the filter for the sequence numbers that the digest's sender subscribes to.
     #[must_use]
     pub fn sieve(&self) -> Sieve {
         Sieve::new(self.share, &self.stream)
     }
 }
 
-/// A print of a packet that differs by member and round, so that nobody can make two packets that
-/// look alike to all members.
+/// A packet's fingerprint in a digest. It differs by member and round, so that no sender can craft
+/// two packets that look alike to all members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sample {
     /// The packet's number, below the entry's `high`.
     pub sequence: u64,
-    /// The front of a hash of the packet's leaf and of the digest's round and sender.
+    /// The first four bytes of a hash over the packet's Merkle leaf and the digest's round and
+    /// sender.
     pub print: [u8; 4],
 }
 
 impl Sample {
-    /// The sample of the packet with this leaf, in the digest of `sender` in `round`.
+    /// Computes the fingerprint of the packet with the Merkle leaf `leaf`, for the digest of
+    /// `sender` in `round`.
     pub fn of(
         sequence: u64,
         leaf: &[u8],
@@ -97,19 +103,19 @@ impl Sample {
     }
 }
 
-/// A request for packets.
+/// A request to retransmit missing packets of one stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Solicit {
-    /// The round of the member asked, as its asker estimates it; 0 if it is not known.
+    /// The requester's estimate of the receiver's gossip round number; 0 if unknown.
     pub round: u32,
-    /// The stream.
+    /// The stream whose packets are requested.
     pub stream: StreamId,
     /// The wanted packets, the highest first.
     pub wanted: Vec<Range<u64>>,
 }
 
 impl Digest {
-    /// Appends the digest.
+    /// Appends the digest's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);
         self.entries.iter().for_each(|entry| entry.encode(buffer));
@@ -130,7 +136,7 @@ impl Digest {
 }
 
 impl Entry {
-    /// Appends the entry.
+    /// Appends the digest entry's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.stream.encode(buffer);
         buffer.put_varint(self.high);
@@ -162,12 +168,12 @@ impl Entry {
 }
 
 impl Solicit {
-    /// The number of packets that it requests.
+    /// The total number of packets in the requested ranges.
     pub(crate) fn packets(&self) -> usize {
         self.wanted.iter().map(|range| (range.end - range.start) as usize).sum()
     }
 
-    /// Appends the solicitation.
+    /// Appends the repair request's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);
         self.stream.encode(buffer);
@@ -176,7 +182,7 @@ impl Solicit {
         put_ranges(high, &self.wanted, buffer);
     }
 
-    /// Reads a solicitation to the end of the bytes.
+    /// Parses a repair request, which must span all of `bytes`.
     ///
     /// # Errors
     /// The bytes are not a solicitation.
@@ -193,7 +199,7 @@ impl Solicit {
     }
 }
 
-/// Numbers in falling order, as ranges, the highest first; at most [`RANGES_MAX`].
+/// Merges descending sequence numbers into at most [`RANGES_MAX`] ranges, the highest first.
 pub(super) fn ranges_of(falling: impl IntoIterator<Item = u64>) -> Vec<Range<u64>> {
     let mut ranges: Vec<Range<u64>> = Vec::new();
     for number in falling {

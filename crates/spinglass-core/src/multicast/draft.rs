@@ -17,7 +17,7 @@ pub const HEADERS_BYTES_MAX: usize = 1_024;
 /// A message to publish. Types that convert to [`Bytes`] convert to one without headers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Draft {
-    /// Named values, which [`Filter`](spinglass_summary::Filter)s test.
+    /// Key-value headers, which subscribers' [`Filter`](spinglass_summary::Filter)s can test.
     pub headers: Row,
     /// The message's bytes, 0 to 16 MiB.
     pub payload: Bytes,
@@ -32,12 +32,12 @@ pub struct BadHeader(pub String);
 pub struct TooLarge {
     /// Whether the headers are too large, not the message.
     pub is_headers: bool,
-    /// Bytes of the headers, or of the message without them.
+    /// The actual size in bytes of the oversized part: the headers or the payload.
     pub got: usize,
 }
 
 impl Draft {
-    /// Sets a header; null removes it. Its name becomes one that a condition can use, so
+    /// Sets a header; a null value removes it. The name is normalized for use in filters, so
     /// `Content-Type` arrives as `content_type`.
     ///
     /// # Errors
@@ -92,7 +92,7 @@ macro_rules! drafts_of {
 drafts_of!(BytesMut, Vec<u8>, Box<[u8]>, String, &'static str, &'static [u8]);
 
 impl TooLarge {
-    /// The limit, in bytes.
+    /// The size limit in bytes that the headers or the payload exceeded.
     #[must_use]
     pub const fn limit(&self) -> usize {
         if self.is_headers { HEADERS_BYTES_MAX } else { MESSAGE_BYTES_MAX }

@@ -18,16 +18,19 @@ use crate::security::crypto::{Crypto, Domain};
 use crate::security::equivocation::{Exhibit, Proof};
 use crate::wire::outbox::Content;
 
-/// Proofs kept until they are asked for: a batch of datagrams brings few.
+/// Maximum number of equivocation proofs held until the node collects them; one batch of datagrams
+/// yields few.
 const PROOFS_MAX: usize = 16;
 
-/// Whether a different packet of this one's number is held.
+/// Whether the stream holds a packet with the same sequence number as `packet` but different
+/// content.
 pub(super) fn is_conflicting(stream: &Stream, packet: &PacketRef<'_>) -> bool {
     stream.held(packet.header.sequence.0).is_some_and(|held| !held.has_leaf(packet.leaf))
 }
 
 impl Multicast {
-    /// Notes a proof, if a different packet of the same number is held. Returns whether one is.
+    /// Records a proof of equivocation if a different packet with the same sequence number is held.
+    /// Returns whether there was a conflict.
     pub(super) fn on_conflicting_packet(&mut self, packet: &PacketRef<'_>, bytes: &Bytes) -> bool {
         let held = self.exhibit(&packet.header.stream, packet.header.sequence.0);
         let other = Exhibit::of_packet(packet, bytes.clone());
@@ -38,19 +41,20 @@ impl Multicast {
         true
     }
 
-    /// Takes the proofs that were found since the last call.
+    /// Removes and returns the equivocation proofs found since the last call.
     pub(crate) fn take_proofs(&mut self) -> alloc::vec::Vec<Proof> {
         core::mem::take(&mut self.proofs)
     }
 
-    /// A packet that is held, as half of a proof.
+    /// Copies a buffered packet for use as one half of an equivocation proof.
     pub(crate) fn exhibit(&self, stream: &StreamId, sequence: u64) -> Option<Exhibit> {
         let held = self.streams.get(stream)?.held(sequence)?;
         let (stream, bytes) = (*stream, held.to_vec().into());
         Some(Exhibit::Packet { stream, sequence, leaf: held.leaf().len(), bytes })
     }
 
-    /// Verifies a packet that is shown as half of a proof.
+    /// Verifies the signature of a packet that a peer presents as one half of an equivocation
+    /// proof.
     ///
     /// # Errors
     /// Its sender is not known, or did not sign it.
@@ -68,8 +72,8 @@ impl Multicast {
         if genuine { Ok(exhibit()) } else { Err(Reject::Forged) }
     }
 
-    /// The sample in a digest's entry: the newest packet of a quiet stream, else one of the last
-    /// packets, another one each round.
+    /// Fingerprints one packet for a digest entry: the newest of an idle stream, or else a recent
+    /// one that changes each round.
     pub(super) fn sample(&self, stream: &Stream, crypto: &mut dyn Crypto) -> Option<Sample> {
         let newest = stream.high().checked_sub(1)?;
         let span = SAMPLED_PACKETS.min(stream.high());
@@ -83,8 +87,8 @@ impl Multicast {
         Some(Sample::of(sequence, &held.leaf(), (self.own, self.round), crypto))
     }
 
-    /// Compares a digest's samples with the packets held here, and sends its sender those that
-    /// differ.
+    /// Compares a digest's packet fingerprints with the packets held here, and sends its sender
+    /// those that differ as evidence of equivocation.
     pub(super) fn compare_samples(&mut self, from: &Peer, digest: &Digest, cx: &mut Cx<'_>) {
         for Entry { stream, sample, .. } in &digest.entries {
             let Some(sample) = sample else { continue };

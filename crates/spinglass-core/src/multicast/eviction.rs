@@ -9,8 +9,8 @@ use super::streams::Class;
 use crate::id::StreamId;
 use crate::time::Instant;
 
-/// Buffers are short if they hold packets for fewer rounds than this: a request for a lost packet
-/// comes within milliseconds, and a digest shows what it missed in the next round.
+/// Buffers count as too small if they hold packets for fewer rounds than this: a repair request
+/// comes within milliseconds, and a digest reveals remaining losses in the next round.
 const SHORT_ROUNDS: u32 = 2;
 
 impl Multicast {

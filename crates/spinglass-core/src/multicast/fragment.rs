@@ -19,25 +19,29 @@ use crate::wire::frame::{FRAME_HEADER_BYTES, Role};
 use crate::wire::{Malformed, Put as _, Reader};
 
 const HEADER_BYTES: usize = 15;
-/// AES-GCM handles six blocks at a time on many processors, and a remainder more slowly.
+/// Fragment frames are a multiple of this size, since AES-GCM handles six blocks at a time on many
+/// processors, and a remainder more slowly.
 const CIPHER_STEP_BYTES: usize = 96;
-/// Shorter runs would save little.
+/// Minimum number of consecutive packets that are sent in compact form; fewer would save little.
 const PACKETS_MIN: usize = 8;
-/// The least content of a packet, so that rebuilding the proofs at most doubles a run's size.
+/// Minimum content bytes per packet in a compact batch, so that rebuilding the Merkle proofs at
+/// most doubles the batch's size.
 const STRIDE_MIN: u16 = 256;
 const FRAGMENTS_MAX: usize = u64::BITS as usize;
 
-/// The fields that all fragments of a run have in common.
+/// The header fields shared by all fragments of one batch of consecutive packets (a run).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct RunHeader {
-    /// The first bytes of the burst's signature.
+    /// Identifies the signed burst that the packets belong to: the first four bytes of its
+    /// signature.
     tag: [u8; 4],
     pub(super) shape: Shape,
     pub(super) fragment_bytes: u16,
 }
 
 impl RunHeader {
-    /// The bytes of a run of this size that a fragment carries. Only the last has fewer.
+    /// The byte range that fragment `number` carries of a packet batch of `run_bytes`. Only the
+    /// last fragment is shorter.
     pub(super) fn bytes_of(self, number: u8, run_bytes: usize) -> Range<usize> {
         let size = usize::from(self.fragment_bytes);
         let start = usize::from(number) * size;
@@ -53,7 +57,7 @@ fn is_valid(shape: Shape) -> bool {
         && (1..=stride).contains(&last)
 }
 
-/// A received fragment.
+/// One datagram's part of a compactly encoded batch of consecutive packets.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Fragment<'a> {
     pub(crate) role: Role,
@@ -105,7 +109,7 @@ impl<'a> Fragment<'a> {
     }
 }
 
-/// A run that is about to be sent.
+/// A batch of consecutive packets in compact form, ready to be sent as datagram-sized fragments.
 #[derive(Debug)]
 pub(crate) struct Fragments<'a> {
     header: RunHeader,
@@ -114,8 +118,8 @@ pub(crate) struct Fragments<'a> {
 }
 
 impl<'a> Fragments<'a> {
-    /// The first of these packets that form a run, in at `most` frames of `frame_bytes`, whose
-    /// datagrams have `send_bytes` together. `None` if they are too few.
+    /// Takes the longest prefix of `packets` that forms a compact batch within `most` frames of
+    /// `frame_bytes`, and `send_bytes` in total. `None` if it has too few packets.
     pub(crate) fn new(
         mut packets: impl Iterator<Item = HeldRef<'a>>,
         frame_bytes: usize,
@@ -140,7 +144,7 @@ impl<'a> Fragments<'a> {
         Some(Self { header, contents: run.contents(start..end), trailer: run.trailer(start..end) })
     }
 
-    /// Whether a packet is the first of a run that is long enough.
+    /// Whether `packet` starts a compact batch that is long enough to be sent as fragments.
     pub(crate) fn may_begin_at(packet: HeldRef<'_>) -> bool {
         packet.compact_run().is_some_and(|(run, position)| position == 0 && is_valid(run.shape))
     }

@@ -20,30 +20,32 @@ use crate::multicast::draft::{Draft, HEADERS_BYTES_MAX};
 use crate::time::Instant;
 use crate::wire::{Put, Reader};
 
-/// Bytes of a length that are read at most: lengths up to 16 MiB take four.
+/// Maximum size in bytes of a message's varint length prefix: lengths up to 16 MiB take four.
 const LENGTH_BYTES_MAX: usize = 5;
-/// Bytes set aside for a message at most when only its length is known.
+/// Maximum bytes preallocated for a message of which only the length prefix has arrived.
 const RESERVE_BYTES_MAX: usize = 64 << 10;
 
 /// Messages waiting to be cut into packets.
 #[derive(Debug, Default)]
 pub struct Framer {
     waiting: VecDeque<Piece>,
-    /// The lengths and headers of all of them, from `heads_from` on.
+    /// The encoded length prefixes and headers of the queued messages, starting at the offset
+    /// `heads_from`.
     heads: Vec<u8>,
     heads_from: usize,
     bytes: usize,
-    /// Messages of which no byte has left.
+    /// The number of queued messages of which no byte has been put in a packet yet.
     unstarted: usize,
 }
 
-/// The part of a message that has not left yet.
+/// The part of a queued message that has not been put in a packet yet.
 #[derive(Debug)]
 struct Piece {
-    /// Bytes of its length and headers, which are at the front of [`Framer::heads`].
+    /// The unsent bytes of the message's length prefix and headers, which are at the front of
+    /// [`Framer::heads`].
     head_bytes: usize,
     payload: Bytes,
-    /// If no byte of the message has left: when it was published.
+    /// When the message was published; `None` once any of it has been put in a packet.
     starts: Option<Instant>,
 }
 
@@ -62,13 +64,13 @@ impl Framer {
         self.unstarted += 1;
     }
 
-    /// Bytes that wait, lengths and headers included.
+    /// The total size in bytes of the queued messages, including length prefixes and headers.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Messages of which nothing has been moved to packets.
+    /// The number of queued messages of which no byte has been put in a packet yet.
     #[must_use]
     pub const fn unstarted(&self) -> usize {
         self.unstarted
@@ -113,7 +115,8 @@ impl Framer {
 #[derive(Debug, Default)]
 pub struct Assembler {
     state: State,
-    /// The headers of an earlier message, whose names later ones share.
+    /// The headers of an earlier message, kept so that later messages can reuse their names without
+    /// allocating.
     like: Row,
 }
 
@@ -122,15 +125,15 @@ enum State {
     /// After a loss, or at the start: skip to the next message's start.
     #[default]
     Lost,
-    /// Between two messages.
+    /// The next byte starts a new message.
     Between,
-    /// Inside a length that a packet's end cut in two.
+    /// Reading a message's length prefix that is split across packets.
     Length { first: Sequence, length: Length },
-    /// Inside a message.
+    /// Collecting the bytes of a message that spans several packets.
     Message { first: Sequence, head: Head, bytes: Vec<u8> },
 }
 
-/// The length and flag before a message.
+/// A message's decoded prefix: its length, and whether it has headers.
 #[derive(Debug, Clone, Copy)]
 struct Head {
     has_headers: bool,
@@ -138,7 +141,7 @@ struct Head {
     length: usize,
 }
 
-/// A message that came whole.
+/// A complete message, reassembled from one or more packets.
 #[derive(Debug)]
 pub struct Whole {
     /// The packet in which the message starts.
@@ -174,7 +177,8 @@ impl Assembled {
 #[derive(Debug, Clone)]
 pub struct MessageBatch {
     stream: StreamId,
-    /// The fields of a [`Cursor`] at the next message.
+    /// The buffer that holds the messages. With the next four fields it forms a [`Cursor`] at the
+    /// next message.
     content: Bytes,
     sequence: u64,
     packet_bytes: u32,
@@ -219,7 +223,7 @@ impl MessageBatch {
         &self.stream
     }
 
-    /// The size of the messages that are left.
+    /// The total payload size in bytes of the batch's unread messages.
     #[must_use]
     pub const fn payload_bytes(&self) -> usize {
         self.payload_bytes as usize
@@ -314,8 +318,8 @@ impl Assembler {
         !matches!(self.state, State::Lost)
     }
 
-    /// Like [`push`](Self::push) for each of several packets, up to the first error. Returns the
-    /// last packet that was read.
+    /// Reassembles messages from several consecutive packets, as [`push`](Self::push) does from
+    /// one, stopping at the first error. Returns the last packet read.
     pub(super) fn push_run(
         &mut self,
         stream: StreamId,
@@ -344,7 +348,8 @@ impl Assembler {
         Ok(rest.last_packet())
     }
 
-    /// Reads up to the end of a message, or of the contents.
+    /// Consumes bytes until the current message or the input ends, and passes a completed message
+    /// to `whole`.
     fn read(
         &mut self,
         rest: &mut Cursor<'_>,
@@ -387,12 +392,13 @@ impl Assembler {
 pub(super) struct Contents<'a> {
     /// The first packet's number.
     pub(super) sequence: u64,
-    /// Bytes of each one's content; the last may have fewer.
+    /// The content size in bytes of each packet; the last may be shorter.
     pub(super) packet_bytes: usize,
     pub(super) content: &'a Bytes,
 }
 
-/// A read position. `run.sequence` and `packet_end` are those of the last byte read.
+/// A read position in the joined contents of consecutive packets. `run.sequence` and `packet_end`
+/// describe the packet of the last byte read.
 #[derive(Debug)]
 struct Cursor<'a> {
     run: Contents<'a>,
@@ -432,7 +438,8 @@ struct Length {
 }
 
 impl Length {
-    /// Reads on. `None`: the contents end inside the length.
+    /// Continues to read a message's length prefix. `None` if the input ends before the prefix is
+    /// complete.
     fn read(&mut self, rest: &mut Cursor<'_>) -> Result<Option<Head>, Misframed> {
         while let Some(slot) = self.bytes.get_mut(self.count) {
             let &[byte] = rest.take(rest.len().min(1)) else { return Ok(None) };
@@ -446,7 +453,8 @@ impl Length {
 }
 
 impl Head {
-    /// Reads a message's first number.
+    /// Decodes a message's prefix varint into its length and headers flag, rejecting oversized
+    /// lengths.
     fn read(said: u64) -> Result<Self, Misframed> {
         let has_headers = said & 1 != 0;
         let length = usize::try_from(said >> 1).map_err(|_| Misframed)?;
@@ -454,7 +462,7 @@ impl Head {
         if length <= most { Ok(Self { has_headers, length }) } else { Err(Misframed) }
     }
 
-    /// Reads the message from the bytes behind its head.
+    /// Splits the bytes after a message's length prefix into headers and payload.
     fn draft(self, mut bytes: Bytes, like: &mut Row) -> Result<Draft, Misframed> {
         if !self.has_headers {
             return Ok(bytes.into());

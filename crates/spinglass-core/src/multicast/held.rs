@@ -19,9 +19,11 @@ pub(crate) const UNSHARED_BYTES: usize = 8 << 10;
 /// How a buffer stores its packets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Layout {
-    /// In the compact form of [`run`](super::run).
+    /// Consecutive packets share one signature and proof, in the compact format of
+    /// [`run`](super::run).
     Compact,
-    /// One after the other, each with its own proof. They need not be consecutive.
+    /// Packets are stored back to back in wire format, each with its own Merkle proof. They need
+    /// not be consecutive.
     Whole,
 }
 
@@ -41,7 +43,7 @@ pub(crate) struct Held<Buffer = Bytes> {
 pub(crate) type HeldRef<'a> = Held<&'a Bytes>;
 
 impl Held {
-    /// A packet of equal bytes.
+    /// Creates a test packet of `bytes` bytes that all have the value `byte`.
     #[cfg(test)]
     pub(crate) fn filled(byte: u8, bytes: usize) -> Self {
         let content = (bytes - LEAF_HEADER_BYTES - super::proof_bytes(1)) as u16;
@@ -57,13 +59,15 @@ impl Held {
 }
 
 impl<'a> HeldRef<'a> {
-    /// A handle that outlives the packet's release.
+    /// Returns an owning, reference-counted handle, which stays valid after the stream releases the
+    /// packet.
     pub(crate) fn shared(self) -> Held {
         let Self { buffer, shape, layout, position, round } = self;
         Held { buffer: buffer.clone(), shape, layout, position, round }
     }
 
-    /// The packet's run and its position there, if that is stored in the compact form.
+    /// The batch (run) that contains the packet and the packet's index in it, if the batch is
+    /// stored in compact form.
     pub(super) fn compact_run(self) -> Option<(RunRef<'a>, usize)> {
         let run = RunRef { shape: self.shape, bytes: self.buffer };
         (self.layout == Layout::Compact).then_some((run, self.position.into()))
@@ -118,7 +122,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         }
     }
 
-    /// Appends the packet with its own proof.
+    /// Appends the packet to `buffer` in wire format, with its own Merkle proof and signature.
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         match self.layout {
             Layout::Compact => self.run().put_packet(self.position.into(), buffer),
@@ -133,7 +137,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         bytes
     }
 
-    /// A copy of the part that its sender signed.
+    /// Copies the packet's header and content: the Merkle leaf that the sender's signature covers.
     pub(super) fn leaf(&self) -> Vec<u8> {
         [&self.encoded_header(), self.content_slice()].concat()
     }
@@ -143,12 +147,12 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         leaf.strip_prefix(&self.encoded_header()) == Some(self.content_slice())
     }
 
-    /// The part that carries messages.
+    /// The packet's message bytes, without header or proof.
     pub(super) fn content(&self) -> Bytes {
         self.buffer.borrow().slice_ref(self.content_slice())
     }
 
-    /// The stream's load, as the packet says.
+    /// The stream's data rate, as stated in the packet's header.
     pub(crate) fn load(&self) -> Load {
         let load = match self.layout {
             Layout::Compact => self.run().fields(self.position.into()).last(),
@@ -167,16 +171,17 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
     }
 }
 
-/// Packets of one stream that share a buffer. They are consecutive until a long-term bufferer
-/// [thins](Self::thin) them.
+/// A run of buffered packets of one stream that share an allocation. They are consecutive until
+/// [thinning](Self::thin) drops those not kept long-term.
 #[derive(Debug, Clone)]
 pub(crate) struct HeldRun {
-    /// The first packet, and its number.
+    /// The first packet of the run; `first` is its sequence number.
     head: Held,
     first: u64,
-    /// The held packets. The lowest bit is the first one's, and is set.
+    /// A bit mask of the packets still held, by offset from `first`. The lowest bit is always set.
     held: u64,
-    /// The bit mask of the requested packets, and the round of the last request.
+    /// A bit mask of the packets requested for repair; `requested_round` is the round of the last
+    /// request.
     requested: u64,
     requested_round: u32,
 }
@@ -193,19 +198,20 @@ impl HeldRun {
         Self { head, first, held, requested: 0, requested_round: round }
     }
 
-    /// A packet of which `bytes` is a copy.
+    /// Creates a run of one packet; `bytes` is an owned copy of `packet`.
     pub(super) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
         let span = Span { index: packet.index, packets: 1, count: packet.count };
         let shape = Shape::of(span, &[packet.leaf]);
         Self::new(packet.header.sequence.0, bytes, shape, Layout::Whole, round)
     }
 
-    /// The packets of a buffer in the compact form.
+    /// Wraps a buffer of packets in compact form, starting at the sequence number `first`.
     pub(super) const fn compact(first: u64, buffer: Bytes, shape: Shape, round: u32) -> Self {
         Self::new(first, buffer, shape, Layout::Compact, round)
     }
 
-    /// Copies the leaves of a proof into as few runs as possible. All but the last have one size.
+    /// Copies the packets (`leaves`) that `proof` covers into as few compact buffers as possible.
+    /// All but the last have the same size.
     pub(super) fn pack(
         first: u64,
         leaves: &[&[u8]],
@@ -225,7 +231,7 @@ impl HeldRun {
         leaves.chunks(most).zip((0..).step_by(most)).map(pack).collect()
     }
 
-    /// The numbers from its first packet to its last.
+    /// The range of sequence numbers from the first held packet of the run to the last.
     pub(super) const fn range(&self) -> Range<u64> {
         self.first..self.first + (u64::BITS - self.held.leading_zeros()) as u64
     }
@@ -242,7 +248,7 @@ impl HeldRun {
         self.held.count_ones() as usize
     }
 
-    /// The size of its packets on the wire, each with its own proof.
+    /// The total wire size in bytes of the run's packets, each counted with its own Merkle proof.
     pub(super) fn bytes(&self) -> usize {
         self.bytes_below(u64::MAX)
     }
@@ -286,14 +292,14 @@ impl HeldRun {
         self.head.buffer.slice(run.shape.contents(at..at + more + 1))
     }
 
-    /// Notes a request for a held packet.
+    /// Marks a held packet as requested for repair in `round`, so that it is kept longer.
     pub(super) const fn on_request(&mut self, sequence: u64, round: u32) {
         self.requested |= 1 << (sequence - self.first);
         self.requested_round = round;
     }
 
-    /// The run's packets whose bits are set. In [`Layout::Whole`], none may be left out between
-    /// them.
+    /// Returns a run of the packets whose bits are set in `mask`. In [`Layout::Whole`], the mask
+    /// must not skip a held packet between them.
     fn select(&self, mask: u64) -> Option<Self> {
         let held = Some(self.held & mask).filter(|held| *held != 0)?;
         let offset = u64::from(held.trailing_zeros());
@@ -306,7 +312,8 @@ impl HeldRun {
         })
     }
 
-    /// Takes off the packets from a number on, which is above its first one.
+    /// Splits off and returns the packets from `sequence` on, which must be above the run's first
+    /// sequence number.
     pub(super) fn split_off(&mut self, sequence: u64) -> Option<Self> {
         let below = low_bits(sequence - self.first);
         let rest = self.select(!below);
@@ -314,7 +321,8 @@ impl HeldRun {
         rest
     }
 
-    /// Undoes a split, if `next` continues this run. Returns whether it does.
+    /// Merges `next` into this run if its packets follow directly in the same buffer. Returns
+    /// whether they did.
     pub(super) fn join(&mut self, next: &Self) -> bool {
         let continues = self.range().end == next.first && next.head().follows(self.last(), 1);
         if continues {
@@ -323,8 +331,8 @@ impl HeldRun {
         continues
     }
 
-    /// Reduces it to the packets that are `is_kept`, or were requested since a round. They are
-    /// copied unless they fill most of their buffer.
+    /// Drops all packets of the run except those that `is_kept` selects or that were requested
+    /// since `requested_since`. The rest are copied unless they fill most of their buffer.
     pub(super) fn thin(
         self,
         requested_since: u32,

@@ -7,10 +7,12 @@ use core::ops::Range;
 
 use super::held::HeldRun;
 
-/// Unused entries that a stream may keep after a burst.
+/// Unused capacity, in entries, that a stream's packet queue may keep after a burst without being
+/// shrunk.
 const SPARE_ENTRIES_MAX: usize = 64;
 
-/// Two queues, since packets are released both at the front and where the young ones begin.
+/// The buffered packets of one stream, in sequence order. Long-term and recent packets have
+/// separate queues, since both are released from the front.
 #[derive(Debug, Default)]
 pub(super) struct HeldRuns {
     /// The packets that this member holds as a long-term bufferer.
@@ -19,7 +21,7 @@ pub(super) struct HeldRuns {
     bytes: usize,
 }
 
-/// The position of the first run that ends above a number. Most often that is the last.
+/// The index of the first packet run that ends above `sequence`; usually the last run.
 fn position(runs: &VecDeque<HeldRun>, sequence: u64) -> usize {
     match runs.back().map(HeldRun::range) {
         Some(last) if last.start <= sequence => runs.len() - usize::from(sequence < last.end),
@@ -27,7 +29,8 @@ fn position(runs: &VecDeque<HeldRun>, sequence: u64) -> usize {
     }
 }
 
-/// Splits the run that has packets on both sides of a number. Returns how many runs lie below it.
+/// Splits the packet run that straddles `sequence`, if any. Returns the number of runs below
+/// `sequence`.
 fn split(runs: &mut VecDeque<HeldRun>, sequence: u64) -> usize {
     let at = position(runs, sequence);
     let run = runs.get_mut(at).filter(|run| run.range().start < sequence);
@@ -36,7 +39,7 @@ fn split(runs: &mut VecDeque<HeldRun>, sequence: u64) -> usize {
     at + 1
 }
 
-/// Takes the first run, as far as it lies below a number.
+/// Removes and returns the part of the first packet run that lies below `sequence`.
 fn pop_below(runs: &mut VecDeque<HeldRun>, sequence: u64) -> Option<HeldRun> {
     let first = runs.front_mut().filter(|run| run.range().start < sequence)?;
     match first.split_off(sequence) {
@@ -70,7 +73,7 @@ impl HeldRuns {
         if self.is_old(sequence) { &mut self.old } else { &mut self.young }
     }
 
-    /// The first run that ends above a number.
+    /// The packet run that contains `sequence`, or else the next one above it.
     pub(super) fn find(&self, sequence: u64) -> Option<&HeldRun> {
         let runs = if self.is_old(sequence) { &self.old } else { &self.young };
         runs.get(position(runs, sequence))
@@ -80,7 +83,7 @@ impl HeldRuns {
         self.bytes
     }
 
-    /// Notes a request for a held packet.
+    /// Marks a held packet as requested for repair in `round`, so that it is kept longer.
     pub(super) fn on_request(&mut self, sequence: u64, round: u32) {
         let runs = self.queue_mut(sequence);
         let at = position(runs, sequence);
@@ -108,13 +111,14 @@ impl HeldRuns {
         self.iter().next()
     }
 
-    /// Removes the first run, as far as it lies below a number.
+    /// Removes and returns the part of the oldest packet run that lies below the sequence number
+    /// `until`.
     pub(super) fn pop_first(&mut self, until: u64) -> Option<HeldRun> {
         pop_below(self.queue_mut(0), until).inspect(|run| self.bytes -= run.bytes())
     }
 
-    /// Replaces the first young runs below `until` that are `is_idle` by the old ones that `thin`
-    /// leaves of them. Returns where it has stopped.
+    /// Moves idle packet runs below `until` from the recent queue to the long-term one, keeping
+    /// only what `thin` returns. Returns the sequence number at which it stopped.
     pub(super) fn age(
         &mut self,
         until: u64,
@@ -134,7 +138,8 @@ impl HeldRuns {
         self.young.front().map_or(until, |run| until.min(run.range().start))
     }
 
-    /// Makes the packets from a number on young again.
+    /// Moves the packets from the sequence number `from` on back from the long-term queue to the
+    /// recent one.
     pub(super) fn rewind(&mut self, from: u64) {
         let at = split(&mut self.old, from);
         self.old.drain(at..).rev().for_each(|run| self.young.push_front(run));

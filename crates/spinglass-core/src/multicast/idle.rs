@@ -31,30 +31,36 @@ use crate::interest::rating::{Rating, Share};
 use crate::members::Members;
 use crate::stats::LimitStats;
 
-/// Positions that are remembered for each stream that may be tracked, and at least.
+/// The limit on saved resume positions of idle streams, as a multiple of `streams_max`. It is at
+/// least `POSITIONS_MIN`.
 const POSITIONS_PER_STREAM: usize = 16;
 const POSITIONS_MIN: usize = 1 << 20;
-/// Active streams beyond which none stays active only to be listed: digests have room for few.
+/// Above this many active streams, none is kept active merely to appear in digests, which have
+/// space for few.
 const LISTED_MAX: usize = 256;
-/// At the limit, one in so many streams is evicted at once, so that the search is rare.
+/// At the stream limit, `1 / EVICTED_ONE_IN` of the streams are evicted at once, so that the search
+/// for them is rare.
 const EVICTED_ONE_IN: usize = 64;
-/// Streams beyond the limit that may wait for an answer: their topic's text, or their start.
+/// How many streams may exceed the stream limit while they wait for their topic's name or their
+/// start position.
 const WAITING_MAX: usize = 4096;
-/// Senders that are remembered after they have left.
+/// Maximum number of departed senders that are remembered, so that their packets are not delivered
+/// again.
 const ENDED_MAX: usize = 4096;
 /// Rounds for which the rest of a message is awaited while nothing shows that it was sent.
 const UNFINISHED_ROUNDS: u32 = 1200;
 
-/// The state of a member whose streams have begun to shrink.
+/// The state kept about idle streams that were freed: their resume positions, and departed senders.
 #[derive(Debug, Default)]
 pub(super) struct Idle {
     pub(super) positions: Positions,
-    /// The number at which this member's streams without a position begin. It is above all packets
-    /// of those whose positions were evicted.
+    /// The first sequence number of this member's streams that have no saved position. It is above
+    /// all packets of streams whose positions were evicted.
     pub(super) own_floor: u64,
     /// Whether positions of other members' streams were evicted.
     pub(super) has_forgotten: bool,
-    /// Senders that have left, in place of their positions; and the same, the oldest first.
+    /// Departed senders whose stream positions were dropped. `ended_order` lists them oldest first,
+    /// for eviction.
     ended: BTreeSet<(MemberId, Incarnation)>,
     ended_order: VecDeque<(MemberId, Incarnation)>,
     pub(super) stats: LimitStats,
@@ -90,7 +96,7 @@ impl Multicast {
         }
     }
 
-    /// Takes the streams out of the rounds for which those have no more work.
+    /// Suspends or frees the active streams that need no more per-round processing.
     pub(super) fn rest_streams(&mut self, cx: &mut Cx<'_>) {
         let rests = self.streams.active().map(|stream| (stream.id, self.rest_of(stream, cx)));
         let rests: Vec<_> = rests.filter(|(_, rest)| !matches!(rest, Rest::Active)).collect();
@@ -138,7 +144,7 @@ impl Multicast {
             || id.sender != self.own && stream.newest.is_young(self.round) && needs_text()
     }
 
-    /// Adds a stream, and makes room for it.
+    /// Adds a stream, evicting the quietest ones if that exceeds the stream limit.
     pub(super) fn add_stream(&mut self, mut stream: Stream, cx: &mut Cx<'_>) {
         let is_internal = cx.members.text(stream.id.topic).is_some_and(|it| it.starts_with(INNER));
         stream.class = match (stream.id.sender == self.own, is_internal) {
@@ -153,7 +159,8 @@ impl Multicast {
         }
     }
 
-    /// A lower setting applies only to the application's subscriptions.
+    /// The maximum number of streams of `class`. A `streams_max` below the default applies only to
+    /// the application's subscriptions.
     fn limit_of(&self, class: Class) -> usize {
         match class {
             Class::Application => self.config.streams_max,
@@ -161,7 +168,8 @@ impl Multicast {
         }
     }
 
-    /// Shrinks the quietest streams of a class, other than the `new` one, to below their limit.
+    /// Frees the quietest streams of `class`, except `new`, until their number is within the limit.
+    /// Only their resume positions remain.
     fn evict_streams(&mut self, class: Class, new: StreamId, cx: &mut Cx<'_>) {
         let (count, limit) = (self.streams.count(class), self.limit_of(class));
         let wanted = count - limit + limit / EVICTED_ONE_IN;
@@ -188,7 +196,8 @@ impl Multicast {
         evicted.into_iter().for_each(|id| self.shrink(id, cx));
     }
 
-    /// Replaces a stream by its position. Delivers what it holds, and reports what it lacks.
+    /// Frees a stream and keeps only its resume position, after delivering its buffered packets and
+    /// reporting missing ones as gaps.
     fn shrink(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         self.resolve_start(id, u64::MAX, cx);
         self.flush_stream(id, cx);
@@ -259,7 +268,8 @@ impl Multicast {
         Some(stream)
     }
 
-    /// Continues a stream at its position, if the application's subscription has lasted since.
+    /// Restores an idle stream from its saved position, if the application has stayed subscribed
+    /// since it was freed.
     pub(super) fn revive(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         if self.position(&id).is_some_and(|position| self.is_still_subscribed(id, position, cx)) {
             self.restore(id, cx);
@@ -272,7 +282,8 @@ impl Multicast {
         retained.into_iter().flatten().for_each(|id| self.restore(id, cx));
     }
 
-    /// The retained packets of other members' streams that have only a position.
+    /// Returns, as gaps, the retained packets of other members' streams that were freed down to a
+    /// resume position.
     pub(crate) fn evicted_retained(&self) -> Vec<Gap> {
         let retained = self.idle.iter().flat_map(|idle| idle.positions.retained());
         let gap = |(stream, packets): (StreamId, u16)| {
@@ -283,8 +294,8 @@ impl Multicast {
         retained.filter_map(gap).collect()
     }
 
-    /// Handles a sender's word that it no longer holds the retained packets below `high` of a
-    /// stream that is unknown here: they are a gap for those who have asked for them.
+    /// Reports a gap to subscribers that asked for retained messages, after the sender of an
+    /// unknown stream said that it no longer holds those below `high`.
     pub(super) fn on_retained_dropped(&mut self, id: StreamId, high: u64, cx: &mut Cx<'_>) {
         let Some(last) = high.checked_sub(1).filter(|_| self.is_buffered(id.topic, cx)) else {
             return;
@@ -316,15 +327,15 @@ impl Multicast {
         self.rate_stream(id, cx);
     }
 
-    /// Whether a subscription, a stream or a waiting message needs a topic's text.
+    /// Whether a subscription, a stream or a queued message still needs the topic's name.
     pub(crate) fn uses_topic(&self, topic: TopicId) -> bool {
         self.subscriptions.contains_key(&topic)
             || self.streams.of_topic(topic).next().is_some()
             || [topic, topic.for_all()].iter().any(|name| self.senders.contains_key(name))
     }
 
-    /// Forgets senders that have left for good. Removes those from the set of which a stream is
-    /// still there.
+    /// Drops the saved stream positions of `departed` senders. Senders that still have a stream are
+    /// skipped, and removed from `departed`.
     pub(crate) fn forget_senders(&mut self, departed: &mut BTreeMap<MemberId, Incarnation>) {
         for stream in self.streams.all() {
             departed.remove(&stream.id.sender);
@@ -364,7 +375,8 @@ pub(super) fn is_over(id: &StreamId, cx: &Cx<'_>) -> bool {
 }
 
 impl Stream {
-    /// The share that the application has got of all packets so far.
+    /// The fraction of the stream's messages that the application has been subscribed to
+    /// throughout.
     fn delivered_rating(&self) -> Rating {
         match self.assembler.is_some() && self.deliver_from != NOTHING {
             true => self.delivered.rating().min(self.rating_before_raise()),

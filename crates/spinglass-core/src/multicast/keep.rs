@@ -19,44 +19,46 @@ use crate::id::{Sequence, StreamId, TopicId};
 use crate::interest::rating::Rating;
 use crate::rng::{FNV_BASIS, fnv1a};
 
-/// Packets of one stream that are kept at most: a late subscriber can ask for so many, of 1,200
-/// bytes each, before it must give them up.
+/// Maximum number of retained packets per stream: as many, of 1,200 bytes each, as a late
+/// subscriber can request before it must give up.
 pub const KEPT_PACKETS_MAX: usize = 4096;
-/// Rounds for which a stream's tail is kept and listed in digests: ten seconds, in which a new
-/// subscription becomes known three levels of zones up and down.
+/// Rounds for which a stream's last packets are retained and listed in digests: ten seconds, enough
+/// for a new subscription to spread three zone levels up and down.
 pub(super) const TAIL_ROUNDS: u32 = 100;
-/// Rounds for which digests list a stream for longer after its subscribers changed than after a new
-/// packet: the member that is to carry it for a zone may learn of the change last.
+/// Extra rounds for which digests list a stream after its subscribers change, since the member that
+/// must relay it for a zone may learn of the change last.
 const ANNOUNCE_MORE_ROUNDS: u32 = 40;
-/// Dormant streams that a round examines after a change of the membership.
+/// Number of dormant streams checked per round for changed subscribers, after a membership change.
 const EXAMINED_PER_ROUND: usize = 128;
-/// Rounds after which a missing packet that was to be kept is given up: for as long, members that
-/// may have it list it in digests.
+/// Rounds after which a missing retained packet is given up. Members that may have it list it in
+/// digests for that long.
 pub(super) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
 /// The age assumed of a packet whose age is not known: the highest one.
 pub(super) const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
-/// Marks a stream of which the application receives nothing yet, since all its packets are old.
+/// The value of `deliver_from` for a stream of which nothing is delivered yet, since all its
+/// packets are old.
 pub(super) const NOTHING: u64 = u64::MAX;
-/// Quiet streams may fill one part in so many of the buffers.
+/// Packets of quiet streams may fill at most `1 / QUIET_ONE_IN` of the buffers.
 const QUIET_ONE_IN: usize = 2;
 
-/// Which packets of a stream are kept, as its newest one says.
+/// The age of a stream's newest packet, and how many of the last packets its header says to retain.
 #[derive(Debug)]
 pub(super) struct Newest {
     /// The sequence number after the newest packet's.
     pub(super) end: u64,
-    /// The round in which the packet came.
+    /// The gossip round in which the stream's newest packet arrived.
     round: u32,
     /// The packet's age on arrival, in rounds.
     age: u32,
     /// How many of the last packets are kept for later subscribers.
     kept: u64,
-    /// How many are kept until all members know who subscribes to the topic.
+    /// How many of the last packets are retained briefly, until all members know the topic's
+    /// subscribers.
     tail: u64,
 }
 
 impl Newest {
-    /// The state while no packet is known.
+    /// Creates the retention state of a stream from which no packet has arrived.
     pub(super) const fn unknown(end: u64, round: u32) -> Self {
         Self { end, round, age: 0, kept: 0, tail: 0 }
     }
@@ -66,13 +68,13 @@ impl Newest {
         Self { end, round, age: UNKNOWN_ROUNDS, kept: retained.into(), tail: 0 }
     }
 
-    /// The round in which the packet came.
+    /// The gossip round in which the stream's newest packet arrived.
     pub(super) const fn round(&self) -> u32 {
         self.round
     }
 
-    /// Whether the newest packet came so recently that members hold it while they wait for its
-    /// topic's text.
+    /// Whether the newest packet is so recent that members still hold it while they wait for its
+    /// topic's name.
     pub(super) const fn is_young(&self, round: u32) -> bool {
         round.saturating_sub(self.round) <= TAIL_ROUNDS
     }
@@ -87,13 +89,13 @@ impl Newest {
         Self { end, round, age, kept: header.kept.into(), tail: u64::from(header.recent) + 1 }
     }
 
-    /// How many rounds ago the packet was new.
+    /// The age of the stream's newest packet in rounds, including its age on arrival.
     pub(super) const fn quiet_rounds(&self, round: u32) -> u32 {
         round.saturating_sub(self.round).saturating_add(self.age)
     }
 
-    /// The age assumed of the next packet that comes by repair, unless others have reported it:
-    /// that of this packet, or unknown if nothing has come for long.
+    /// The age in rounds assumed for the next repaired packet, unless peers report one: that of the
+    /// newest packet, or unknown after a long silence.
     pub(super) const fn age_of_next(&self, round: u32) -> u32 {
         let is_late = round.saturating_sub(self.round) >= KEPT_GIVE_UP_ROUNDS;
         if is_late { UNKNOWN_ROUNDS } else { self.age }
@@ -120,20 +122,23 @@ impl Newest {
     }
 }
 
-/// The messages that a sender wants kept, and the packets that contain them.
+/// Tracks, at a sender, which packets contain the messages that it retains for later subscribers.
 #[derive(Debug)]
 pub(super) struct Keeper {
     keep: Keep,
-    /// Messages that have started so far.
+    /// The number of messages whose first byte has been put in a packet.
     started: u64,
-    /// The packets in which the last messages start, each with the number started by its end.
+    /// For each packet in which a retained message starts: its sequence number, and the total of
+    /// messages started by its end.
     starts: VecDeque<(u64, u64)>,
-    /// Keys of messages that wait to start.
+    /// The key hashes of queued messages that have not been put in a packet yet.
     waiting: VecDeque<u64>,
-    /// The packet in which the latest value of each key starts; and the same by packet.
+    /// The packet in which each key's latest message starts. `keys` has the same pairs, ordered by
+    /// packet.
     latest: BTreeMap<u64, u64>,
     keys: BTreeSet<(u64, u64)>,
-    /// Keys whose latest value is no longer kept, and whether there were too many to list.
+    /// Keys whose latest message is no longer retained. `has_overflowed` is set if there were too
+    /// many to list.
     dropped: BTreeSet<u64>,
     has_overflowed: bool,
 }
@@ -154,14 +159,15 @@ impl Default for Keeper {
 }
 
 impl Keeper {
-    /// Changes the setting from the next message on.
+    /// Changes the retention policy from the next message on.
     pub(super) fn set(&mut self, keep: Keep) {
         if keep != self.keep {
             *self = Self { keep, ..Self::default() };
         }
     }
 
-    /// Notes a message that waits for its packet, behind `before` others.
+    /// Records the key of a message queued behind `before` others, if the latest message per key is
+    /// retained.
     pub(super) fn push(&mut self, payload: &[u8], before: usize) {
         let Keep::Latest(separator) = self.keep else { return };
         // Messages that waited before the setting changed have no keys.
@@ -219,12 +225,13 @@ impl Keeper {
     }
 }
 
-/// The search for kept streams whose subscribers have changed.
+/// Progress of the scan for streams with retained packets whose subscribers have changed.
 #[derive(Debug, Default)]
 pub(super) struct Audience {
-    /// The revision of the members at the last search of the active streams.
+    /// The membership revision at the last scan of the active streams.
     revision: u64,
-    /// Passes over the dormant streams that are still due, and the last stream of the present one.
+    /// The number of scans of the dormant streams that are still due. `cursor` is the last stream
+    /// that the current scan checked.
     passes: u8,
     cursor: Option<StreamId>,
 }
@@ -237,18 +244,20 @@ impl Multicast {
         }
     }
 
-    /// Whether this member asks for a topic's kept messages: for itself, or for members behind it.
+    /// Whether this member requests a topic's retained messages, for itself or for a zone that it
+    /// represents.
     pub(super) fn wants_kept(&self, topic: TopicId, cx: &mut Cx<'_>) -> bool {
         self.is_buffered(topic, cx) || cx.members.carried(topic).rating > Rating::NONE
     }
 
-    /// Whether the application wants them, perhaps by a pattern that has yet to be matched.
+    /// Whether the application wants the topic's retained messages, possibly by a pattern that has
+    /// yet to be matched.
     pub(super) fn is_buffered(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
         let perhaps = self.perhaps(topic, cx).map(|(start, _)| start);
         [self.start(topic), perhaps].contains(&Some(Start::Buffered))
     }
 
-    /// The first packet of a stream that is kept, if any is.
+    /// The sequence number of the stream's first retained packet, if any.
     pub(crate) fn kept_from(&self, id: &StreamId) -> Option<Sequence> {
         let stream = self.streams.get(id)?;
         let from = stream.kept_from(self.round);
@@ -282,7 +291,8 @@ impl Multicast {
         repeated.into_iter().for_each(|id| self.repeat_tail(id, cx.now));
     }
 
-    /// Does the same for the next dormant streams, after a change of the membership.
+    /// Checks the next batch of dormant streams after a membership change, and announces the
+    /// retained packets of those whose subscribers changed.
     fn examine_dormant(&mut self, cx: &mut Cx<'_>) {
         if self.audience.passes == 0 {
             return;
@@ -302,8 +312,8 @@ impl Multicast {
         }
     }
 
-    /// Limits the packets that quiet streams hold. Tails go first, then the retained messages of
-    /// applications, the oldest first.
+    /// Releases packets of quiet streams that exceed their part of the buffers: first those held
+    /// only briefly, then applications' retained messages, oldest first.
     fn let_go(&mut self) {
         let (round, capacity) = (self.round, self.config.buffer_bytes_max / QUIET_ONE_IN);
         let is_due = round.is_multiple_of(PLAN_ROUNDS) || self.streams.dormant_bytes() > capacity;
@@ -345,8 +355,8 @@ impl Multicast {
         }
     }
 
-    /// The age in rounds of a packet that came by repair, if it is a stream's newest: as others
-    /// say, or else as follows from the packet before it.
+    /// Estimates the age in rounds of a stream's newest packet that came by repair, from peers'
+    /// digests or else from the previous packet.
     pub(super) fn age_repaired(&self, id: &StreamId) -> u32 {
         let known = || self.streams.get(id).map(|stream| stream.newest.age_of_next(self.round));
         self.claims.quiet_of(id).map(u32::from).or_else(known).unwrap_or(0)

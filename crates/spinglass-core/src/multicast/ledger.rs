@@ -13,11 +13,13 @@ use crate::id::StreamId;
 /// coincide.
 pub(super) const MULTICAST_REQUESTS_MIN: u32 = 3;
 
-/// The bytes that repair may still cost in this round, and the packets served.
+/// This round's remaining byte budgets for sending and requesting repairs, and the packets already
+/// served.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     repair_bytes: usize,
-    /// Bytes that may still be asked for, and how many might at the round's beginning.
+    /// Bytes of packets that may still be requested in this round; `solicit_budget` is the round's
+    /// initial amount.
     solicit_bytes: usize,
     solicit_budget: usize,
     served: BTreeSet<(SocketAddr, StreamId, u64)>,
@@ -26,34 +28,34 @@ pub(super) struct Ledger {
     contention: Option<Box<Contention>>,
 }
 
-/// Shares a budget that several members exhaust. Each gets no more than is still left, as with the
-/// dynamic thresholds of switches (Choudhury and Hahne, IEEE/ACM ToN 6(2), 1998). So members that
-/// catch up leave room for one that lacks a few packets.
+/// Divides the repair budget when several members exhaust it: each gets no more than is still left,
+/// as with the dynamic thresholds of switches (Choudhury and Hahne, IEEE/ACM ToN 6(2), 1998). So
+/// members that catch up leave room for one that lacks a few packets.
 #[derive(Debug, Default)]
 struct Contention {
-    /// Bytes that each member has got in this round.
+    /// Bytes of repairs sent to each member in this round.
     served: BTreeMap<SocketAddr, usize>,
     /// Whether a member was refused in this round, after another one was served.
     has_refused: bool,
 }
 
-/// Members that asked for one packet in one round.
+/// How many members requested one packet in this round, and whether it was multicast in reply.
 #[derive(Debug, Clone, Copy, Default)]
 struct Requests {
     count: u32,
     multicast: bool,
 }
 
-/// The answer to a request for a packet.
+/// The decision whether and how to retransmit a requested packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// Sent to the member that asked.
     Unicast,
     /// Sent to the region, once: several members there lack it.
     Multicast,
-    /// Not sent: this member or the region was served in this round.
+    /// Not sent: the packet already went to this requester or to the region in this round.
     Repeated,
-    /// Not sent: the round's bytes are spent.
+    /// Not sent: the round's repair budget is used up.
     OverBudget,
 }
 
@@ -72,7 +74,8 @@ impl Ledger {
         self.solicit_bytes
     }
 
-    /// Bytes of packets that were asked for in this round, and how many might have been.
+    /// The bytes of packets requested for repair in this round, and the round's budget for such
+    /// requests.
     pub(super) const fn solicited(&self) -> (usize, usize) {
         (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
     }
@@ -87,15 +90,16 @@ impl Ledger {
         self.solicit_bytes = self.solicit_bytes.saturating_sub(bytes);
     }
 
-    /// Books a repair of an earlier round that still waits for its path, and may leave in this one.
+    /// Charges a repair that is still queued from an earlier round to this round's budget, since it
+    /// may be sent now.
     pub(super) fn carry_over(&mut self, repair: (SocketAddr, StreamId, u64), bytes: usize) {
         self.served.insert(repair);
         self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
     }
 
-    /// Books a repair of `bytes` for `to`. `reserve`: bytes that must be left for others.
-    /// `multicast_from`: number of requests from which the packet is multicast; `None` if there is
-    /// no IP multicast, or `to` is not near.
+    /// Decides whether to send `to` a repair of `bytes`, and charges the budget. `reserve`: bytes
+    /// to leave for others. `multicast_from`: the request count that triggers a multicast; `None`
+    /// without IP multicast or if `to` is far.
     pub(super) fn book(
         &mut self,
         to: SocketAddr,
@@ -139,7 +143,8 @@ impl Ledger {
 mod tests {
     use super::*;
 
-    /// The packets that each member gets in a round, if they ask in turn for so many.
+    /// Runs a round in which each member in turn requests its `wanted` number of packets, and
+    /// returns how many each gets.
     fn round(ledger: &mut Ledger, wanted: &[u64]) -> alloc::vec::Vec<usize> {
         ledger.begin_round(256_000, 0);
         let served = (1..).zip(wanted).map(|(port, count)| {

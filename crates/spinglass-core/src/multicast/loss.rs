@@ -2,15 +2,15 @@
 
 use super::pace::Arrival;
 
-/// Packets expected before a measured loss counts.
+/// Minimum number of expected packets for one measurement of the loss rate.
 const LOSS_SAMPLE_MIN: u64 = 50;
 
-/// The loss, in parts per million, from which a request or its answer was more likely lost than the
-/// member asked lacked the packet, too. It is above one in the fifty packets that a measurement
-/// takes at least.
+/// The loss rate, in parts per million, above which an unanswered repair request was more likely
+/// lost than sent to a member without the packet. It exceeds one packet in the minimum sample of
+/// fifty.
 const MUCH_LOSS_PPM: u32 = 30_000;
 
-/// The share of packets that dissemination did not bring.
+/// Measures the fraction of packets that the initial best-effort multicast failed to deliver.
 #[derive(Debug, Default)]
 pub(super) struct LossMeter {
     expected: u64,
@@ -21,7 +21,7 @@ pub(super) struct LossMeter {
 }
 
 impl LossMeter {
-    /// Counts a new packet.
+    /// Adds the expected and missed packets that an arrival reveals to the current loss sample.
     pub(super) fn note(&mut self, arrival: Arrival) {
         let Arrival { expected, missed, is_late } = arrival;
         self.expected = self.expected.saturating_add(expected);

@@ -141,7 +141,7 @@ use crate::trace::Tracer;
 use crate::transport::PathTable;
 use crate::wire::outbox::{Content, Post};
 
-/// Rounds between two updates of the plan: how many rounds the reliability target takes.
+/// Rounds between two recomputations of how many repair rounds the reliability target needs.
 const PLAN_ROUNDS: u32 = 10;
 /// Bytes that a sender with a backlog gathers for one signature. Checking one costs each receiver
 /// as much as all other work on some 40 messages of 1 KB.
@@ -164,7 +164,8 @@ pub(crate) struct Cx<'a> {
 }
 
 impl Cx<'_> {
-    /// Probes the path to an address, unless that was done just now, or its window is doing so.
+    /// Probes the network path to `to`, unless it was just probed or its congestion window is
+    /// already measuring it.
     fn refresh_path(&mut self, to: SocketAddr) {
         if self.paths.windows().is_none_or(|windows| !windows.is_measuring(to, self.now)) {
             self.paths.refresh(to, self.now, &mut self.outbox);
@@ -177,11 +178,12 @@ impl Cx<'_> {
 pub(crate) struct PacketCapacity {
     /// Bytes of the largest packet, proof included.
     pub(crate) packet_bytes: usize,
-    /// Bytes of a packet's capacity that an introduction may take.
+    /// Bytes of a packet's capacity that the sender's member record may take when both share a
+    /// datagram.
     pub(crate) introduction_bytes: usize,
 }
 
-/// The state for storing, receiving and publishing runs, which all streams share.
+/// The buffer pool and fragment reassembly state for packet batches (runs), shared by all streams.
 #[derive(Debug, Default)]
 struct RunState {
     pool: Pool,
@@ -190,44 +192,48 @@ struct RunState {
     delegates_until: u32,
 }
 
-/// The multicast of one member, over all topics.
+/// One member's Bimodal Multicast state machine, covering all topics.
 #[derive(Debug)]
 pub(crate) struct Multicast {
     config: MulticastConfig,
-    /// The configured dissemination, which a directive may override.
+    /// The configured way to spread new packets, which a fleet-wide command (directive) may
+    /// override.
     configured: Dissemination,
     own: MemberId,
     incarnation: Incarnation,
-    /// The largest packet, proof included.
+    /// The maximum packet size in bytes, including the Merkle proof and signature.
     packet_bytes: usize,
-    /// Bytes of it that an introduction takes; 0 if datagrams are so small that it goes alone.
+    /// Bytes of `packet_bytes` that the sender's member record takes when sent along; 0 if
+    /// datagrams are so small that it is sent alone.
     introduction_bytes: usize,
     round: u32,
     streams: Streams,
-    /// Boxed, since many members have no idle stream.
+    /// The resume positions of freed idle streams. Boxed, since many members have none.
     idle: Option<Box<Idle>>,
-    /// The topics of this member's streams, and of waiting messages.
+    /// The sending state of each topic on which this member has a stream or queued messages.
     senders: BTreeMap<TopicId, Box<Sender>>,
     /// The settings of topics that differ from the defaults.
     settings: BTreeMap<TopicId, Settings>,
-    /// The last few topics on which packets were made.
+    /// The last few topics on which this member published packets.
     latest_topics: VecDeque<TopicId>,
     queue: SendQueue,
     subscriptions: BTreeMap<TopicId, Start>,
-    /// Topics whose events go to a layer of the node, not to the application.
+    /// Topics whose events go to an internal component of the node instead of the application.
     layers: BTreeMap<TopicId, Layer>,
     cap: Cap,
-    /// Shares of topics that are not taken in full.
+    /// The sampling fraction of each topic that this member does not receive in full.
     ratings: BTreeMap<TopicId, Rating>,
-    /// Boxed, since few members use patterns.
+    /// The wildcard subscriptions. Boxed, since few members use them.
     patterns: Option<Box<Patterns>>,
-    /// Boxed, since many members subscribe to nothing.
+    /// The state for finding where subscriptions start in each stream. Boxed, since many members
+    /// subscribe to nothing.
     starts: Option<Box<Starts>>,
-    /// Position responses that may still be sent in this round.
+    /// How many more requests for stream start positions this member may answer in this round.
     responses_left: u16,
     audience: Audience,
     bursts: VerifiedBursts,
-    /// Boxed, since many members have no stream.
+    /// The buffer pool and reassembly state for packet batches. Boxed, since many members have no
+    /// stream.
     runs: Option<Box<RunState>>,
     peers: Peers,
     ledger: Ledger,
@@ -240,15 +246,18 @@ pub(crate) struct Multicast {
     tails: Tails,
     claims: Claims,
     loss: LossMeter,
-    /// Bytes that a backlog waits for, so that its packets share a signature.
+    /// Bytes that a backlogged sender accumulates per burst, so that the packets share one
+    /// signature.
     burst_bytes: usize,
     /// Rounds in which repair reaches the reliability target, if a round trip is shorter than one.
     give_up_rounds: u32,
-    /// Rounds for which long-term bufferers hold a packet: the same over the longest path.
+    /// Rounds for which a packet is buffered long-term: the time that repair needs to reach the
+    /// reliability target over the longest path.
     holding_rounds: u32,
     /// Number of requests for a packet in one round from which it is multicast.
     multicast_from: u32,
-    /// The group size and the loss of the last plan; zeros before the first.
+    /// The group size and loss percentage from which the repair rounds were last computed;
+    /// initially zeros.
     planned_for: (u32, u32),
     gap_wait: Duration,
     buffered: Released,
@@ -258,7 +267,7 @@ pub(crate) struct Multicast {
     balanced_round: u32,
     /// Counters of ended streams.
     past: Past,
-    /// Proofs against senders that were found since the last `take_proofs`.
+    /// Proofs of senders' equivocation found since the last `take_proofs`.
     proofs: Vec<Proof>,
     rng: Prng,
 }
@@ -403,7 +412,8 @@ impl Multicast {
         }
     }
 
-    /// Computes how many rounds the target takes, for this loss and group size [FACTS 2.7].
+    /// Computes how many repair rounds the reliability target needs at the measured loss, in a
+    /// group of `count` members [FACTS 2.7].
     fn plan(&mut self, count: usize) {
         // Whole per cents, rounded up, so that the plan is seldom computed anew.
         let loss = self.loss.ppm.div_ceil(10_000).max(1);
@@ -515,7 +525,8 @@ impl Multicast {
         streams.into_iter().take(most).map(newest).collect()
     }
 
-    /// The key that decides who takes a packet, as far as it is known here.
+    /// Builds the key that decides which members receive a packet, with the stream's data rate if
+    /// it is known here.
     pub(crate) fn key(&self, id: &StreamId, sequence: u64) -> PacketKey {
         let unknown = PacketKey { stream: *id, sequence, load: Load::NONE };
         self.streams.get(id).map_or(unknown, |stream| stream.key(sequence))

@@ -11,7 +11,8 @@ use crate::event::{Event, Gap, Message};
 use crate::id::Sequence;
 use crate::multicast::draft::Draft;
 
-/// How far an application has read its own member's messages under one name of a topic.
+/// A cursor with which the application reads back the messages that its own member published under
+/// one topic id.
 #[derive(Debug)]
 pub struct OwnReader {
     topic: TopicId,
@@ -58,7 +59,7 @@ impl Multicast {
         }
     }
 
-    /// The names of topics under which this member has published.
+    /// The ids of the topics on which this member has published.
     pub(crate) fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         let idle = self.idle.iter().flat_map(|idle| idle.positions.after(None));
         let idle = idle.filter(|(id, _)| id.sender == self.own).map(|(id, _)| id.topic);

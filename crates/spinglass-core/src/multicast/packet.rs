@@ -21,13 +21,13 @@ use crate::wire::{Malformed, Put, Reader};
 pub const LEAF_HEADER_BYTES: usize = 49;
 /// Packets that one signature covers at most.
 pub const BURST_PACKETS_MAX: usize = 128;
-/// In a packet's `first`: no message starts in it.
+/// The value of a packet header's `first` offset when no message starts in the packet.
 pub const NO_FIRST: u16 = u16::MAX;
 
 pub(super) const SIGNATURE_BYTES: usize = 64;
 pub(super) const HASH_BYTES: usize = 16;
 
-/// Bytes that a proof adds to a packet of a burst of `count`.
+/// Bytes that the Merkle proof and signature add to each packet of a burst of `count` packets.
 #[must_use]
 pub const fn proof_bytes(count: usize) -> usize {
     depth(count) * HASH_BYTES + SIGNATURE_BYTES + 2
@@ -52,22 +52,23 @@ pub struct PacketHeader {
     pub first: u16,
     /// How many of the last packets, this one included, are kept for later subscribers.
     pub kept: u16,
-    /// The stream's load.
+    /// The stream's current data rate, as measured by its sender.
     pub load: Load,
 }
 
 impl PacketHeader {
-    /// The key that decides who takes the packet.
+    /// The stream, sequence number and data rate, which together decide which members receive the
+    /// packet.
     pub(crate) const fn key(&self) -> PacketKey {
         PacketKey { stream: self.stream, sequence: self.sequence.0, load: self.load }
     }
 
-    /// The field `first` of an encoded header.
+    /// Reads the offset of the first message start from an encoded packet header.
     pub(super) fn first_of(header: &[u8]) -> u16 {
         Self::parse(&mut Reader::new(header)).map_or(NO_FIRST, |header| header.first)
     }
 
-    /// Reads the header of a leaf with so many bytes of content.
+    /// Parses a packet header and validates it against a content length of `content` bytes.
     pub(super) fn of_leaf(
         header: &[u8; LEAF_HEADER_BYTES],
         content: usize,
@@ -77,7 +78,7 @@ impl PacketHeader {
         if content > 0 && is_inside { Ok(header) } else { Err(Malformed) }
     }
 
-    /// Appends the header.
+    /// Appends the packet header's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put(&self.stream.topic.0);
         buffer.put(&self.stream.sender.0);
@@ -111,11 +112,11 @@ impl PacketHeader {
 /// A packet that was parsed, not verified.
 #[derive(Debug, Clone, Copy)]
 pub struct PacketRef<'a> {
-    /// The header.
+    /// The parsed header, with the packet's stream and sequence number.
     pub header: PacketHeader,
     /// The whole packet, proof included: what a repair sends.
     pub bytes: &'a [u8],
-    /// Header and content: what is hashed.
+    /// The packet's header and content, which are hashed as a leaf of its burst's Merkle tree.
     pub leaf: &'a [u8],
     pub(super) path: &'a [[u8; HASH_BYTES]],
     pub(super) signature: &'a [u8; SIGNATURE_BYTES],

@@ -16,7 +16,8 @@ pub(super) struct Patience {
 }
 
 impl Patience {
-    /// The rounds that all attempts take.
+    /// The number of gossip rounds that all repair attempts take on a path with this round trip
+    /// time.
     pub(super) fn rounds(self, round_trip: Duration) -> u32 {
         let rounds = (round_trip * self.attempts).as_nanos() / self.round.as_nanos().max(1);
         u32::try_from(rounds).unwrap_or(u32::MAX).clamp(self.attempts, self.rounds_max)
@@ -31,8 +32,8 @@ impl Multicast {
     }
 }
 
-/// The round trip to a sender. Few of its subscribers measure it, so the others go by their other
-/// paths.
+/// The round trip time to `sender`. Few subscribers measure it, so the others estimate it from
+/// their other paths.
 pub(super) fn round_trip_to(sender: MemberId, cx: &Cx<'_>) -> Duration {
     match cx.members.address_of(sender).and_then(|address| cx.paths.rtt(address)) {
         Some(rtt) => rtt.expected(),

@@ -14,17 +14,18 @@ use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 use crate::interest::rating::Rating;
 use crate::members::Members;
 
-/// The start and share of a subscription by pattern.
+/// The start position and sampling fraction of a wildcard subscription.
 pub(super) type Taken = (Start, Rating);
 
 /// The patterns that this member subscribes to.
 #[derive(Debug, Default)]
 pub(super) struct Patterns {
-    /// The subscription of each pattern.
+    /// The start position and sampling fraction of each subscribed pattern.
     taken: BTreeMap<Pattern, Taken>,
-    /// The subscription that results for each topic met; `None` if no pattern matches it.
+    /// The resulting subscription for each topic that was checked against the patterns; `None` if
+    /// none matches.
     matched: BTreeMap<TopicId, Option<Taken>>,
-    /// Changes that the application has not received yet.
+    /// Changes in the set of matching topics that the application has not received yet.
     unreported: VecDeque<MatchChange>,
 }
 
@@ -34,13 +35,13 @@ pub(crate) enum MatchChange {
     Matched(TopicId, Arc<str>),
     /// No stream of the topic is left. It is matched again before its next message.
     Idle(TopicId),
-    /// Packets of a topic that was not matched are lost for subscribers with this start or an
-    /// earlier one.
+    /// Packets were lost before their topic could be matched. This affects wildcard subscribers
+    /// with this start position or an earlier one.
     Missed(Gap, Start),
 }
 
 impl Patterns {
-    /// Whether a topic has not been matched yet.
+    /// Whether `topic` has not been checked against the subscribed patterns yet.
     pub(super) fn leave_open(&self, topic: TopicId) -> bool {
         !self.matched.contains_key(&topic.plain())
     }
@@ -59,7 +60,8 @@ impl Patterns {
         self.matched.clear();
     }
 
-    /// The widest subscription of all patterns that match.
+    /// Merges the subscriptions of all patterns that `matches` accepts: the earliest start and the
+    /// largest sampling fraction.
     fn most(&self, matches: impl Fn(&Pattern) -> bool) -> Option<Taken> {
         let matching = self.taken.iter().filter(|(pattern, _)| matches(pattern));
         matching.map(|(_, taken)| *taken).reduce(|one, other| {
@@ -93,7 +95,7 @@ impl Multicast {
         Ok(())
     }
 
-    /// The patterns, each with its share.
+    /// The subscribed topic patterns, each with the fraction of messages that it receives.
     pub(super) fn patterns(&self) -> impl Iterator<Item = (&Pattern, Rating)> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.taken);
         all.map(|(pattern, (_, rating))| (pattern, *rating))
@@ -115,14 +117,16 @@ impl Multicast {
         self.patterns.as_ref().is_some_and(|patterns| patterns.leave_open(topic))
     }
 
-    /// The widest subscription that patterns may have to a topic that has not been matched yet.
+    /// For a topic not yet checked against the patterns, the earliest start and largest sampling
+    /// fraction of those that may match it.
     pub(super) fn perhaps(&self, topic: TopicId, cx: &Cx<'_>) -> Option<Taken> {
         let patterns = self.patterns.as_ref().filter(|patterns| patterns.leave_open(topic))?;
         let text = cx.members.text(topic);
         patterns.most(|pattern| text.is_none_or(|text| pattern.matches(text)))
     }
 
-    /// Matches a topic whose text is known now. Patterns do not take it if it is not `allowed`.
+    /// Checks a topic against the patterns now that its name is known, and starts delivery if one
+    /// matches and it is `allowed`.
     pub(crate) fn resolve(
         &mut self,
         topic: TopicId,
@@ -141,12 +145,13 @@ impl Multicast {
         }
     }
 
-    /// The next change that the application has not received yet.
+    /// Removes and returns the next unreported change in the topics that the patterns match.
     pub(crate) fn take_match_change(&mut self) -> Option<MatchChange> {
         self.patterns.as_mut()?.unreported.pop_front()
     }
 
-    /// Reports lost packets to the patterns that may match their topic, which was not matched.
+    /// Reports a gap to wildcard subscribers, for packets lost before their topic could be checked
+    /// against the patterns.
     pub(super) fn report_missed(&mut self, gap: Gap, start: Start, cx: &mut Cx<'_>) {
         if let Some(patterns) = self.patterns.as_mut().filter(|_| gap.packets > 0) {
             cx.stats.gaps += 1;
@@ -163,8 +168,8 @@ impl Multicast {
         }
     }
 
-    /// Topics of active streams that have not been matched, or whose texts decide where their
-    /// packets go.
+    /// The topics of active streams that still need to be checked against the patterns, or whose
+    /// unknown names affect routing.
     pub(crate) fn topics_unnamed(&self, members: &Members) -> Vec<TopicId> {
         if !members.know_patterns() && self.patterns.is_none() {
             return Vec::new();
@@ -179,8 +184,8 @@ impl Multicast {
         topics
     }
 
-    /// The member to ask for a topic's text. Attempts alternate between the senders, which know it
-    /// but may be gone, and other members: the one that a packet came `from`, or any subscriber.
+    /// Picks the member to ask for a topic's name. Attempts alternate between its senders, which
+    /// know it but may be gone, and the member that a packet came `from`, or any subscriber.
     pub(crate) fn text_source(
         &self,
         topic: TopicId,
@@ -202,7 +207,7 @@ impl Multicast {
         address.or_else(|| cx.members.choose_partner(Some((topic, Rating::NONE))))
     }
 
-    /// The topics of others' streams.
+    /// The distinct topics of all tracked streams from other members.
     pub(crate) fn topics_met(&self) -> Vec<TopicId> {
         let others = self.streams.all().filter(|stream| stream.id.sender != self.own);
         let mut topics: Vec<TopicId> = others.map(|stream| stream.id.topic.plain()).collect();

@@ -9,7 +9,8 @@ use crate::id::MemberId;
 use crate::rng::Prng;
 use crate::time::Instant;
 
-/// Partners remembered: those seen last. Enough to choose among, and the same in every group.
+/// Maximum number of recently seen gossip partners remembered: enough to choose among, whatever the
+/// group's size.
 const PEERS_MAX: usize = 64;
 /// Rounds for which a partner's present round is estimated from the last one received: clocks that
 /// drift by 1 % are then less than half a round apart.
@@ -18,14 +19,16 @@ const CLOCK_TTL_ROUNDS: u32 = 50;
 /// Unanswered requests after which a partner is asked only if there is no other: some are under way
 /// at once, and some are lost.
 pub(super) const SILENT_AFTER: u32 = 3;
-/// Rounds after which a failed request is forgiven: the partner may have been slow, or cut off.
+/// Rounds after which a partner's count of unanswered requests is reduced, since it may only have
+/// been slow or cut off.
 const FORGIVE_ROUNDS: u32 = 50;
-/// Partners whose answers are counted. When full, those that owe least are forgotten.
+/// Maximum number of partners whose unanswered requests are counted. When full, those with the
+/// fewest are forgotten.
 const OWING_MAX: usize = 256;
-/// Attempts to draw a partner that answers.
+/// Maximum number of random draws to find a gossip partner that answers requests.
 const DRAWS: usize = 4;
 
-/// Partners that were seen recently.
+/// The recently seen gossip partners, and how many repair requests each has left unanswered.
 #[derive(Debug, Default)]
 pub(super) struct Peers {
     recent: VecDeque<Peer>,
@@ -42,7 +45,7 @@ pub(super) struct Peer {
     pub(super) heard: Instant,
 }
 
-/// The round of a member that was in `round` a while ago.
+/// Estimates the current round number of a member that was in `round` the time `ago` earlier.
 pub(super) fn rounds_later(round: u32, ago: Duration, interval: Duration) -> u32 {
     let passed = ago.as_nanos() / interval.as_nanos().max(1);
     round.saturating_add(u32::try_from(passed).unwrap_or(u32::MAX))
@@ -97,7 +100,7 @@ impl Peers {
         self.owing.remove(&address);
     }
 
-    /// How often a partner was asked in vain.
+    /// The number of repair requests that the partner at `address` has left unanswered.
     pub(super) fn owes(&self, address: SocketAddr) -> u32 {
         self.owing.get(&address).copied().unwrap_or(0)
     }

@@ -10,10 +10,10 @@
 
 use alloc::vec::Vec;
 
-/// The highest result of [`crowd`].
+/// The cap on the number of repair requests that [`crowd`] requires for a multicast repair.
 const CROWD_MAX: u32 = 64;
 
-/// The parameters of the analysis.
+/// The inputs of the reliability analysis: group size, loss rate, target and gossip fan-out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Question {
     /// The group's size.
@@ -23,11 +23,11 @@ pub struct Question {
     pub loss_percent: u32,
     /// The target probability of a miss is `10^-nines`.
     pub nines: u8,
-    /// Digests per round.
+    /// The number of digests that each member sends per gossip round.
     pub fanout: u8,
 }
 
-/// The highest number of rounds in an answer.
+/// The cap on the number of repair rounds that the analysis returns.
 const ROUNDS_MAX: u32 = 10_000;
 
 /// Rounds after which a missing message may be given up: the first round in which the pull
@@ -52,15 +52,15 @@ pub struct PullRepair {
 }
 
 impl PullRepair {
-    /// A share `missing` did not get the message at first; each packet is lost with probability
-    /// `loss`; each member sends `fanout` digests a round.
+    /// Creates the model: the fraction `missing` of members lacks the message at first, packets are
+    /// lost with probability `loss`, and each member sends `fanout` digests a round.
     #[must_use]
     pub fn new(missing: f64, loss: f64, fanout: f64) -> Self {
         let arrives = 1.0 - loss;
         Self { missing, exchanges: fanout * arrives * arrives * arrives }
     }
 
-    /// The share that still lacks it.
+    /// The fraction of members that still lack the message.
     #[must_use]
     pub const fn missing(&self) -> f64 {
         self.missing
@@ -73,7 +73,8 @@ impl PullRepair {
     }
 }
 
-/// The cost of a reliability: the answer of `spinglass plan`.
+/// The repair rounds, traffic and buffer memory that a reliability target needs, as `spinglass
+/// plan` prints them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Plan {
     /// Rounds after which a message is given up, and for which some member buffers it.
@@ -84,7 +85,7 @@ pub struct Plan {
     pub miss: f64,
     /// Digests that a member sends, and receives on average, per second.
     pub digests_per_second: f64,
-    /// Solicitations that a member sends per second.
+    /// Repair requests that a member sends per second.
     pub solicits_per_second: f64,
     /// Bytes of repairs that a member sends, and receives, per second, on average.
     pub repair_bytes_per_second: f64,
@@ -94,7 +95,8 @@ pub struct Plan {
     pub bufferers: u32,
 }
 
-/// The load to plan for.
+/// The message traffic and buffering settings for which the cost of a reliability target is
+/// computed.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
     /// Messages per second in the whole group.
@@ -105,11 +107,12 @@ pub struct Load {
     pub round_seconds: f64,
     /// Rounds for which all members buffer every packet.
     pub idle_rounds: u32,
-    /// Members that buffer a packet for longer.
+    /// The number of members that keep buffering a packet after `idle_rounds`.
     pub bufferers: u32,
 }
 
-/// Plans for a reliability of `1 - 10^-nines` under a load.
+/// Computes the repair rounds, traffic and buffer memory needed for a reliability of `1 -
+/// 10^-nines` under `load`.
 #[must_use]
 pub fn plan(question: &Question, load: &Load) -> Plan {
     let rounds = give_up_rounds(question);
@@ -213,7 +216,8 @@ pub fn neither_few_nor_most(distribution: &[f64]) -> f64 {
     distribution.iter().enumerate().filter(|(count, _)| between(*count)).map(|(_, p)| p).sum()
 }
 
-/// The fan-out, to within 0.01, at which predicate I holds with probability below `target`.
+/// The fan-out, to within 0.01, at which a message reaches between 10 % and 90 % of the group
+/// (predicate I) with probability below `target`.
 #[deprecated(note = "search with `gossip_once` and `neither_few_nor_most`")]
 #[must_use]
 pub fn fanout_needed(members: usize, target: f64, loss: f64, failure: f64, rounds: u32) -> f64 {
@@ -251,14 +255,15 @@ fn binomial(from: usize, taken: usize, hit: f64, logs: &[f64]) -> f64 {
     libm::exp(ways + odds)
 }
 
-/// Probabilities of (newly reached, not reached) pairs.
+/// The probability of each gossip state: the numbers of members newly reached and not yet reached.
 #[derive(Debug)]
 struct StateTable {
     width: usize,
     cells: Vec<f64>,
 }
 
-/// Rarer states are left out: this is far below every figure that is printed.
+/// Gossip states with a lower probability than this are skipped; it is far below every figure that
+/// is printed.
 const NEGLIGIBLE: f64 = 1e-300;
 
 impl StateTable {
@@ -284,7 +289,7 @@ impl StateTable {
 mod tests {
     use super::*;
 
-    /// Equal in the digits that FACTS prints.
+    /// Whether `got` equals the reference value `printed` to `digits` significant digits.
     fn close(got: f64, printed: f64, digits: i32) -> bool {
         (got / printed - 1.0).abs() <= 0.5 * 10_f64.powi(1 - digits)
     }

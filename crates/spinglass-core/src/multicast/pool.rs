@@ -7,9 +7,9 @@ use alloc::vec::Vec;
 
 use bytes::Bytes;
 
-/// Smaller buffers are left to the allocator.
+/// The smallest buffer size that is pooled; smaller buffers are left to the allocator.
 const POOLED_BYTES_MIN: usize = 8 << 10;
-/// The sizes of larger ones are multiples of this.
+/// The sizes of pooled buffers are rounded up to multiples of this.
 const CLASS_BYTES: usize = 2 << 10;
 /// Maximum bytes of unused buffers. Further ones are freed.
 const FREE_BYTES_MAX: usize = 16 << 20;
@@ -21,7 +21,7 @@ pub(super) struct Pool(Vec<SizeClass>);
 #[derive(Debug, Default)]
 struct SizeClass {
     bytes: usize,
-    /// Buffers that were taken in this round, and the most in a recent one.
+    /// Buffers of this size taken in this round; `demand` is the recent peak per round.
     taken: usize,
     demand: usize,
     free: Vec<Vec<u8>>,
@@ -35,7 +35,8 @@ impl Pool {
         buffer
     }
 
-    /// A buffer that begins with the `bytes` that `fill` appends.
+    /// Takes a buffer of at least `bytes` bytes, lets `fill` write to it, and pads the rest with
+    /// zeros.
     pub(super) fn fill(&mut self, bytes: usize, fill: impl FnOnce(&mut Vec<u8>)) -> Bytes {
         let mut buffer = self.allocate(bytes);
         buffer.clear();

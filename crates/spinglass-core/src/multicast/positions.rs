@@ -9,16 +9,17 @@ use core::ops::Bound;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::rating::Rating;
 
-/// One in so many positions is forgotten at once, so that a pass over all of them is rare.
+/// An eviction drops `1 / EVICTED_ONE_IN` of the saved stream positions at once, so that a pass
+/// over all of them is rare.
 const EVICTED_ONE_IN: usize = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
     /// The first packet that was neither delivered nor reported as lost.
     pub(super) next: u64,
-    /// The round in which the stream was last known to be complete up to there.
+    /// The round in which the stream was last known to be complete up to `next`.
     pub(super) round: u32,
-    /// The share that the application got up to there.
+    /// The fraction of the stream's messages that the application received up to `next`.
     pub(super) rating: Rating,
 }
 
@@ -27,13 +28,14 @@ type Source = (MemberId, Incarnation);
 
 #[derive(Debug, Default)]
 pub(super) struct Positions {
-    /// By topic and the number of the source. Those of forgotten sources wait for the next pass.
+    /// The saved stream positions, by topic and sender number. Entries of forgotten senders remain
+    /// until the next cleanup.
     all: BTreeMap<(TopicId, u32), Position>,
     numbers: BTreeMap<Source, u32>,
-    /// Each source, and the number of its positions.
+    /// The sender incarnation behind each sender number, and how many stream positions it has.
     sources: BTreeMap<u32, (Source, usize)>,
     next_number: u32,
-    /// The number of positions whose sources are forgotten.
+    /// The number of entries in `all` that belong to forgotten senders and await cleanup.
     orphans: usize,
     /// The number of packets that a stream retains, if any.
     retained: BTreeMap<StreamId, u16>,
@@ -78,7 +80,8 @@ impl Positions {
         Some((position, self.retained.remove(id).unwrap_or(0)))
     }
 
-    /// The streams after one, or from the first, in a fixed order.
+    /// Iterates over the saved stream positions after `id`, or over all for `None`, in a fixed
+    /// order.
     pub(super) fn after(
         &self,
         id: Option<StreamId>,
@@ -92,7 +95,7 @@ impl Positions {
         })
     }
 
-    /// The streams with retained packets, and the number of those.
+    /// The idle streams that retain packets, each with its number of retained packets.
     pub(super) fn retained(&self) -> impl Iterator<Item = (StreamId, u16)> + '_ {
         self.retained.iter().map(|(id, packets)| (*id, *packets))
     }

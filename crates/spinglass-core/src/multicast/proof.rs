@@ -16,13 +16,14 @@ use crate::wire::Put;
 
 /// Keeps a burst's signature from being valid for anything else.
 const SIGNING_DOMAIN: &[u8] = b"spinglass burst v1";
-/// Verified bursts remembered. When full, the one used first is forgotten: its packets then cost
-/// one more signature check.
+/// Maximum number of bursts whose verified signature is cached. When full, the oldest is evicted,
+/// and its packets cost one more signature check.
 const BURSTS_MAX: usize = 32;
 /// A burst of this many packets shows that its sender has a backlog.
 const BULK_PACKETS: u8 = 32;
 
-/// Signs a burst: given each packet's leaf, appends to each its proof.
+/// Signs a burst of packets with one signature over their Merkle tree, and appends to each packet
+/// its proof.
 pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
     let leaves: Vec<&[u8]> = packets.iter().map(Vec::as_slice).collect();
     let proof = RunProof::sign(&leaves, crypto);
@@ -37,13 +38,14 @@ pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
 #[derive(Debug)]
 pub(super) struct RunProof {
     pub(super) span: Span,
-    /// In the order of [`Span::locate`].
+    /// The Merkle tree hashes above the covered packets, level by level in the order of
+    /// [`Span::locate`].
     hashes: Vec<Hash>,
     root: Hash,
     pub(super) signature: Signature,
 }
 
-/// An end of a run.
+/// The side of a range of Merkle tree nodes on which a sibling hash is needed.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Edge {
     Before,
@@ -74,7 +76,7 @@ impl RunProof {
         Self { span, hashes, root: level.first().copied().unwrap_or_default(), signature }
     }
 
-    /// Signs a new burst.
+    /// Builds the Merkle tree over a new burst's packets and signs its root.
     pub(super) fn sign(leaves: &[&[u8]], crypto: &mut dyn Crypto) -> Self {
         let count = leaves.len().min(BURST_PACKETS_MAX) as u8;
         let span = Span { index: 0, packets: count.next_power_of_two(), count };
@@ -105,13 +107,13 @@ impl RunProof {
         packets.enumerate().all(agrees).then_some(proof)
     }
 
-    /// The siblings on the way from one of its leaves to the root.
+    /// The Merkle path of the packet at `position`: the sibling hashes from its leaf to the root.
     fn path(&self, position: usize) -> impl Iterator<Item = &Hash> {
         let nodes = self.span.locate(self.span.part(position..position + 1));
         nodes.filter_map(|node| self.hashes.get(node.start ^ 1))
     }
 
-    /// The hashes that a run of some of its leaves stores.
+    /// The Merkle tree hashes needed to prove each packet in the subrange `part`.
     pub(super) fn hashes_of(&self, part: Span) -> impl Iterator<Item = &Hash> {
         self.span.locate(part).filter_map(|nodes| self.hashes.get(pairs(nodes))).flatten()
     }
@@ -144,8 +146,8 @@ fn signed_bytes(root: Hash, count: u8) -> Vec<u8> {
     signed
 }
 
-/// The verified parts of recent bursts' trees: a burst costs one signature check, and most of its
-/// packets one or two node hashes.
+/// A cache of the verified parts of recent bursts' Merkle trees, so that a burst costs one
+/// signature check, and most packets one or two hashes.
 #[derive(Debug, Default)]
 pub struct VerifiedBursts {
     bursts: VecDeque<Burst>,
@@ -167,8 +169,8 @@ struct Burst {
 }
 
 impl VerifiedBursts {
-    /// Whether a packet, whose leaf hashes to `leaf`, is its sender's. Counts a signature check in
-    /// `checks` if it took one.
+    /// Verifies that `key` signed `packet`, whose header and content hash to `leaf`. Increments
+    /// `checks` if that took a signature check.
     pub fn verify(
         &mut self,
         packet: &PacketRef<'_>,
@@ -264,7 +266,7 @@ impl VerifiedBursts {
     }
 }
 
-/// The position of a tree's root.
+/// The index of the root in a Merkle tree stored in heap order.
 const ROOT: usize = 1;
 
 /// The hashes that one verification has shown to belong to a tree, with their positions.

@@ -20,25 +20,28 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::outbox::Way;
 
-/// First packets of a stream, which leave room for an introduction.
+/// How many of a stream's first packets leave space in their datagram for the sender's member
+/// record.
 pub(crate) const INTRODUCED_PACKETS: u64 = 4;
-/// The most that waits are stretched: a burst then has nearly all that the pace's bucket holds.
+/// The largest factor by which a topic's batching delay can be extended: a burst then nearly
+/// empties the token bucket.
 const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
 /// their turns.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
 /// Small messages overtake no backlog if messages wait on more topics than this.
 const OVERTAKEN_TOPICS_MAX: usize = 256;
-/// Topics that are examined at once for one that is not blocked.
+/// Maximum number of queued topics tried per burst to find one that backpressure does not block.
 const TURNS_TRIED: usize = 16;
-/// Maximum number of stalled topics. Further ones count against the shared limit. One turn must be
-/// left for the others.
+/// Maximum number of blocked topics with a send queue limit of their own; further ones use the
+/// shared limit. It leaves one of `TURNS_TRIED` for other topics.
 const STALLED_MAX: usize = TURNS_TRIED - 1;
-/// The longest burst that is also sent past an unresponsive member.
+/// Maximum number of packets in a burst that is also sent around an unresponsive forwarder.
 const BYPASS_PACKETS_MAX: u64 = 4;
-/// The longest wait of the remainder of a backlog for further messages.
+/// How long the last messages of a backlog wait for more messages to fill their burst.
 const REFILL_TIME: Duration = Duration::from_millis(1);
-/// Topics of the latest packets that are remembered, to draw the receivers that set the pace.
+/// Number of recently published topics remembered, for sampling the receivers that flow control
+/// polls.
 const LATEST_TOPICS_MAX: usize = 64;
 
 impl Multicast {
@@ -51,7 +54,7 @@ impl Multicast {
         }
     }
 
-    /// Lets a topic's messages wait so many times as long for each other.
+    /// Multiplies the batching delay of `topic`'s messages by `times`, up to `STRETCH_MAX`.
     pub(crate) fn stretch(&mut self, topic: TopicId, times: usize) {
         let times = u32::try_from(times).unwrap_or(u32::MAX);
         self.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
@@ -86,7 +89,8 @@ impl Multicast {
         sender
     }
 
-    /// The next number on a topic without a sender, and when the packets before it were sent.
+    /// The sequence number at which to resume publishing on an idle topic, and a log of when its
+    /// earlier packets were sent.
     fn resumption(&self, topic: TopicId, now: Instant) -> (u64, SendLog) {
         let Some(position) = self.position(&self.own_id(topic)) else {
             return (self.idle.as_ref().map_or(0, |idle| idle.own_floor), SendLog::default());
@@ -102,7 +106,8 @@ impl Multicast {
         self.senders.get(&topic).map_or_else(idle, |sender| sender.packets_made())
     }
 
-    /// The first of its packets on a topic that may be at most `age` old, or else the next one.
+    /// The sequence number of this member's first packet on `topic` that may be at most `age` old,
+    /// or else of its next packet.
     pub(super) fn first_sent_within(&self, topic: TopicId, age: Duration, now: Instant) -> u64 {
         let idle = || self.resumption(topic, now).1.first_within(age, now);
         let sender = self.senders.get(&topic);
@@ -110,7 +115,8 @@ impl Multicast {
         first.unwrap_or_else(|| self.next_own(topic))
     }
 
-    /// Drops the sender of a stream that shrinks, unless messages wait. Returns whether it did.
+    /// Drops the sending state of an idle topic, unless messages are queued on it. Returns whether
+    /// none were.
     pub(super) fn retire_sender(&mut self, topic: TopicId) -> bool {
         let is_idle = !self.is_sending(topic);
         if is_idle && let Some(sender) = self.senders.remove(&topic) {
@@ -119,12 +125,12 @@ impl Multicast {
         is_idle
     }
 
-    /// Whether messages wait to be sent under a topic's name.
+    /// Whether messages are queued for sending under this topic id.
     pub(crate) fn is_sending(&self, topic: TopicId) -> bool {
         self.senders.get(&topic).is_some_and(|sender| sender.waiting() > 0)
     }
 
-    /// Changes to another incarnation of this member.
+    /// Restarts this member's streams under a new incarnation, carrying over the queued messages.
     ///
     /// Streams are named by it, so they begin anew, and waiting messages go out in the new ones.
     /// Messages that were sent are published again only if no other member has received from this
@@ -188,12 +194,14 @@ impl Multicast {
         self.queue.stalled_bytes(topic).is_some()
     }
 
-    /// Whether a topic is urgent, or of the store.
+    /// Whether `topic` is latency-sensitive: it carries urgent messages or belongs to the consensus
+    /// store.
     pub(super) fn is_awaited(&self, topic: TopicId) -> bool {
         topic.is_for_all() || self.skips_stale(topic)
     }
 
-    /// Checks that the queue has room for a message. The error is the limit.
+    /// Checks that the send queue has space for a message of `bytes`. If not, returns the queue's
+    /// limit as the error.
     pub(crate) fn check_room(&self, topic: TopicId, bytes: usize) -> Result<(), usize> {
         let waiting = self.queue.stalled_bytes(topic).unwrap_or_else(|| self.shared_waiting());
         let mut limit = self.queue_bytes_max();
@@ -203,7 +211,8 @@ impl Multicast {
         if waiting > 0 && waiting + bytes > limit { Err(limit) } else { Ok(()) }
     }
 
-    /// Finds the topics that are stalled in this round.
+    /// Marks the queued topics that backpressure blocks as stalled, so that they do not fill the
+    /// shared send queue.
     pub(super) fn find_stalled(&mut self, cx: &mut Cx<'_>) {
         let waiting = |topic| Some((topic, self.senders.get(&topic)?.waiting()));
         let topics = self.queue.topics().take(OVERTAKEN_TOPICS_MAX);
@@ -212,7 +221,7 @@ impl Multicast {
         self.queue.set_stalled(stalled);
     }
 
-    /// A topic with a few bytes that leave now, ahead of other topics' backlog.
+    /// Picks a topic with only a few queued bytes to send now, ahead of other topics' backlog.
     fn overtaker(&mut self, cx: &mut Cx<'_>) -> Option<TopicId> {
         let (mut small, mut has_backlog, mut least) = (0, false, None);
         if self.queue.len() > OVERTAKEN_TOPICS_MAX {
@@ -246,8 +255,8 @@ impl Multicast {
         self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2)
     }
 
-    /// The only topic with waiting messages, and how many more bytes may join them before that
-    /// makes them leave earlier.
+    /// If only one topic has queued messages, returns it and how many more bytes can be batched
+    /// before they are sent early.
     pub(crate) fn gathering(&self) -> Option<(TopicId, usize)> {
         let topic =
             self.queue.topics().next().filter(|it| self.queue.len() == 1 && !it.is_for_all())?;
@@ -255,8 +264,8 @@ impl Multicast {
         Some((topic, self.shared_bytes().checked_sub(waiting_bytes)?))
     }
 
-    /// Whether so many bytes are what a burst has just left of a backlog. Its publisher has room
-    /// again, and can fill them up to the next burst. Headers and proofs take a quarter of that.
+    /// Whether `bytes` are the small remainder of a backlog after a burst, which the publisher can
+    /// top up for the next one. Headers and proofs take a quarter of a burst.
     fn is_remainder(&self, bytes: usize, now: Instant) -> bool {
         self.pace.was_held_lately()
             && self.pacer.has_signed_at(now)
@@ -264,8 +273,8 @@ impl Multicast {
             && bytes < self.burst_bytes.min(self.queue_bytes_max()) / 4 * 3
     }
 
-    /// The topic of the next burst, if the pace allows one now; else sets the timer for it. `all`
-    /// bytes wait, and `available` ones may leave.
+    /// Picks the topic of the next burst if the rate limit allows one now, or else sets the timer.
+    /// `all` bytes are queued, and `available` bytes may be sent.
     fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
         // Messages for all subscribers are few and urgent.
         let urgent = self.queue.urgent_bytes();
@@ -300,8 +309,8 @@ impl Multicast {
         None
     }
 
-    /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
-    /// whether there may be something to send.
+    /// Builds and signs the next burst of packets if the rate limit allows, or else sets the timer.
+    /// Returns whether there may be something to send.
     pub(crate) fn make_burst(&mut self, cx: &mut Cx<'_>) -> bool {
         let all = self.waiting();
         if all == 0 {
@@ -377,9 +386,9 @@ impl Multicast {
         self.make_room(id, cx.now);
     }
 
-    /// Sends a few packets that others wait for around slow children: to a second representative of
-    /// a zone whose head has stopped answering, and to local members whose parents may lie beyond a
-    /// congested link. Repair would take a round trip more, for each step of an election.
+    /// Also sends a short latency-sensitive burst around slow tree children: to another
+    /// representative of an unresponsive zone, and to local members whose parents may be behind a
+    /// congested link. Repair would add a round trip to each step of an election.
     fn bypass_slow_children(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
         if !self.is_awaited(id.topic) || until - start > BYPASS_PACKETS_MAX {
             return;

@@ -2,21 +2,23 @@
 
 use crate::interest::rating::{Rating, Sieve};
 
-/// Rounds after which others know a member's new share.
+/// Rounds after which other members are assumed to know a subscriber's new sampling fraction.
 const PROPAGATION_ROUNDS: u32 = 20;
 
-/// The share before the raise, which applies to the packets sent until then.
+/// A subscriber's sampling fraction before an increase, which still applies to the packets sent
+/// until then.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RatingChange {
     sieve: Sieve,
-    /// Packets below this number were sent before the raise; `u64::MAX` if none has come since.
+    /// Packets below this number were sent before the sampling fraction was raised; `u64::MAX` if
+    /// none has arrived since.
     until: u64,
-    /// Before this round, others may not know of the raise.
+    /// Before this round, other members may not know that the sampling fraction was raised.
     known_round: u32,
 }
 
 impl RatingChange {
-    /// Notes that the share in `sieve` is replaced by a larger one in round `since`.
+    /// Records that the sampling fraction in `sieve` is replaced by a larger one in round `since`.
     pub(super) const fn new(sieve: Sieve, since: u32) -> Self {
         Self { sieve, until: u64::MAX, known_round: since.saturating_add(PROPAGATION_ROUNDS) }
     }
@@ -25,23 +27,25 @@ impl RatingChange {
         self.sieve.rating()
     }
 
-    /// Applies the new share from this packet on, whenever it was sent.
+    /// Applies the new sampling fraction from the sequence number `first` on, whenever that packet
+    /// was sent.
     pub(super) const fn end_at(&mut self, first: u64) {
         (self.until, self.known_round) = (first, 0);
     }
 
-    /// Whether it is known which packets were sent before the raise.
+    /// Whether the sequence number from which the raised sampling fraction applies is known.
     pub(super) const fn is_over(&self) -> bool {
         self.until < u64::MAX
     }
 
-    /// Whether a packet was sent after the raise, or the old share selects it, too.
+    /// Whether a packet was sent after the sampling fraction was raised, or the old fraction
+    /// selects it too.
     pub(super) fn takes(&self, sequence: u64) -> bool {
         sequence >= self.until || self.sieve.takes(sequence)
     }
 
-    /// Notes a packet that is newer than all before; some rounds ago `recent` was the next one.
-    /// Until others know of the raise, they send packets by the old share.
+    /// Moves the start of the raised sampling fraction when a newest packet arrives, since peers
+    /// use the old one until they learn of it. `recent` was the next packet some rounds ago.
     pub(super) fn advance(&mut self, sequence: u64, recent: u64, round: u32) {
         let is_early = round < self.known_round;
         self.until = match (is_early, self.until) {

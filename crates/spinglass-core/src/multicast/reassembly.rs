@@ -17,18 +17,21 @@ use super::run::{RunRef, Shape};
 use crate::security::crypto::{Crypto, Domain, Hash, Signature};
 use crate::wire::Malformed;
 
-/// Maximum number of incomplete runs, of up to 64 KiB each. When full, the oldest is dropped.
+/// Maximum number of partly reassembled packet batches, of up to 64 KiB each. When full, the oldest
+/// is dropped.
 const PARTIAL_MAX: usize = 64;
-/// The round of this member at which an incomplete run is dropped, counted from its last fragment.
+/// Rounds after its last fragment at which a partly reassembled packet batch is dropped.
 const TIMEOUT_ROUNDS: u8 = 3;
-/// Rounds after a failure in which no fragments are invited.
+/// Rounds after a failed reassembly in which this member does not advertise that it accepts
+/// fragmented batches.
 const REFUSAL_ROUNDS: u8 = 100;
-/// Leaves that are hashed at once: as many as there are SIMD lanes, which fit the first cache.
+/// Number of packets hashed in parallel: as many as there are SIMD lanes, which fit in the L1
+/// cache.
 const HASHED_AT_ONCE: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Reassembly {
-    /// The oldest first.
+    /// The packet batches that still lack fragments, oldest first.
     partial: Vec<Partial>,
     refusal_rounds: u8,
 }
@@ -44,7 +47,7 @@ struct Partial {
     buffer: Vec<u8>,
 }
 
-/// A complete run, whose packets are well formed. Its signature has not been checked.
+/// A batch of well-formed packets reassembled from fragments. Its signature has not been checked.
 #[derive(Debug)]
 pub(crate) struct Reassembled {
     pub(crate) first: PacketHeader,
@@ -70,7 +73,7 @@ impl Reassembly {
         self.partial.shrink_to_fit();
     }
 
-    /// Adds a fragment. Returns its run if that is now complete.
+    /// Stores a fragment, and returns the reassembled packet batch if that is now complete.
     pub(super) fn add(
         &mut self,
         (hop, fragment): (&Hop, &Fragment<'_>),
@@ -99,7 +102,8 @@ impl Reassembly {
         run.map(Some).inspect_err(|_| self.on_failure())
     }
 
-    /// Adds an empty run, and returns its position.
+    /// Starts reassembling a new packet batch, evicting the oldest if necessary, and returns its
+    /// index.
     fn begin(&mut self, hop: Hop, header: RunHeader, pool: &mut Pool) -> usize {
         if self.partial.len() >= PARTIAL_MAX {
             pool.recycle(self.partial.remove(0).buffer.into());
@@ -112,7 +116,8 @@ impl Reassembly {
     }
 }
 
-/// Checks the headers of a run's wire form, and computes the hashes that it leaves out.
+/// Validates the packet headers of a reassembled batch, and computes the Merkle hashes that its
+/// wire format omits.
 fn parse(
     mut buffer: Vec<u8>,
     shape: Shape,
@@ -130,7 +135,8 @@ fn parse(
     Ok(Reassembled { first, packets, proof })
 }
 
-/// Hashes the leaves. One that would not parse as a packet of its own is an error.
+/// Computes the Merkle leaf hash of each packet in the batch. Fails if one would not parse as a
+/// packet on its own.
 fn hash_leaves(run: RunRef<'_>, crypto: &mut dyn Crypto) -> Result<Vec<Hash>, Malformed> {
     let (packets, size) = (run.shape.packets(), LEAF_HEADER_BYTES + usize::from(run.shape.stride));
     let mut hashes = Vec::with_capacity(packets + 2);

@@ -41,7 +41,7 @@ pub(crate) enum Via {
 pub(crate) struct Hop {
     pub(crate) via: Via,
     pub(crate) role: Role,
-    /// The member that sealed the packet's datagram.
+    /// The member that encrypted and sent the datagram, which need not be the packet's publisher.
     pub(crate) from: MemberId,
     /// The address that the datagram came from.
     pub(crate) source: SocketAddr,
@@ -67,7 +67,8 @@ pub(crate) struct Candidate<'a> {
 }
 
 impl Candidate<'_> {
-    /// Whether this packet forms a run with the one that arrived after it.
+    /// Whether `next` directly follows this packet in the same signed burst and over the same hop,
+    /// so that both can be verified together.
     pub(crate) fn precedes(&self, next: &Self) -> bool {
         let (bytes, next_bytes) = (self.packet.bytes.len(), next.packet.bytes.len());
         let ends_burst = next.packet.index + 1 == next.packet.count;
@@ -79,17 +80,20 @@ impl Candidate<'_> {
 }
 
 impl Multicast {
-    /// Whether this member's acknowledgments invite runs in fragments.
+    /// Whether this member's acknowledgments advertise that it accepts packet batches split into
+    /// fragments.
     pub(crate) fn invites_fragments(&self) -> bool {
         self.runs.as_ref().is_none_or(|runs| runs.reassembly.invites_fragments())
     }
 
-    /// Notes that packets which came in fragments were refused.
+    /// Stops advertising support for fragments for a while, after packets reassembled from them
+    /// were rejected.
     pub(crate) fn on_refused_fragments(&mut self) {
         self.runs.get_or_insert_default().reassembly.on_failure();
     }
 
-    /// Takes a fragment. Returns its run if that is now complete.
+    /// Stores a received fragment, and returns the reassembled packet batch if that is now
+    /// complete.
     pub(crate) fn on_fragment(
         &mut self,
         hop: &Hop,
@@ -101,8 +105,8 @@ impl Multicast {
         run.map_err(|_| Reject::Malformed)
     }
 
-    /// Handles a run that came in fragments. `false`: no packet was accepted, and they must be
-    /// handled one by one.
+    /// Verifies and stores a reassembled packet batch as a whole. `false`: no packet was accepted,
+    /// and they must be handled one by one.
     pub(crate) fn on_reassembled(&mut self, hop: &Hop, run: &Reassembled, cx: &mut Cx<'_>) -> bool {
         let id = run.first.stream;
         let Some(key) = self.key_for_run(&id, run.packets.range(), cx) else { return false };
@@ -114,8 +118,9 @@ impl Multicast {
         is_valid
     }
 
-    /// Like `on_reassembled`, but handles separate packets of which each
-    /// [precedes](Candidate::precedes) the next.
+    /// Verifies and stores as one batch separate packets of which each
+    /// [precedes](Candidate::precedes) the next. Returns `false` if they must be handled one by
+    /// one.
     pub(crate) fn on_run(&mut self, run: &[Candidate<'_>], cx: &mut Cx<'_>) -> bool {
         let Some(Candidate { packet, hop }) = run.first() else { return false };
         let (id, first) = (packet.header.stream, packet.header.sequence.0);
@@ -136,7 +141,8 @@ impl Multicast {
         true
     }
 
-    /// The sender's key, if these packets are all new, and none of them begins its stream.
+    /// The sender's public key, if these packets can be verified as one batch: all are new, and
+    /// none starts its stream.
     fn key_for_run(&self, id: &StreamId, run: Range<u64>, cx: &mut Cx<'_>) -> Option<PublicKey> {
         let stream = self.streams.get_active(id)?;
         let is_steady = (run.start..run.end.min(stream.high()))
@@ -182,7 +188,7 @@ impl Multicast {
         self.make_room(id, cx.now);
     }
 
-    /// The age in rounds of a packet that arrives, if it is its stream's newest.
+    /// Estimates the age in rounds of an arriving packet, assuming that it is its stream's newest.
     fn age_of(&self, id: &StreamId, via: Via) -> u32 {
         match via {
             _ if self.has_ended(id) => UNKNOWN_ROUNDS,
@@ -248,7 +254,8 @@ impl Multicast {
         }
     }
 
-    /// Handles a packet whose leaf has been hashed; `bytes` is a copy of it to hold.
+    /// Verifies a packet by its hash `leaf` and adds it to its stream, creating the stream if
+    /// needed. `bytes` is the copy to buffer.
     pub(crate) fn on_packet(
         &mut self,
         candidate: &Candidate<'_>,
@@ -386,7 +393,8 @@ impl Multicast {
         arrival
     }
 
-    /// Notes that a requested packet was only late: the next request waits longer.
+    /// Lengthens the wait before missing packets are requested, after a requested packet turned out
+    /// to be merely late.
     fn lengthen_gap_wait(&mut self) {
         self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
     }

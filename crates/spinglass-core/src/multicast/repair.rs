@@ -28,13 +28,15 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::outbox::Way;
 
-/// Packets that one digest makes its receiver ask for, or push.
+/// Maximum number of packets per stream that are requested or pushed in response to one digest.
 const DIGEST_PACKETS_MAX: usize = 64;
-/// A digest with fewer entries names all streams that its sender follows: many more fit one.
+/// A digest with fewer entries than this is assumed to list all streams that its sender tracks,
+/// since many more would fit.
 pub(super) const DIGEST_WHOLE: usize = 12;
 /// Streams that are examined for one digest, the latest first.
 const EXAMINED_MAX: usize = 256;
-/// Packets below the newest claimed one, among which this member looks for those that it takes.
+/// How many sequence numbers below the newest advertised packet are searched for packets in this
+/// member's sample.
 const CLAIMED_MAX: usize = 4096;
 /// Rounds after which a member that lacks a packet is notified of it: by then it is not on its way.
 const HINT_ROUNDS: u32 = 2;
@@ -42,16 +44,19 @@ const HINT_ROUNDS: u32 = 2;
 /// Why a digest's sender may lack more than others do.
 #[derive(Debug, Clone, Copy, Default)]
 struct Lacking {
-    /// The sender's region counts it as dead, and no member sends it anything unasked.
+    /// Whether the digest's sender counts as dead in its region, so that no member sends it
+    /// anything unasked.
     is_cut_off: bool,
-    /// The sender may be flooded at its address, and waits for answers at another port.
+    /// Whether the digest's sender wants replies at another port, since its usual address may be
+    /// flooded.
     waits: bool,
 }
 
 impl Multicast {
     // --- answering
 
-    /// Serves a solicitation, the newest packets first, within the round's budget.
+    /// Answers a repair request with the wanted packets, newest first, within the round's repair
+    /// budget.
     pub(crate) fn on_solicit(&mut self, from: &Peer, solicit: &Solicit, cx: &mut Cx<'_>) {
         cx.stats.solicits_received += 1;
         if !cx.members.is_near(from.id) {
@@ -108,7 +113,8 @@ impl Multicast {
 
     // --- digests
 
-    /// Handles a member's digest of a round.
+    /// Compares a peer's periodic digest with the packets held here, and requests, pushes or
+    /// announces the differences.
     ///
     /// `is_cut_off`: the sender's region counts it as dead, and nobody sends it anything unasked.
     pub(crate) fn on_digest(
@@ -124,7 +130,8 @@ impl Multicast {
         self.hint(from.address, digest, Lacking { is_cut_off, waits }, cx);
     }
 
-    /// Handles a member's announcement of a stream that went quiet.
+    /// Requests the packets that this member lacks from a peer's announcement of idle streams, and
+    /// offers those that the peer lacks.
     pub(crate) fn on_tail(&mut self, from: &Peer, digest: &Digest, cx: &mut Cx<'_>) {
         self.compare(from, digest, true, cx);
         self.hint(from.address, digest, Lacking::default(), cx);
@@ -145,8 +152,8 @@ impl Multicast {
         }
     }
 
-    /// Announces packets that the digest's sender should have by now: the members that were to pass
-    /// them on may be hostile, and so may the next partners that it receives from.
+    /// Announces to a digest's sender the packets that it should have by now, since its forwarders
+    /// and its next gossip partners may be hostile.
     ///
     /// Old packets are pushed instead.
     fn hint(&mut self, to: SocketAddr, digest: &Digest, lacking: Lacking, cx: &mut Cx<'_>) {
@@ -260,13 +267,14 @@ impl Multicast {
         self.solicit(address, port, round, id, &wanted, cx);
     }
 
-    /// The highest known number of a stream, and its load.
+    /// One past the highest known sequence number of a stream, and the stream's data rate.
     pub(super) fn reach_of(&self, id: &StreamId) -> (u64, Load) {
         let idle = || (self.position(id).map_or(0, |position| position.next), Load::NONE);
         self.streams.get(id).map_or_else(idle, |stream| (stream.high(), stream.load()))
     }
 
-    /// Asks for the newest packets of streams that have more, as others claim.
+    /// Requests the newest packets that peers' digests advertise but that have not arrived. Returns
+    /// when to check again.
     pub(super) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let mut claims = core::mem::take(&mut self.claims);
         claims.postpone(cx.now, |id| self.expected_until(id, cx));

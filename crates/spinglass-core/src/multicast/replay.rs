@@ -21,17 +21,18 @@ use crate::timer::Timer;
 /// replaced the retained ones that are held here.
 const REFRESH_ROUNDS: u32 = 5;
 
-/// Live delivery, while a replay is under way.
+/// The state of a stream's live delivery, saved while its retained messages are replayed.
 #[derive(Debug)]
 pub(super) struct Suspended {
-    /// The packet with which the stream continues.
+    /// The sequence number at which live delivery resumes after the replay.
     pub(super) next: u64,
     /// The stream's assembler, which may hold the first part of a message.
     pub(super) assembler: Assembler,
 }
 
 impl Multicast {
-    /// Replays those of a topic's streams that the application receives already.
+    /// Delivers the retained messages again on those streams of `topic` that the application
+    /// already receives.
     pub(crate) fn replay(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let consumer = self.consumer(topic);
         for id in self.streams_of_others(Some(topic)) {
@@ -53,7 +54,8 @@ impl Multicast {
         }
     }
 
-    /// Shows their senders how far waiting replays reach. A sender answers with newer packets.
+    /// Announces each outdated stream that awaits a replay to its sender, which answers with any
+    /// newer packets.
     pub(super) fn refresh_replays(&mut self, cx: &mut Cx<'_>) {
         let waiting = self.streams.active().filter(|it| it.discover_until_round.is_some());
         let outdated = waiting.filter(|it| it.is_outdated()).map(|it| it.id);
@@ -64,7 +66,8 @@ impl Multicast {
         }
     }
 
-    /// Decides where a stream continues, given its first new packet since its share was raised.
+    /// Decides where a stream resumes, given the first new packet since this member raised the
+    /// fraction of it that it receives.
     pub(super) fn resume(&mut self, header: &PacketHeader, is_repair: bool, cx: &mut Cx<'_>) {
         let PacketHeader { stream: id, sequence: Sequence(sequence), recent, kept, .. } = *header;
         let is_buffered = self.is_buffered(id.topic, cx);

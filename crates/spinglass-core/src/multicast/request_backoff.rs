@@ -12,26 +12,28 @@ use super::{Cx, Multicast};
 use crate::id::StreamId;
 use crate::time::Instant;
 
-/// Requests that do not back off. Random loss seldom needs more.
+/// Number of requests for a missing packet before the backoff starts. Random loss seldom needs
+/// more.
 const FREE_REQUESTS: u8 = 3;
-/// A later one waits for this part of the time for which the packet has been missing, which makes
-/// the backoff exponential. The upper bound leaves several attempts before the packet is a gap.
+/// In backoff, a repair request waits `1 / WAIT_PART` of the time that the packet has been missing,
+/// which is exponential. `WAIT_MAX` leaves several attempts before giving up.
 const WAIT_PART: u32 = 3;
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// The requests for a stream that need no answer, and the rounds in which one of them returns.
+/// How many repair requests a stream may make without receiving a repair. One such credit returns
+/// every `CREDIT_ROUNDS`.
 const CREDIT_INITIAL: u32 = 8;
 const CREDIT_ROUNDS: u32 = 5;
-/// Each repair earns so many more, up to the second number.
+/// Further repair requests allowed for each repair received, up to `CREDIT_MAX`.
 const CREDIT_PER_REPAIR: u16 = 4;
 const CREDIT_MAX: u16 = 256;
 
-/// Clocks the requests for a stream by its repairs. Else a stream that lacks many packets would be
-/// requested far faster than a link brings them.
+/// Limits a stream's repair requests by the repairs that arrive. Otherwise a stream that lacks many
+/// packets would request them far faster than a link delivers them.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct RequestCredit {
     earned: u16,
-    /// The round from which it has all of its initial credit again.
+    /// The round by which the stream's initial repair request credit is fully restored.
     spent_until: u32,
 }
 
@@ -52,7 +54,7 @@ impl RequestCredit {
     }
 }
 
-/// The requests for one packet over paths that are not local.
+/// The backoff state of repair requests for one packet over non-local paths.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Backoff {
     requests: u8,
@@ -109,14 +111,15 @@ impl Multicast {
             && self.rng.index(cx.members.near_subscribers(&newest).len() + 1) == 0
     }
 
-    /// Whether no digest has come from this region lately. It may then share nothing.
+    /// Whether no digest has arrived from this member's region recently, so that it may get no
+    /// repairs from there.
     pub(super) fn is_region_silent(&self, cx: &Cx<'_>) -> bool {
         let since = cx.now - self.config.round * self.config.idle_rounds.into();
         !self.is_link_full && !self.peers.active_since(since).any(|it| cx.members.is_near(it))
     }
 
-    /// Selects the missing packets that a member may be asked for now. Both lists have the newest
-    /// first.
+    /// Filters the missing packets by backoff and request credit, returning those that may be
+    /// requested from `to` now. Both lists have the newest first.
     pub(super) fn admit_requests(
         &mut self,
         to: SocketAddr,

@@ -58,7 +58,8 @@ impl Multicast {
         }
     }
 
-    /// Internal topics distinguish incarnations by themselves, and must not wait for a dead one.
+    /// Whether the stream must wait for its sender's earlier incarnations. Internal topics
+    /// distinguish incarnations themselves, and must not wait for a dead one.
     fn keeps_order(&self, id: StreamId) -> bool {
         let is_subscribed = |it: &Stream| it.class == Class::Application && it.assembler.is_some();
         self.consumer(id.topic) == Consumer::Application

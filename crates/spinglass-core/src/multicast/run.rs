@@ -15,11 +15,13 @@ use core::ops::Range;
 use super::packet::{HASH_BYTES, LEAF_HEADER_BYTES, SIGNATURE_BYTES, depth, proof_bytes};
 use crate::wire::Put as _;
 
-/// Maximum number of packets in a run.
+/// Maximum number of consecutive packets that are stored or sent as one compact batch (run).
 pub(super) const RUN_PACKETS_MAX: usize = 64;
-/// Maximum bytes of their contents and fields, so that the wire form fits one offloaded send.
+/// Maximum bytes of contents and header fields in a compact packet batch, so that it fits in one
+/// send with segmentation offload.
 const RUN_BYTES_MAX: usize = 61_000;
-/// The parts of a packet's header: its stream, its number, and the other fields.
+/// The size of the stream id at the start of a packet header, before the sequence number and the
+/// other fields.
 const STREAM_BYTES: usize = 32;
 const NAME_BYTES: usize = STREAM_BYTES + size_of::<u64>();
 const FIELDS_BYTES: usize = LEAF_HEADER_BYTES - NAME_BYTES;
@@ -27,7 +29,7 @@ const FIELDS_BYTES: usize = LEAF_HEADER_BYTES - NAME_BYTES;
 /// Consecutive leaves of a burst's hash tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Span {
-    /// The index of the first one.
+    /// The index of the span's first packet within its signed burst.
     pub(super) index: u8,
     pub(super) packets: u8,
     /// The number of packets in the burst.
@@ -42,8 +44,8 @@ impl Span {
         (0..depth(self.count.into())).map(move |level| first >> level..(last >> level) + 1)
     }
 
-    /// For each level of `part`: its nodes, as positions among the hashes that this span stores.
-    /// Those are whole pairs of siblings, level by level.
+    /// For each Merkle tree level of `part`, the indices of its nodes among the hashes that this
+    /// span stores, which are whole sibling pairs, level by level.
     pub(super) fn locate(self, part: Self) -> impl Iterator<Item = Range<usize>> {
         self.levels().map(pairs).zip(part.levels()).scan(0, |offset, (stored, nodes)| {
             let start = *offset + nodes.start - stored.start;
@@ -52,8 +54,8 @@ impl Span {
         })
     }
 
-    /// The positions of the hashes that `part` cannot compute from its leaves. For one leaf they
-    /// are its path.
+    /// The indices of the sibling hashes that `part` needs but cannot compute from its own leaves.
+    /// For one leaf they are its Merkle path.
     pub(super) fn edges(self, part: Self) -> impl Iterator<Item = usize> {
         self.locate(part).flat_map(|Range { start, end }| {
             let before = (start % 2 == 1).then(|| start - 1);
@@ -65,7 +67,7 @@ impl Span {
         self.levels().map(|nodes| pairs(nodes).len()).sum()
     }
 
-    /// Some of its leaves, counted from its first one.
+    /// The subrange of this span's leaves at `positions`, counted from its first leaf.
     pub(super) fn part(self, positions: Range<usize>) -> Self {
         Self { index: self.index + positions.start as u8, packets: positions.len() as u8, ..self }
     }
@@ -76,7 +78,8 @@ pub(super) const fn pairs(nodes: Range<usize>) -> Range<usize> {
     nodes.start & !1..nodes.end.next_multiple_of(2)
 }
 
-/// The packets of a run, and their sizes.
+/// The layout of a compact packet batch (run): its position in the signed burst and its packets'
+/// sizes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Shape {
     pub(super) span: Span,
@@ -86,7 +89,8 @@ pub(super) struct Shape {
 }
 
 impl Shape {
-    /// The shape of leaves that have one size, except for the last.
+    /// Computes the batch layout for packets (`leaves`) that all have the same size, except for the
+    /// last.
     pub(super) fn of(span: Span, leaves: &[&[u8]]) -> Self {
         // A leaf fits a datagram.
         let content =
@@ -94,7 +98,7 @@ impl Shape {
         Self { span, stride: content(leaves.first()), last: content(leaves.last()) }
     }
 
-    /// The number of packets of this size that fit a run.
+    /// The maximum number of packets of this size in one compact batch.
     pub(super) fn packets_max(self) -> usize {
         (RUN_BYTES_MAX / (usize::from(self.stride) + FIELDS_BYTES)).clamp(1, RUN_PACKETS_MAX)
     }
@@ -117,7 +121,7 @@ impl Shape {
         LEAF_HEADER_BYTES + self.content_bytes(position) + proof_bytes(self.span.count.into())
     }
 
-    /// The bytes of a run at which some packets' contents are.
+    /// The byte range, within the batch's buffer, of the contents of the packets at `positions`.
     pub(super) fn contents(self, positions: Range<usize>) -> Range<usize> {
         let (stride, last) = (usize::from(self.stride), positions.end - 1);
         positions.start * stride..last * stride + self.content_bytes(last)
@@ -140,7 +144,8 @@ impl Shape {
     }
 }
 
-/// Appends a run up to its hashes.
+/// Appends packets in the compact batch format: contents, header fields and signature, but not the
+/// Merkle hashes.
 pub(super) fn put_leaves(leaves: &[&[u8]], signature: &[u8], buffer: &mut Vec<u8>) {
     leaves.iter().for_each(|leaf| buffer.put(leaf.split_at(LEAF_HEADER_BYTES).1));
     leaves.iter().for_each(|leaf| buffer.put(array::<FIELDS_BYTES>(leaf, NAME_BYTES)));
@@ -148,7 +153,7 @@ pub(super) fn put_leaves(leaves: &[&[u8]], signature: &[u8], buffer: &mut Vec<u8
     buffer.put(signature);
 }
 
-/// A run in a buffer of at least [`Shape::stored_bytes`].
+/// A view of a compact packet batch (run) in a buffer of at least [`Shape::stored_bytes`].
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RunRef<'a> {
     pub(super) shape: Shape,
@@ -160,7 +165,8 @@ impl<'a> RunRef<'a> {
         slice(self.bytes, self.shape.contents(positions))
     }
 
-    /// The fields of a packet's header behind its number. The last is the load.
+    /// The encoded header fields that follow the sequence number of the packet at `position`. The
+    /// last byte is the stream's data rate.
     pub(super) fn fields(self, position: usize) -> &'a [u8; FIELDS_BYTES] {
         array(self.bytes, self.shape.fields_at(position))
     }
@@ -192,7 +198,8 @@ impl<'a> RunRef<'a> {
         buffer.put(self.contents(position..position + 1));
     }
 
-    /// Appends one packet with its own proof.
+    /// Appends the packet at `position` to `buffer` in standalone wire format, with its own Merkle
+    /// proof.
     pub(super) fn put_packet(self, position: usize, buffer: &mut Vec<u8>) {
         let leaf = self.shape.span.part(position..position + 1);
         self.put_leaf(position, buffer);
@@ -201,7 +208,8 @@ impl<'a> RunRef<'a> {
         buffer.put(&[leaf.index, leaf.count]);
     }
 
-    /// The bytes that follow the contents in the wire form of some of its packets.
+    /// Encodes the header fields, signature and Merkle hashes that follow the contents when the
+    /// packets at `positions` are sent as a batch.
     pub(super) fn trailer(self, positions: Range<usize>) -> Vec<u8> {
         let (Self { shape, bytes }, part) = (self, self.shape.part(positions.clone()));
         let mut trailer = Vec::with_capacity(part.wire_bytes() - part.fields_at(0));

@@ -15,7 +15,7 @@ use crate::wire::Malformed;
 use crate::wire::frame::Role;
 use crate::{Load, MemberId, Prng, Sequence, StreamId};
 
-/// A random burst: its packets with their own proofs, and its runs.
+/// Generates a random signed burst, both as standalone packets and as compact batches.
 fn burst(first: u64, packets: usize, rng: &mut Prng) -> (Vec<Vec<u8>>, Vec<HeldRun>) {
     let stride = [256, 938, 1210, 3000][rng.index(4)];
     let leaf = |at: usize| {
@@ -35,7 +35,7 @@ fn burst(first: u64, packets: usize, rng: &mut Prng) -> (Vec<Vec<u8>>, Vec<HeldR
     (packets, runs)
 }
 
-/// The bodies of the fragments of a random part of a run.
+/// Splits a random subrange of a packet batch into fragments, and returns their frame bodies.
 fn fragments(run: &HeldRun, rng: &mut Prng) -> Vec<Vec<u8>> {
     let packets = run.iter().skip(rng.index(20)).take(8 + rng.index(80)).map(|(_, held)| held);
     let (frame_bytes, most) = ([544, 1168, 8176][rng.index(3)], [16, 64][rng.index(2)]);

@@ -14,13 +14,13 @@ use crate::id::TopicId;
 #[derive(Debug, Default)]
 pub(super) struct SendQueue {
     usual: Lane,
-    /// Messages for all subscribers, which go first.
+    /// The topics with queued urgent messages, which bypass sampling and are sent first.
     urgent: Lane,
-    /// Boxed, since most members never have any.
+    /// The topics that backpressure blocks. Boxed, since most members never have any.
     stalled: Option<Box<Stalled>>,
 }
 
-/// The stalled topics, and their bytes.
+/// The topics that backpressure blocks, each with its queued bytes.
 #[derive(Debug)]
 struct Stalled(Vec<(TopicId, usize)>);
 
@@ -28,7 +28,7 @@ struct Stalled(Vec<(TopicId, usize)>);
 struct Lane {
     topics: BTreeSet<TopicId>,
     bytes: usize,
-    /// The topic whose turn it was last.
+    /// The topic that was last served in the round-robin order.
     last: TopicId,
 }
 
@@ -38,7 +38,8 @@ impl Lane {
     }
 }
 
-/// Each further topic needs a packet and a signature of its own, however short its messages.
+/// The queued `bytes` plus overhead: each topic after the first needs its own packet header and
+/// signature, however short its messages.
 const fn cost(topics: usize, bytes: usize) -> usize {
     bytes + topics.saturating_sub(1) * (LEAF_HEADER_BYTES + proof_bytes(1))
 }
@@ -73,7 +74,7 @@ impl SendQueue {
         self.stalled().find(|(stalled, _)| *stalled == topic).map(|(_, bytes)| *bytes)
     }
 
-    /// The bytes of one lane's topics that are not stalled.
+    /// The queued bytes of the urgent or the normal topics, except those that backpressure blocks.
     pub(super) fn shared_bytes(&self, is_urgent: bool) -> usize {
         let lane = if is_urgent { &self.urgent } else { &self.usual };
         let stalled = self.stalled().filter(|(topic, _)| topic.is_for_all() == is_urgent);
@@ -101,7 +102,7 @@ impl SendQueue {
         self.urgent.topics.iter().chain(&self.usual.topics).copied()
     }
 
-    /// The next topic of a lane. Topics take turns.
+    /// Picks the next urgent or normal topic to send on, in round-robin order.
     pub(super) fn next_turn(&mut self, is_urgent: bool) -> Option<TopicId> {
         let lane = if is_urgent { &mut self.urgent } else { &mut self.usual };
         let mut later = lane.topics.range((Bound::Excluded(lane.last), Bound::Unbounded));

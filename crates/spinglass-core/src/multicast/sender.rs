@@ -28,30 +28,32 @@ use crate::wire::link::OVERHEAD_BYTES;
 /// Bytes of packets that one signature covers at most: enough to make it cheap, few enough to leave
 /// soon when packets are large.
 const BURST_BYTES_MAX: usize = 512 << 10;
-/// Packets of this size travel one by one. The system hands over smaller ones in runs of 64 KiB.
+/// Packets of at least this size are sent one by one; the operating system batches smaller ones up
+/// to 64 KiB.
 const LARGE_BYTES: usize = 32 << 10;
-/// Rounds that a packet's `recent` looks back: a member that was up for longer begins the stream no
-/// later than there.
+/// Packets sent in this many last rounds count as `recent` in a packet header. A member that was up
+/// for longer starts the stream no later than at the first of them.
 pub(super) const RECENT_ROUNDS: u32 = 5;
 /// Replaces `RECENT_ROUNDS` for the first packets of a stream that starts while its receivers are
 /// congested.
 const CONGESTED_START_ROUNDS: u32 = 50;
-/// This many last packets of a slow stream are recent, too, if they are young enough to be kept as
-/// its tail.
+/// This many last packets of a slow stream also count as recent, so that receivers fetch them, if
+/// they are at most `TAIL_ROUNDS` old.
 ///
 /// With one packet a second, a member that misses the first would otherwise take the second for the
 /// stream's beginning.
 const FEW_PACKETS: usize = 4;
 /// The size of the pieces in which waiting messages are taken out when the stream ends early.
 const PIECE_BYTES: usize = 32 << 10;
-/// Bytes of a datagram around its packet.
+/// The overhead in bytes that a datagram adds to its packet: link header, authentication tag and
+/// frame header.
 pub(crate) const ENVELOPE_BYTES: usize = OVERHEAD_BYTES + FRAME_HEADER_BYTES;
 
 /// The application's settings for its messages on a topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Settings {
     pub(super) keep: Keep,
-    /// How many times as long as usual messages may wait for each other.
+    /// The factor by which the batching delay of the topic's messages is extended.
     pub(super) stretch: u32,
 }
 
@@ -71,14 +73,15 @@ pub(super) struct Sender {
     load: LoadMeter,
     /// Decides which packets are kept for later subscribers.
     keeper: Keeper,
-    /// How many times as long as usual its messages may wait for each other.
+    /// The factor by which the batching delay of this topic's messages is extended.
     pub(super) stretch: u32,
     /// The recent rounds, each with the number of its first packet.
     round_starts: VecDeque<(u32, u64)>,
     /// The rounds in which the last few packets were made.
     last: VecDeque<u32>,
     pub(super) log: SendLog,
-    /// Until this round, all packets are recent.
+    /// Until this round, packet headers mark the whole stream as recent, so that receivers start at
+    /// its first packet.
     start_until: u32,
 }
 
@@ -108,7 +111,7 @@ impl Sender {
         self.stretch = stretch;
     }
 
-    /// The stream the sender sends.
+    /// The id of the stream that this member publishes on the topic.
     pub(super) const fn stream(&self) -> &StreamId {
         &self.stream
     }
@@ -137,7 +140,7 @@ impl Sender {
         &self.tally
     }
 
-    /// Bytes of messages waiting.
+    /// The total size in bytes of the messages queued on this topic.
     pub(super) const fn waiting(&self) -> usize {
         self.framer.bytes()
     }
@@ -199,15 +202,15 @@ impl Sender {
         first.map_or(self.next, |(_, start)| *start)..self.next
     }
 
-    /// Keeps a new stream's first packets recent for longer: a congested member may receive nothing
-    /// of it for many rounds, and would then begin in the middle.
+    /// Marks a new stream's first packets as recent for longer, since a congested receiver may get
+    /// none for many rounds and would then start in the middle.
     pub(super) fn prolong_start(&mut self, round: u32) {
         if self.lately(round).start == 0 {
             self.start_until = round.saturating_add(CONGESTED_START_ROUNDS);
         }
     }
 
-    /// Packets made so far.
+    /// The sequence number of the stream's next packet.
     pub(super) const fn packets_made(&self) -> u64 {
         self.next
     }
@@ -224,8 +227,8 @@ impl Sender {
         (count, capacity(count))
     }
 
-    /// The first packet of the round [`RECENT_ROUNDS`] ago, or of the last few packets if that is
-    /// older.
+    /// The first sequence number that counts as recent: that of [`RECENT_ROUNDS`] ago, or of the
+    /// last few packets if they are older.
     fn recent(&mut self, round: u32) -> u64 {
         if self.round_starts.back().is_none_or(|(last, _)| *last != round) {
             self.round_starts.push_back((round, self.next));
@@ -248,26 +251,30 @@ impl Sender {
 /// A token bucket: bytes that may be published now.
 #[derive(Debug)]
 pub(super) struct Pacer {
-    /// Bytes per second.
+    /// The token bucket's refill rate in bytes per second.
     rate: u64,
     burst: u64,
-    /// Billionths of bytes, so that no rounding accumulates: 18 GB at most.
+    /// The available tokens in billionths of a byte, so that no rounding accumulates: 18 GB at
+    /// most.
     tokens: u64,
     filled: Instant,
-    /// Bytes that may still leave fast, and their rate.
+    /// Bytes that may still be sent at the higher rate `hurry`, which applies after an idle period.
     hurried: u64,
     hurry: u32,
     /// When bytes were last sent that are not urgent.
     spent: Option<Instant>,
-    /// The time that signatures take up until now: [`SIGNATURE_TIME`] each, so many times.
+    /// A virtual clock that limits the signing rate: each signature advances it by `times` times
+    /// [`SIGNATURE_TIME`].
     signed: Instant,
     times: u32,
-    /// The stretch of the last message's topic.
+    /// The batching delay factor of the topic last published on.
     pub(super) stretch: u32,
-    /// Messages since the last signature, and whether they waited for others.
+    /// Messages queued since the last signature; `has_waited` is whether they were delayed for
+    /// batching.
     messages: u32,
     has_waited: bool,
-    /// Signatures in a row for which a message waited, and no other one came.
+    /// Consecutive signatures for which a message was delayed for batching but no other message
+    /// came.
     alone: u32,
     /// When the next small message may overtake a backlog.
     overtakes_at: Instant,
@@ -276,15 +283,15 @@ pub(super) struct Pacer {
 /// A busy sender signs this often, so that the messages in between share a signature: to check one
 /// costs each receiver more than all else that it does for a message.
 const SIGNATURE_TIME: Duration = Duration::from_millis(2);
-/// Signatures that come in quick succession before messages wait for each other. At 500 messages a
-/// second or fewer, none does.
+/// Number of signatures in quick succession before messages are delayed for batching. At 500
+/// messages a second or fewer, none is.
 const SIGNATURES_AT_ONCE: u32 = 16;
-/// At higher rates it signs less often, at 125 Hz in the end: each signature also wakes up all
-/// receivers. So many messages per signature, times the square of the present factor, raise it.
+/// The signing interval's factor grows once a signature covers this many messages times the factor
+/// squared, down to 125 Hz, since each signature also wakes all receivers.
 const MESSAGES_SHARED: u32 = 4;
 const TIMES_MAX: u32 = 4;
-/// After so many messages that waited in vain for others, the next ones leave at once: their
-/// publisher waits for an answer to each. After so many more it is tried again.
+/// After this many messages were delayed for batching in vain, batching stops, since the publisher
+/// awaits an answer to each. It is retried after `ALONE_AGAIN` messages.
 const ALONE_MAX: u32 = 4;
 const ALONE_AGAIN: u32 = 256;
 
@@ -295,7 +302,7 @@ const HURRY: u32 = 16 << 20;
 const NANO: u128 = 1_000_000_000;
 
 impl Pacer {
-    /// A full bucket.
+    /// Creates a full token bucket of `burst_bytes` that refills at `rate` bytes per second.
     pub(super) fn new(rate: u64, burst_bytes: usize, now: Instant) -> Self {
         let burst = burst_bytes as u64;
         let tokens = burst.saturating_mul(NANO as u64);
@@ -317,7 +324,7 @@ impl Pacer {
         }
     }
 
-    /// The rate, in bytes per second.
+    /// The token bucket's refill rate in bytes per second.
     pub(super) const fn rate(&self) -> u64 {
         self.rate
     }
@@ -328,13 +335,13 @@ impl Pacer {
         (self.rate, self.burst) = (rate, burst_bytes as u64);
     }
 
-    /// Lets so many bytes leave fast, at [`HURRY`] or the ceiling.
+    /// Allows `bytes` to be sent above the normal rate, at the lower of [`HURRY`] and `ceiling`.
     pub(super) fn hurry(&mut self, bytes: usize, ceiling: u64) {
         self.hurry = HURRY.min(u32::try_from(ceiling).unwrap_or(u32::MAX));
         self.hurried = if self.rate < self.hurry.into() { bytes as u64 } else { 0 };
     }
 
-    /// Whether nothing has been sent for so long.
+    /// Whether no non-urgent message has been sent for at least `time`.
     pub(super) fn has_rested(&self, now: Instant, time: Duration) -> bool {
         self.spent.is_none_or(|spent| now.since(spent) >= time)
     }
@@ -343,13 +350,13 @@ impl Pacer {
         self.spent == Some(now)
     }
 
-    /// Bytes that leave within a time, from an empty bucket.
+    /// How many bytes may be sent within `time`, starting from an empty token bucket.
     pub(super) fn within(&self, time: Duration) -> usize {
         let bytes = u128::from(self.rate) * time.as_nanos() / NANO + u128::from(self.hurried);
         usize::try_from(bytes).unwrap_or(usize::MAX)
     }
 
-    /// The most bytes that may be available.
+    /// The token bucket's capacity in bytes.
     pub(super) const fn burst(&self) -> usize {
         self.burst as usize
     }
@@ -373,17 +380,18 @@ impl Pacer {
         usize::try_from(self.tokens / NANO as u64).unwrap_or(usize::MAX)
     }
 
-    /// Takes bytes that were sent.
+    /// Deducts sent bytes from the token bucket.
     pub(super) fn spend(&mut self, bytes: usize) {
         self.tokens = self.tokens.saturating_sub((bytes as u64).saturating_mul(NANO as u64));
     }
 
-    /// Counts a message that came.
+    /// Counts a queued message towards the next signature.
     pub(super) const fn came(&mut self) {
         self.messages = self.messages.saturating_add(1);
     }
 
-    /// Counts a signature of messages that are not urgent.
+    /// Records that a burst of non-urgent messages was signed, and adapts the signing interval to
+    /// the number of messages in it.
     pub(super) fn sign(&mut self, now: Instant) {
         self.spent = Some(now);
         let time = SIGNATURE_TIME * self.times;
@@ -405,7 +413,7 @@ impl Pacer {
         (self.messages, self.has_waited) = (0, false);
     }
 
-    /// Whether several messages have shared each of the last signatures, up to now.
+    /// Whether the sender is currently busy enough that several messages share each signature.
     pub(super) fn is_busy(&self, now: Instant) -> bool {
         self.times > 1 && self.signed > now
     }
@@ -421,8 +429,8 @@ impl Pacer {
         (!wait.is_zero()).then_some(wait)
     }
 
-    /// How long until so many bytes may overtake a backlog. If that is now, they do. They get no
-    /// more than half of the pace, and no more signatures than a busy sender makes.
+    /// How long until `bytes` may be sent ahead of a backlog; if zero, they count as sent. Such
+    /// messages get at most half of the send rate, and no more signatures than a busy sender makes.
     pub(super) fn overtake(&mut self, bytes: usize, now: Instant) -> Duration {
         let wait = self.wait(bytes).max(self.overtakes_at.since(now));
         if wait.is_zero() {

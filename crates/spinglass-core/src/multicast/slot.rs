@@ -8,24 +8,25 @@ use super::request_backoff::Backoff;
 use crate::interest::load::Load;
 use crate::time::Instant;
 
-/// The state of one packet number.
+/// The state of one sequence number in a stream's receive window.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Slot {
-    /// Not arrived yet, and asked for.
+    /// The packet has not arrived and is to be requested.
     Missing,
-    /// Arrived and held.
+    /// The packet has arrived and is buffered.
     Held,
-    /// Delivered, and left to its long-term bufferers.
+    /// The packet was delivered and freed here; only the members chosen to buffer it long-term
+    /// still hold it.
     Released,
-    /// Given up.
+    /// The packet never arrived, and repair was given up.
     Lost,
-    /// Not asked for: the share does not select it.
+    /// The packet is not requested, since it is outside the subscriber's sample of the topic.
     PassedOver,
-    /// Not asked for: the stream's load was above this member's ceiling.
+    /// The packet is not requested, since the stream's data rate exceeded this member's ceiling.
     Thinned,
 }
 
-/// A packet that is missing.
+/// The repair state of a missing packet.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Hole {
     /// When the loss was noticed.
@@ -42,9 +43,9 @@ pub(super) struct Hole {
     pub(super) backoff: Backoff,
     /// How often the packet was asked for.
     pub(super) tries: u16,
-    /// Rounds that this member has slept through since it was noticed.
+    /// Rounds for which this member was paused since it noticed the loss.
     pub(super) slept: u16,
-    /// The stream's load at that time, as an estimate.
+    /// An estimate of the stream's data rate when the missing packet was sent.
     pub(super) load: Load,
     /// Whether the packet was sent long before its loss was noticed: then only long-term bufferers
     /// have it.
@@ -52,7 +53,7 @@ pub(super) struct Hole {
 }
 
 impl Hole {
-    /// A hole that was noticed just now, and not asked for.
+    /// Creates the state of a packet that was just found missing and has not been requested.
     pub(super) const fn new(since: Instant, since_round: u32, load: Load) -> Self {
         Self {
             since,
@@ -72,16 +73,17 @@ impl Hole {
 /// The effect of a new packet on its stream.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Accepted {
-    /// The hole it filled, if it was missing.
+    /// The repair state of the packet, if it was known to be missing.
     pub(super) filled: Option<Hole>,
-    /// How many taken packets lie between the highest known one and this one, itself included.
+    /// How many subscribed packets lie between the highest one known before and this one, itself
+    /// included.
     pub(super) advance: u64,
 }
 
-/// The next item to deliver.
+/// The next item of a stream in delivery order: a packet, lost packets or skipped packets.
 #[derive(Debug)]
 pub(super) enum Next {
-    /// A packet.
+    /// A received packet that is ready for delivery, with its sequence number.
     Packet(u64, Held),
     /// A run of packets given up: the first, and how many.
     Lost {
@@ -90,20 +92,21 @@ pub(super) enum Next {
         /// The lost packets that were not requested, since the stream was too busy.
         thinned: u64,
     },
-    /// Packets that the share does not select.
+    /// Packets that are skipped because they are outside the subscriber's sample of the topic.
     PassedOver,
 }
 
 /// How long a stream's delivered packets are held, in rounds since each came.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Holding {
-    /// By every member.
+    /// Rounds for which every member buffers a delivered packet.
     pub(super) idle: u32,
-    /// By long-term bufferers.
+    /// Rounds for which the members chosen as a packet's long-term bufferers hold it.
     pub(super) long: u32,
-    /// By those while a member catches up.
+    /// Rounds for which long-term bufferers hold a packet while another member catches up.
     pub(super) longest: u32,
-    /// Bytes that must be released so that the buffers can hold packets for that long.
+    /// Bytes that must be released before the buffers have space to hold packets for `longest`
+    /// rounds.
     pub(super) excess_bytes: usize,
 }
 

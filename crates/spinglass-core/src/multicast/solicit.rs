@@ -19,22 +19,24 @@ use crate::timer::Timer;
 use crate::wire::frame::ReplyPort;
 use crate::wire::outbox::{Content, PacketRequest, Route};
 
-/// Packets that one solicitation asks for; further ones go to another member.
+/// Maximum number of packets in one repair request; further ones are requested from another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
-/// Holes of a stream that are examined at once, the newest first.
+/// Maximum number of a stream's missing packets that one pass checks for due repair requests.
 pub(super) const HOLES_SCANNED: usize = 4096;
-/// Members that ask a packet's sender, on average, if the whole group lacks the packet and has
-/// asked others in vain.
+/// How many members, on average, request a packet from its sender if the whole group lacks it and
+/// has asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;
-/// Members that ask a sender in another region for overdue packets, on average, if all lack some.
+/// How many members, on average, request overdue packets from a sender in another region, if all
+/// lack some.
 const FAR_SENDER_ASKED_BY: u64 = 64;
 
-/// Rounds for which a repair may wait for a full path.
+/// Extra rounds allowed for the answer to a repair request when a saturated path drops packets.
 const QUEUED_ROUNDS: u32 = 4;
 /// Behind a full path, the wait for a late packet is this many times as long: the packets of a
 /// stream come through several parents' queues.
 const QUEUED_WAITS: u32 = 4;
-/// Repeated requests for a packet that go to one member each, if the loss is low.
+/// At low loss, this many retries of a repair request go to a single member before two are asked at
+/// once.
 const TRIES_ALONE: u16 = 2;
 /// The time between two full requests for packets of a busy stream. The answers to a whole round's
 /// requests would overflow the socket that has just lost them.
@@ -52,14 +54,16 @@ impl Multicast {
         wanted.iter().cloned().flatten().any(|it| it >= high || self.is_missing(stream, it))
     }
 
-    /// Schedules a check of a gap that was just seen.
+    /// Schedules repair requests if a new packet skipped sequence numbers, after a short wait for
+    /// reordering.
     pub(super) fn watch_holes(&mut self, advance: u64, id: StreamId, cx: &mut Cx<'_>) {
         if self.config.solicit_on_arrival && advance > 1 && self.streams.contains(&id) {
             cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
         }
     }
 
-    /// How long a member's answer may take: a quarter longer than usual.
+    /// The timeout of a repair request to `address`: a quarter above its usual answer time, plus
+    /// any expected queueing.
     fn answer_within(&self, id: &StreamId, address: SocketAddr, cx: &Cx<'_>) -> Duration {
         let upstream = self.streams.get(id).map(|stream| stream.upstream).unwrap_or_default();
         let rounds = match upstream.drops(self.round) {
@@ -107,7 +111,8 @@ impl Multicast {
         }
     }
 
-    /// Asks for one stream's holes; returns when the next of them is due.
+    /// Sends the due repair requests for one stream's missing packets, and returns when the next is
+    /// due.
     fn solicit_holes(&mut self, id: StreamId, cx: &mut Cx<'_>) -> Option<Instant> {
         let stream = self.streams.get(&id)?;
         let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
@@ -169,8 +174,9 @@ impl Multicast {
         next
     }
 
-    /// May take the oldest packets out of `old`, `most` of them, and ask their sender instead of
-    /// their bufferers. A sender that has overrun its receivers may hold the only copies.
+    /// At random, removes up to `most` of the oldest packets from `old` and requests them from
+    /// their sender instead of their bufferers: a sender that overran its receivers may hold the
+    /// only copies.
     fn solicit_paced_sender(
         &mut self,
         id: StreamId,
@@ -194,8 +200,8 @@ impl Multicast {
         oldest.into_iter().map(|sequence| (sequence, sender)).collect()
     }
 
-    /// Asks a sender beyond a link for the oldest packets that have been missing for long, `most`
-    /// of them. A region has few bufferers for each, and all may be slow, or lack it too.
+    /// Requests up to `most` long-missing packets from a non-local sender. A region has few members
+    /// that buffer each, and all may be slow or lack it too.
     fn solicit_overdue(&mut self, id: StreamId, old: &[(u64, Hole)], most: usize, cx: &mut Cx<'_>) {
         let backs_off = old.last().is_some_and(|(_, hole)| hole.backoff.is_active());
         if old.is_empty() || cx.members.is_near(id.sender) && !backs_off {
@@ -220,9 +226,9 @@ impl Multicast {
         self.solicit_sender(id, &overdue, cx);
     }
 
-    /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is
-    /// due. If there is no room for all, a member that catches up in order gets the oldest. Only
-    /// `limit` of them may be of a delayed stream, or back off.
+    /// Returns up to `capacity` missing packets to request now, newest first, and when the next is
+    /// due. A member that catches up in order picks the oldest. At most `limit` may be in backoff
+    /// or of a delayed stream.
     fn due_holes(
         &self,
         stream: &Stream,
@@ -394,8 +400,8 @@ impl Multicast {
         keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))
     }
 
-    /// The round in which a request reaches a member whose digest of `round` arrived at `heard`:
-    /// that took one way, and the request takes the other.
+    /// Estimates the round that `to` will be in when a request reaches it, from its digest of
+    /// `round` that arrived at `heard`, plus one round trip.
     ///
     /// Zero if the path's delay varies too much to predict, since a request for a wrong round is
     /// refused.
@@ -412,7 +418,8 @@ impl Multicast {
         rounds_later(round, cx.now.since(heard) + cx.paths.expected(to), self.config.round)
     }
 
-    /// The round in which a request reaches the partner at an address; 0 if it is not known.
+    /// Estimates the gossip round that the partner at `address` will be in when a request reaches
+    /// it; 0 if unknown.
     fn round_at(&self, address: SocketAddr, cx: &Cx<'_>) -> u32 {
         let peer = self.peers.find(address);
         peer.map_or(0, |peer| self.round_there(address, peer.round, peer.heard, cx))
@@ -452,7 +459,8 @@ impl Multicast {
         cx.outbox.add(route, Content::Solicit(Box::new(request)));
     }
 
-    /// Notes that a member has sent a packet that it was asked for at a time.
+    /// Records a round trip sample for `address`, from a repair that was requested at `asked` and
+    /// has just arrived.
     pub(super) fn note_round_trip(&self, address: SocketAddr, asked: Instant, cx: &mut Cx<'_>) {
         // After some rounds the packet may have been pushed unasked. During a recovery, the answer
         // has waited in this member's own queue.
@@ -462,7 +470,7 @@ impl Multicast {
         }
     }
 
-    /// Notes that a member has sent a packet that was, or is, missing.
+    /// Resets the count of unanswered requests of the member `from`, which has sent a repair.
     pub(super) fn note_answer(&mut self, from: MemberId, cx: &Cx<'_>) {
         let address = cx.members.address_of(from);
         address.into_iter().for_each(|address| self.peers.answered(address));

@@ -41,18 +41,23 @@ use crate::time::Instant;
 /// Packets that one stream tracks at once, missing or held. If its sender gets farther ahead, the
 /// oldest are dropped.
 const WINDOW_PACKETS: usize = 1 << 18;
-/// Holes that one packet may open. Packets farther back are given up at once.
+/// Maximum number of packets that one jump in sequence numbers can mark as missing. Earlier ones
+/// are given up at once.
 const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
-/// Rounds for which stale packets are asked for, on topics that skip them.
+/// Rounds for which packets lost in an outage are still requested, on topics that skip stale
+/// packets.
 const STALE_ROUNDS: u32 = 5;
-/// Holes whose repair no budget delays.
+/// Up to this many missing packets can be repaired without waiting for a repair budget.
 const FEW_HOLES: usize = 32;
-/// The time for which a parent's word can keep a missing packet from being given up.
+/// The longest time for which a tree parent's promise to resend keeps a missing packet from being
+/// given up.
 const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
-/// A longer pause of a stream counts as this one, so that it is soon forgotten.
+/// The cap on a measured pause between a stream's packets, so that one long pause fades quickly
+/// from the estimate.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
-/// One member's state of a stream.
+/// The buffered, missing and delivered packets of one sender on one topic, as this member tracks
+/// them.
 #[derive(Debug)]
 pub(super) struct Stream {
     /// The stream's ID.
@@ -73,7 +78,7 @@ pub(super) struct Stream {
     pub(super) arrived: Instant,
     /// The usual time between two bursts of packets: the longest of late.
     pub(super) pause: Duration,
-    /// The round in which the last new packet came, or a hole was open.
+    /// The last round in which a new packet arrived or a packet was missing.
     pub(super) active_round: u32,
     /// Until this round, a member catches up with the stream: old packets are held for longer.
     pub(super) awaited_until: u32,
@@ -86,17 +91,17 @@ pub(super) struct Stream {
     pub(super) request_credit: RequestCredit,
     pub(super) class: Class,
     packet_bytes: usize,
-    /// The stream's load, as its newest packet says.
+    /// The stream's data rate, as stated in its newest packet.
     load: Load,
-    /// Which packets are kept, as its newest one says.
+    /// The age of the stream's newest packet, and how many packets its header says to retain.
     pub(super) newest: Newest,
-    /// The first kept packet at the last `release`.
+    /// The sequence number of the first retained packet, as of the last `release`.
     kept_from: u64,
-    /// A fingerprint of the members that took the topic at the last check.
+    /// A hash of the topic's subscribers at the last check, to detect changes.
     pub(super) subscribers: Option<u64>,
-    /// Selects the packets that are taken, for the application or for others.
+    /// Selects the packets that this member receives, for the application or to relay to others.
     sieve: Sieve,
-    /// The share that was taken before the last raise.
+    /// The sampling fraction before its last increase, which still applies to earlier packets.
     rating_change: Option<RatingChange>,
     /// Selects the messages for the application, from packet `deliver_from` on: [`NOTHING`] while
     /// all packets that came are old.
@@ -104,11 +109,13 @@ pub(super) struct Stream {
     pub(super) deliver_from: u64,
     /// The round in which the stream was created or revived.
     pub(super) first_round: u32,
-    /// Packets below this one were dealt with before the stream shrank to a position.
+    /// Packets below this number were already delivered or reported as lost when the idle stream
+    /// was last freed.
     pub(super) floor: u64,
-    /// The position from which delivery continues, once the topic has been matched.
+    /// The saved position from which delivery resumes, once the topic has been checked against the
+    /// wildcard subscriptions.
     pub(super) resumes: Option<Position>,
-    /// Whether the stream begins with kept packets, and none has been delivered yet.
+    /// Whether delivery starts with retained packets, and none has been delivered yet.
     pub(super) begins: bool,
     /// A lost packet from this one on is a gap, even if it is no longer retained.
     pub(super) owed_from: u64,
@@ -119,7 +126,8 @@ pub(super) struct Stream {
     pub(super) tally: TopicTally,
     /// A gap before `next` that has not been reported yet: its first packet, and how many.
     skipped: Option<(u64, u64)>,
-    /// Packets that a jump dropped, and that the node still counts as buffered.
+    /// Packets discarded when the stream skipped far ahead, which the node still counts as
+    /// buffered.
     dropped: Released,
 }
 
@@ -174,7 +182,8 @@ impl Stream {
         self.base.saturating_add(self.slots.len() as u64)
     }
 
-    /// From here on, every packet that is not missing can be sent; a sender has all kept ones.
+    /// The sequence number from which this member can resend every packet that it does not lack.
+    /// For its own stream, that includes all retained packets.
     pub(super) fn low(&self, is_own: bool) -> u64 {
         let kept = self.kept_from.max(self.trim).clamp(self.base, self.idle);
         if is_own { kept } else { self.idle }
@@ -185,7 +194,8 @@ impl Stream {
         self.slots.is_empty() && self.dropped.packets == 0
     }
 
-    /// Packets that a jump dropped, and that the node still counts as buffered.
+    /// Packets discarded when the stream skipped far ahead, which the node still counts as
+    /// buffered.
     pub(super) const fn dropped(&self) -> Released {
         self.dropped
     }
@@ -214,13 +224,14 @@ impl Stream {
         self.holes.values().next().is_some_and(|hole| hole.backoff.is_active())
     }
 
-    /// The packet in which a message for the application starts whose rest has not come.
+    /// The packet in which a partly received message for the application starts, if there is one.
     pub(super) fn open_since(&self) -> Option<u64> {
         let first = self.assembler.as_ref()?.open_since()?;
         Some(first.0).filter(|first| self.delivered.takes(*first))
     }
 
-    /// Whether all packets were delivered or given up, and it holds none but those that are kept.
+    /// Whether all packets were delivered or given up, and only retained packets are still
+    /// buffered.
     pub(super) fn holds_only_kept(&self, round: u32) -> bool {
         self.idle == self.high()
             && self.base >= self.kept_from(round)
@@ -234,12 +245,13 @@ impl Stream {
         self.runs.shrink_to_fit();
     }
 
-    /// The stream's load, as its newest packet says.
+    /// The stream's data rate, as stated in its newest packet.
     pub(super) const fn load(&self) -> Load {
         self.load
     }
 
-    /// The key that decides who takes a packet, as far as it is known here.
+    /// Builds the key that decides which members receive a packet, with the best known data rate
+    /// for it.
     pub(super) fn key(&self, sequence: u64) -> PacketKey {
         let held = self.held(sequence).map(|held| held.load());
         let missing = || self.holes.get(&sequence).map(|hole| hole.load);
@@ -247,12 +259,12 @@ impl Stream {
         PacketKey { stream: self.id, sequence, load }
     }
 
-    /// The approximate size of its packets: a mean in which the latest count most.
+    /// A moving average of the size of the stream's packets, in bytes.
     pub(super) const fn packet_bytes(&self) -> usize {
         self.packet_bytes
     }
 
-    /// A hole, to note a request for it.
+    /// The mutable repair state of the packet `sequence`, if it is missing.
     pub(super) fn hole_mut(&mut self, sequence: u64) -> Option<&mut Hole> {
         self.holes.get_mut(&sequence)
     }
@@ -262,7 +274,7 @@ impl Stream {
         self.runs.on_request(sequence, round);
     }
 
-    /// A packet that is held.
+    /// Returns the packet with this sequence number, if it is buffered.
     pub(super) fn held(&self, sequence: u64) -> Option<HeldRef<'_>> {
         self.run_of(sequence)?.get(sequence)
     }
@@ -321,7 +333,8 @@ impl Stream {
         Accepted { filled, advance: if sequence < high { 0 } else { opened + 1 } }
     }
 
-    /// Notes that a new packet came.
+    /// Updates the stream's last activity and its estimated pause between packets, on a new
+    /// arrival.
     fn note_new(&mut self, now: Instant, round: u32) {
         if now > self.arrived {
             self.pause = now.since(self.arrived).min(PAUSE_MAX).max(self.pause / 8 * 7);
@@ -353,7 +366,8 @@ impl Stream {
         self.note_new(now, round);
     }
 
-    /// Counts received packets, which may then be delivered in this round.
+    /// Counts received packets, and adds their bytes to the amount that may be delivered in this
+    /// round.
     pub(super) fn count_received(&mut self, packets: usize, bytes: usize) {
         self.tally.received(packets, bytes);
         self.credit = self.credit.saturating_add(bytes).min(BACKLOG_BYTES);
@@ -364,8 +378,9 @@ impl Stream {
         self.packet_bytes = (7 * before + bytes).div_ceil(8);
     }
 
-    /// Creates slots up to `sequence`. Those before it are missing or not taken; returns how many
-    /// are missing. Packets below `recent` were sent some rounds ago.
+    /// Extends the window up to `sequence`, marking the packets before it as missing or not
+    /// subscribed, and returns how many are missing. Those below `recent` were sent some rounds
+    /// ago.
     fn open_holes(
         &mut self,
         sequence: u64,
@@ -399,7 +414,8 @@ impl Stream {
         opened
     }
 
-    /// The slot of a packet that has not come.
+    /// Classifies a packet that has not arrived: missing, outside the subscriber's sample, or
+    /// skipped because of the rate ceiling.
     fn unseen(&self, sequence: u64, load: Load) -> Slot {
         match (self.sieve.takes(sequence), self.sieve.bears(sequence, load)) {
             (false, _) => Slot::PassedOver,
@@ -408,28 +424,31 @@ impl Stream {
         }
     }
 
-    /// Whether a packet of this number was taken here when it was sent.
+    /// Whether the packet was sent after the last increase of the sampling fraction, or was
+    /// selected even before it.
     pub(super) fn took(&self, sequence: u64) -> bool {
         self.rating_change.is_none_or(|it| it.takes(sequence))
     }
 
-    /// Whether its share was raised, and no new packet has come since.
+    /// Whether the stream's sampling fraction was raised, and no new packet has arrived since.
     pub(super) fn is_raised(&self) -> bool {
         self.rating_change.is_some_and(|it| !it.is_over())
     }
 
-    /// The share that was taken of the packets so far.
+    /// The sampling fraction that applied to the packets so far, ignoring an increase that has not
+    /// taken effect.
     pub(super) fn rating_before_raise(&self) -> Rating {
         let raise = self.rating_change.filter(|it| !it.is_over());
         raise.map_or_else(|| self.sieve.rating(), |it| it.rating())
     }
 
-    /// Whether nothing was taken before that, so that any number of packets may have passed.
+    /// Whether the sampling fraction was just raised from zero, so that any number of packets may
+    /// have gone by unseen.
     pub(super) fn is_outdated(&self) -> bool {
         self.is_raised() && self.rating_change.is_some_and(|it| it.rating() == Rating::NONE)
     }
 
-    /// Applies the raised share to all packets from this one on.
+    /// Applies the raised sampling fraction to all packets from the sequence number `first` on.
     pub(super) fn take_from(&mut self, first: u64) {
         self.rating_change.iter_mut().for_each(|rating_change| rating_change.end_at(first));
     }
@@ -515,8 +534,8 @@ impl Stream {
         }
     }
 
-    /// The content of the packet that was just popped, joined with those of the next packets as far
-    /// as they are adjacent, of its size, and within the credit.
+    /// The content of the packet just popped, joined with that of the following packets that are
+    /// adjacent in memory, equal in size and within the round's delivery budget.
     pub(super) fn joined_content(&self, popped: &Held) -> Bytes {
         let is_steady = !self.begins
             && self.suspended.is_none()
@@ -532,18 +551,18 @@ impl Stream {
         self.runs.bytes_in(popped)
     }
 
-    /// Selects the packets that the stream takes.
+    /// The filter that selects which of the stream's packets this member receives.
     pub(super) const fn sieve(&self) -> &Sieve {
         &self.sieve
     }
 
-    /// Sets the share that is taken, before any packet has come.
+    /// Sets the fraction of the stream's packets to receive, before any packet has arrived.
     pub(super) fn take(&mut self, share: Share) {
         self.sieve = Sieve::new(share, &self.id);
     }
 
-    /// Changes the share that is taken of packets not delivered yet. If it grows, unknown packets
-    /// that were sent before are missing only if the old share took them.
+    /// Changes the sampling fraction for undelivered packets. If it grows, unseen packets sent
+    /// earlier count as missing only if the old fraction selected them.
     pub(super) fn rate(&mut self, share: Share, now: Instant, round: u32) {
         let before = self.sieve.rating();
         if share.rating > before
@@ -567,8 +586,8 @@ impl Stream {
         }
     }
 
-    /// Marks the next packet as missing, if it was not asked for or is not known yet, but goes on
-    /// with a message that is taken. Returns whether it did.
+    /// Marks the next packet as missing if sampling skips it but it continues a subscribed message.
+    /// Returns whether it did.
     pub(super) fn want_next(&mut self, now: Instant, round: u32) -> bool {
         let first = self.assembler.as_ref().and_then(Assembler::open_since);
         if !first.is_some_and(|first| self.delivered.takes(first.0)) {
@@ -596,12 +615,14 @@ impl Stream {
         }
     }
 
-    /// Notes that this member has slept through some rounds, in which it could ask for nothing.
+    /// Extends the deadline of every missing packet by `rounds`, in which this member could not
+    /// request repairs.
     pub(super) fn slept(&mut self, rounds: u16) {
         self.holes.values_mut().for_each(|hole| hole.slept = hole.slept.saturating_add(rounds));
     }
 
-    /// Notes that the packets from a number on are on their way, and not missing before a time.
+    /// Resets the repair state of missing packets from `from` on, which are still in transit and
+    /// not to be requested before `due`.
     pub(super) fn expect_from(&mut self, from: u64, due: Instant, round: u32) {
         for (_, hole) in self.holes.range_mut(from..) {
             (*hole, self.upstream.awaited_round) = (Hole::new(due, round, hole.load), round);
@@ -651,10 +672,10 @@ impl Stream {
         sequence >= self.newest.end.saturating_sub(self.newest.retained().into())
     }
 
-    /// Gives up the packets that an outage has cost, once they have been asked for briefly; returns
-    /// how many. A packet that was old when its loss was noticed shows such an outage. A few
-    /// other packets get `rounds`, since outages inflate the loss from which more are computed,
-    /// unless they are still on their way.
+    /// Gives up packets lost in an outage after requesting them briefly, and returns how many. A
+    /// packet already old when found missing indicates an outage. Otherwise a few missing packets
+    /// that are not in transit get only `rounds`, since outages inflate the measured loss and so
+    /// the usual deadline.
     pub(super) fn give_up_stale(&mut self, round: u32, rounds: u32) -> u64 {
         let is_due = |hole: &Hole| round.saturating_sub(hole.since_round) >= STALE_ROUNDS;
         let is_outage = self.holes.values().take_while(|it| is_due(it)).any(|it| it.is_kept);
@@ -678,7 +699,8 @@ impl Stream {
         self.next < self.high() || self.skipped.is_some()
     }
 
-    /// Makes one gap of all those packets. The held ones can still be sent to other members.
+    /// Turns all undelivered packets into one gap. Buffered ones can still be sent to other
+    /// members.
     pub(super) fn abandon(&mut self) {
         self.give_up_all();
         let from = self.skipped.map_or(self.next, |(from, _)| from);
@@ -695,7 +717,8 @@ impl Stream {
         given_up
     }
 
-    /// Gives up the lowest hole and those right behind it, so that held packets are next.
+    /// Gives up the first consecutive range of missing packets, so that the buffered packets after
+    /// it can be delivered.
     pub(super) fn give_up_first(&mut self) {
         let Some(mut sequence) = self.holes.keys().next().copied() else { return };
         while self.holes.contains_key(&sequence) {
@@ -711,8 +734,8 @@ impl Stream {
         }
     }
 
-    /// Releases packets that are idle, unless this member is to keep them (`is_bufferer`), and all
-    /// that it has held for long enough and are not kept.
+    /// Frees delivered packets that are no longer requested, unless this member buffers them
+    /// long-term (`is_bufferer`), and all expired packets that are not retained.
     pub(super) fn release(
         &mut self,
         round: u32,
@@ -748,13 +771,13 @@ impl Stream {
         released
     }
 
-    /// The number from which packets are kept, however old they are.
+    /// The sequence number from which packets are retained, however old they are.
     pub(super) fn kept_from(&self, round: u32) -> u64 {
         self.newest.end.saturating_sub(self.newest.kept(round))
     }
 
-    /// Goes back to a number, to deliver the packets from there on to the application. Those that
-    /// were released are missing, and so are retained ones that a smaller share left out.
+    /// Moves delivery back to the sequence number `from`. Packets already freed become missing, as
+    /// do retained ones that a smaller sampling fraction skipped.
     pub(super) fn rewind(&mut self, from: u64, now: Instant, round: u32) {
         let from = from.min(self.next);
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
@@ -802,7 +825,8 @@ impl Stream {
         released
     }
 
-    /// Whether the window is full, so that the oldest has to go.
+    /// Whether the stream tracks more than `WINDOW_PACKETS` packets, so that the oldest must be
+    /// dropped.
     pub(super) fn is_over_window(&self) -> bool {
         self.slots.len() > WINDOW_PACKETS
     }
@@ -854,7 +878,8 @@ impl Stream {
     }
 }
 
-/// Sets the slots of a run's packets. The first of all slots has the number `base`.
+/// Sets the slot of each packet in `run` to `state`. `base` is the sequence number of the first
+/// slot.
 fn mark(slots: &mut VecDeque<Slot>, base: u64, run: &HeldRun, state: Slot) {
     for (sequence, _) in run.iter() {
         slots.get_mut((sequence - base) as usize).into_iter().for_each(|slot| *slot = state);

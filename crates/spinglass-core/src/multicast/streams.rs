@@ -11,7 +11,8 @@ use core::ops::Bound;
 use super::stream::Stream;
 use crate::id::{Incarnation, StreamId, TopicId};
 
-/// Streams of each class have a limit of their own.
+/// The kind of a stream: own, internal or application. Each kind has a separate limit on the number
+/// of streams.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Class {
     /// This member sends the stream.
@@ -33,7 +34,8 @@ pub(super) struct Streams {
     counts: [u32; 3],
 }
 
-/// The round in which a stream wakes up, and that of its last packet.
+/// The scheduling key of a dormant stream: the round in which it wakes up, and the round of its
+/// last packet.
 type Turn = (u32, u32);
 
 #[derive(Debug)]
@@ -76,7 +78,7 @@ impl Streams {
         self.active.get(id)
     }
 
-    /// A stream to change. It becomes active.
+    /// Returns a stream mutably, reactivating it if it is dormant.
     pub(super) fn get_mut(&mut self, id: &StreamId) -> Option<&mut Stream> {
         if let Some(stream) = self.take_dormant(id) {
             self.active.insert(*id, stream);
@@ -84,7 +86,8 @@ impl Streams {
         self.active.get_mut(id)
     }
 
-    /// A stream for a change that gives a round no work, and releases no packet.
+    /// Returns a stream mutably without reactivating it. The change must not create per-round work
+    /// or release packets.
     pub(super) fn peek_mut(&mut self, id: &StreamId) -> Option<&mut Stream> {
         self.active.get_mut(id).or_else(|| self.dormant.get_mut(id).map(|it| &mut it.stream))
     }
@@ -119,7 +122,7 @@ impl Streams {
         self.dormant.insert(*id, Box::new(Dormant { stream, turn, bytes }));
     }
 
-    /// Makes the streams active whose round has come.
+    /// Reactivates the dormant streams that are scheduled to wake up by `round`.
     pub(super) fn wake_due(&mut self, round: u32) {
         while let Some((_, id)) = self.schedule.first().copied().filter(|it| it.0.0 <= round) {
             self.get_mut(&id);
@@ -140,7 +143,7 @@ impl Streams {
         self.schedule.iter().filter_map(|(_, id)| self.dormant.get(id)).map(|it| &it.stream)
     }
 
-    /// The dormant streams after one, or from the first, by name.
+    /// Iterates in id order over the dormant streams after `id`, or over all for `None`.
     pub(super) fn dormant_after(&self, id: Option<StreamId>) -> impl Iterator<Item = &Stream> {
         let from = id.map_or(Bound::Unbounded, Bound::Excluded);
         self.dormant.range((from, Bound::Unbounded)).map(|(_, it)| &it.stream)
@@ -150,7 +153,7 @@ impl Streams {
         self.active().chain(self.dormant.values().map(|it| &it.stream))
     }
 
-    /// The streams under both names of a topic.
+    /// The ids of a topic's streams, including those of its messages that bypass sampling.
     pub(super) fn of_topic(&self, topic: TopicId) -> impl Iterator<Item = StreamId> + '_ {
         [topic.plain(), topic.for_all()].into_iter().flat_map(|topic| {
             let from = StreamId { topic, ..StreamId::default() };
@@ -167,7 +170,7 @@ impl Streams {
         self.active.range(from..=to).map(|(_, stream)| stream).chain(dormant)
     }
 
-    /// The names of the streams for which this holds.
+    /// The ids of all active and dormant streams that `is_chosen` accepts.
     pub(super) fn select(&self, is_chosen: impl Fn(&StreamId) -> bool) -> Vec<StreamId> {
         self.active.keys().chain(self.dormant.keys()).copied().filter(is_chosen).collect()
     }

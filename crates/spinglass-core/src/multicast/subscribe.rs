@@ -22,8 +22,8 @@ use crate::timer::Timer;
 const DIGESTS_PER_SUBSCRIBER: usize = 16;
 
 impl Multicast {
-    /// Delivers a topic's messages from now on, or from the first one held, even if it was
-    /// delivered before.
+    /// Subscribes to `topic`, from now on or, depending on `start`, from the first buffered
+    /// message, even if that was delivered before.
     pub(crate) fn subscribe(&mut self, topic: TopicId, start: Start, cx: &mut Cx<'_>) {
         let topic = topic.plain();
         let known = self.subscriptions.entry(topic).or_default();
@@ -42,7 +42,7 @@ impl Multicast {
         self.begin_topic(topic, start, cx);
     }
 
-    /// Ends the subscription to a topic by its name, and forgets its share.
+    /// Ends the non-wildcard subscription to `topic`, and forgets its sampling fraction.
     pub(crate) fn unsubscribe(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let topic = topic.plain();
         self.subscriptions.remove(&topic);
@@ -85,8 +85,8 @@ impl Multicast {
         }
     }
 
-    /// Subscribes a layer of the node to a topic of its own, before any of the topic's streams is
-    /// known.
+    /// Subscribes an internal component of the node to its topic. Call it before any stream of the
+    /// topic is known.
     pub(crate) fn expect(&mut self, topic: TopicId, layer: Layer) {
         self.subscriptions.insert(topic, Start::Live);
         self.layers.insert(topic, layer);
@@ -98,10 +98,9 @@ impl Multicast {
         layer.map_or(Consumer::Application, Consumer::Layer)
     }
 
-    /// Prepares for a new subscription to a topic, or by a pattern. Streams of which this member
-    /// has taken nothing so far are forgotten, so that it begins them like a newcomer. Streams that
-    /// it carries for others are delivered from now on, unless their topics are still to be
-    /// matched, or all their packets are old.
+    /// Resets streams for a new subscription to `only`, or by pattern. Streams not received so far
+    /// are forgotten, so that they start afresh. Those relayed for others are delivered from now
+    /// on, unless their topics await matching or all their packets are old.
     pub(super) fn meet_anew(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
         for id in self.streams_of_others(only) {
             let waits = self.is_unresolved(id.topic);
@@ -118,7 +117,7 @@ impl Multicast {
         }
     }
 
-    /// Others' streams, of one topic or of all.
+    /// The ids of other members' streams on the topic `only`, or on all topics for `None`.
     pub(super) fn streams_of_others(&self, only: Option<TopicId>) -> Vec<StreamId> {
         let others = |id: &StreamId| id.sender != self.own;
         match only {
@@ -127,7 +126,8 @@ impl Multicast {
         }
     }
 
-    /// The share at which this member subscribes to a topic for itself.
+    /// The fraction of `topic`'s messages that this member subscribes to for itself, by name or by
+    /// pattern.
     pub(super) fn rating(&self, topic: TopicId) -> Rating {
         let plain = topic.plain();
         let named = match self.subscriptions.contains_key(&plain) {
@@ -138,19 +138,22 @@ impl Multicast {
         matched.map_or(named, |rating| named.max(rating)).of_topic(topic)
     }
 
-    /// This member's share of a topic, with the load up to which it takes a stream in full.
+    /// This member's own sampling fraction for `topic`, with the data rate above which streams are
+    /// downsampled further.
     fn share(&self, topic: TopicId) -> Share {
         Share { rating: self.rating(topic), ceiling: self.cap.ceiling() }
     }
 
-    /// The start of its own subscription to a topic; `None` if it has none.
+    /// Whether this member's subscription to `topic` starts with live or buffered messages; `None`
+    /// if it has none.
     pub(super) fn start(&self, topic: TopicId) -> Option<Start> {
         let matched = self.matched(topic).map(|(start, _)| start);
         let named = self.subscriptions.get(&topic.plain()).copied();
         if matched == Some(Start::Buffered) { matched } else { named.or(matched) }
     }
 
-    /// The share that it takes in all: for itself, and for zones that it represents.
+    /// The fraction of `topic` that this member receives in total: for itself, and for the zones
+    /// that it represents.
     pub(super) fn share_in_all(&self, topic: TopicId, cx: &mut Cx<'_>) -> Share {
         let perhaps = self.perhaps(topic, cx).map_or(Rating::NONE, |(_, rating)| rating);
         let perhaps = perhaps.of_topic(topic);
@@ -159,7 +162,7 @@ impl Multicast {
         own.or(cx.members.carried(topic))
     }
 
-    /// This member's subscriptions, for its row.
+    /// Collects this member's subscriptions, to advertise in its table row.
     pub(crate) fn interest(&self) -> Interest {
         let taken = self.subscriptions.keys().map(|&topic| match self.matched(topic) {
             Some((_, Rating::PASSIVE)) => {
@@ -171,13 +174,14 @@ impl Multicast {
         self.patterns().fold(topics, |all, (pattern, rating)| all.and(pattern, rating))
     }
 
-    /// Updates the share that is taken of streams: of one topic, or of all.
+    /// Recomputes the sampling fraction of the streams of the topic `only`, or of all streams for
+    /// `None`.
     pub(super) fn rate_streams(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
         self.streams_of_others(only).into_iter().for_each(|id| self.rate_stream(id, cx));
     }
 
-    /// Updates the share that is taken of the active streams. Dormant ones follow when their next
-    /// packet comes.
+    /// Recomputes the sampling fraction of all active streams. Dormant ones are updated when their
+    /// next packet arrives.
     pub(super) fn rate_active_streams(&mut self, cx: &mut Cx<'_>) {
         let active: Vec<StreamId> = self.streams.active().map(|stream| stream.id).collect();
         active.into_iter().for_each(|id| self.rate_stream(id, cx));
@@ -200,8 +204,8 @@ impl Multicast {
         }
     }
 
-    /// Whether neither this member nor any below it in the packet's tree subscribes to any share of
-    /// its topic. Counts it if so.
+    /// Whether a packet is unwanted: this member neither subscribes to its topic nor forwards it.
+    /// If so, counts it in the statistics.
     pub(super) fn is_nothing_to_us(
         &self,
         rating: Rating,
@@ -215,9 +219,9 @@ impl Multicast {
         is_nothing
     }
 
-    /// Draws an active topic that this member takes part in, for a digest, and the share that the
-    /// partner should have. Every other time this is a topic with missing packets, and a partner
-    /// that takes as much, and so may have them.
+    /// Picks a random active topic for the next digest, and the minimum sampling fraction of the
+    /// gossip partner. Every other round it prefers a topic with missing packets, and a partner
+    /// that receives enough to have them.
     pub(super) fn choose_topic(&mut self, cx: &mut Cx<'_>) -> Option<(TopicId, Rating)> {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let is_active = |stream: &&Stream| stream.active_round >= recent && self.has_part(stream);
@@ -247,7 +251,8 @@ impl Multicast {
         stream.id.sender == self.own || stream.sieve().rating() > Rating::NONE
     }
 
-    /// Whether this member takes, carries or sends anything; else it has nothing to gossip about.
+    /// Whether this member subscribes to, relays or publishes any topic; otherwise it has nothing
+    /// to gossip about.
     pub(crate) fn has_any_part(&self) -> bool {
         let is_taken = |topic: &TopicId| self.rating(*topic) > Rating::NONE;
         !self.senders.is_empty()
@@ -272,7 +277,8 @@ impl Multicast {
         self.rate_streams(Some(topic), cx);
     }
 
-    /// Selects the packets that are taken of a stream, known or not.
+    /// Builds the filter for the packets that this member receives of a stream, even one that is
+    /// not tracked yet.
     pub(super) fn sieve(&self, id: &StreamId, cx: &mut Cx<'_>) -> Sieve {
         Sieve::new(self.share_in_all(id.topic, cx), id)
     }

@@ -29,37 +29,45 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::outbox::Content;
 
-/// Announcements of single streams in one round.
+/// Maximum number of immediate, unbatched announcements of a stream's newest packet per round.
 const SINGLES_PER_ROUND: u32 = 16;
 /// Streams that are announced together at the start of a round. Others wait for the next.
 const BATCHED_PER_ROUND: usize = 8192;
-/// Quick turns if the loss is high or not known.
+/// How often a quiet stream's last packet is announced in quick succession, if packet loss is high
+/// or unknown.
 const QUICK_TURNS: u8 = 4;
-/// Quick turns if the loss is low: one member alone that loses a fifth still learns of 99 in 100
-/// packets by then, since it must miss the packet and both announcements.
+/// How often a quiet stream's last packet is announced in quick succession at low loss. A member
+/// that loses a fifth still learns of 99 in 100, as it must miss the packet and both announcements.
 const QUICK_TURNS_MIN: u8 = 2;
-/// Rounds after the last packet at which the late turns are due. Bufferers still hold it then.
+/// Rounds after a stream's last packet at which it is announced again. Its long-term bufferers
+/// still hold it then.
 const LATE_ROUNDS: [u32; 3] = [4, 16, 64];
-/// Rounds for which a sender's announcements of a new stream carry the text of its topic.
+/// Rounds for which a sender's announcements of a new stream include the topic's name.
 const NAMED_ROUNDS: u32 = 30;
-/// Bytes per second up to which a stream is light.
+/// The data rate, in bytes per second, up to which a stream counts as low-traffic when timing
+/// announcements of its last packet.
 const LIGHT_RATE: u64 = 128 << 10;
-/// Streams that fit a digest in the smallest datagram, and in the largest.
+/// Number of streams that fit in a digest in the smallest datagram; `DIGEST_STREAMS_MAX` in the
+/// largest.
 const DIGEST_STREAMS_MIN: usize = 6;
 const DIGEST_STREAMS_MAX: usize = 18;
-/// Dormant streams that are examined for one announcement of retained ones.
+/// Maximum number of dormant streams scanned to fill one announcement of streams with retained
+/// packets.
 const EXAMINED_MAX: usize = 256;
 
-/// The announcements of one stream's tail.
+/// The schedule for announcing a quiet stream's last packet, so that receivers can detect its loss.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Tail {
-    /// The time from which the turns count.
+    /// The time from which the announcements are scheduled, usually the last packet's arrival.
     since: Instant,
-    /// When the stream's entry in a queue is due. Other entries are outdated.
+    /// When the next announcement is due. Queue entries for this stream with any other time are
+    /// stale.
     due: Option<Instant>,
-    /// The next turn. Late ones count from [`QUICK_TURNS`].
+    /// The index of the next announcement. Those from [`QUICK_TURNS`] on are the late ones, with
+    /// exponential backoff.
     turn: u8,
-    /// Whether the turns are for new subscribers, which digests may not reach.
+    /// Whether the announcements are being repeated for new subscribers, which digests may not
+    /// reach.
     is_repeated: bool,
 }
 
@@ -74,7 +82,7 @@ impl Tail {
     }
 }
 
-/// The streams that wait for their turns, by deadline.
+/// The quiet streams whose last packet is due to be announced, queued by deadline.
 #[derive(Debug, Default)]
 pub(super) struct Tails {
     /// Streams whose next announcement is sent by a timer.
@@ -84,7 +92,8 @@ pub(super) struct Tails {
     singles_left: u32,
     /// The last round in which digests could not be relied on to list each recent stream.
     pub(super) unlisted_round: u32,
-    /// The retained stream that was announced last, and the stream that was polled last.
+    /// The round-robin position for announcing streams with retained packets; `poll_cursor` is that
+    /// for polling senders.
     retained_cursor: Option<StreamId>,
     poll_cursor: Option<StreamId>,
 }
@@ -98,7 +107,7 @@ impl Tails {
         self.singles_left = SINGLES_PER_ROUND;
     }
 
-    /// Replaces a stream's entry, if it has one.
+    /// Schedules the stream's next announcement for `due`, replacing any that is already queued.
     fn schedule(&mut self, stream: &mut Stream, due: Instant, is_quick: bool) {
         if let Some(former) = stream.tail.due.replace(due) {
             self.quick.remove(&(former, stream.id));
@@ -114,7 +123,8 @@ fn pop_due(queue: &mut BTreeSet<(Instant, StreamId)>, now: Instant) -> Option<(I
     queue.pop_first()
 }
 
-/// Whether packets of a stream wait for a path. Its turns begin again when the last of them leaves.
+/// Whether packets of the stream are still queued for `to`. Its announcements restart when the last
+/// of them is sent.
 fn waits_for_path(id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> bool {
     cx.paths.windows().is_some_and(|windows| windows.delays(to, id).is_some())
 }
@@ -125,12 +135,14 @@ impl Multicast {
         (self.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
     }
 
-    /// Streams in one further datagram, which may also carry this member's record.
+    /// Number of streams per datagram of batched announcements, leaving space for this member's
+    /// record.
     fn page_streams(&self) -> usize {
         self.digest_streams() - 2
     }
 
-    /// Has a stream's tail announced, if no packet follows the latest for a while.
+    /// Schedules an announcement of the stream's newest packet, in case no other packet follows
+    /// soon.
     pub(crate) fn watch_tail(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         let Some(stream) = self.streams.get(&id).filter(|_| !self.config.tail_wait.is_zero())
         else {
@@ -172,9 +184,9 @@ impl Multicast {
             && self.loss.is_little()
     }
 
-    /// The time without a packet after which a stream is quiet. If the next one usually comes
-    /// within half a round, it shows a loss by itself: while that is rare, announcements in each
-    /// pause of a light stream would cost more than its packets.
+    /// The silence after which a stream's last packet is announced. It is longer at low loss if
+    /// packets usually follow within half a round: they reveal losses, and announcing each pause
+    /// would cost more than they do.
     fn quiet_after(&self, stream: &Stream) -> Duration {
         let (wait, round) = (self.config.tail_wait, self.config.round);
         if stream.upstream.delays(self.round) {
@@ -186,7 +198,8 @@ impl Multicast {
         if is_regular || self.is_flowing(stream) { wait.max(stream.pause / 2 * 3) } else { wait }
     }
 
-    /// When a turn of a stream is due; `None` after the last.
+    /// When announcement number `turn` of a stream's last packet is due; `None` after the final
+    /// one.
     fn due_of(&self, stream: &Stream, turn: u8) -> Option<Instant> {
         let after = match turn.checked_sub(QUICK_TURNS) {
             None => self.quiet_after(stream) + self.config.tail_wait * u32::from(turn),
@@ -195,7 +208,8 @@ impl Multicast {
         Some(stream.tail.since + after)
     }
 
-    /// Takes the quick turns that are due.
+    /// Sends the due announcements of streams that have just gone quiet, deferring those over
+    /// budget to the next round.
     pub(crate) fn on_tail_due(&mut self, cx: &mut Cx<'_>) {
         while let Some((due, id)) = pop_due(&mut self.tails.quick, cx.now) {
             let Some(recipients) = self.recipients(id, due, cx) else { continue };
@@ -213,7 +227,7 @@ impl Multicast {
             .for_each(|it| cx.timers.set_earlier(Timer::Tail, it.0));
     }
 
-    /// Takes the turns that have waited for this round, one for each stream.
+    /// Sends this round's batched announcements of quiet streams' last packets, one per stream.
     pub(super) fn announce_tails(&mut self, cx: &mut Cx<'_>) {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let is_listed = |it: &&Stream| it.active_round >= recent && self.has_part(it);
@@ -241,8 +255,8 @@ impl Multicast {
         }
     }
 
-    /// The members to notify in a stream's next turn, given a queue's entry. `None` if the entry is
-    /// outdated, or too early.
+    /// The members to announce a stream's last packet to, for the queue entry with the deadline
+    /// `due`. `None` if the entry is stale or too early.
     fn recipients(
         &mut self,
         id: StreamId,
@@ -312,9 +326,8 @@ impl Multicast {
         }
     }
 
-    /// Shows the positions of a few streams to their senders, which answer with newer packets. A
-    /// member that its region has removed is sent nothing unasked, and may know no other subscriber
-    /// to ask.
+    /// Sends a few streams' positions to their senders, which answer with newer packets. A member
+    /// removed from its region is sent nothing unasked, and may know no other subscriber to ask.
     pub(crate) fn poll_senders(&mut self, cx: &mut Cx<'_>) {
         let is_polled = |id: &StreamId| id.sender != self.own && !cx.members.has_left(id.sender);
         let polled = self.streams.all().filter(|it| self.has_part(it)).map(|it| it.id);
@@ -352,14 +365,14 @@ impl Multicast {
         }
     }
 
-    /// Whether this member has just begun a stream. It may leave before it is asked for the topic's
-    /// text, so its announcements carry that.
+    /// Whether this member started the stream recently. Its announcements then include the topic's
+    /// name, since it may leave before it is asked.
     pub(crate) fn has_just_begun(&self, id: &StreamId) -> bool {
         let is_new = |it: &Stream| self.round - it.first_round <= NAMED_ROUNDS;
         id.sender == self.own && self.streams.get(id).is_some_and(is_new)
     }
 
-    /// Announces one stream at once, if this round's budget allows.
+    /// Announces a stream's newest packet to `to` immediately, if this round's budget allows.
     pub(super) fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
         if self.tails.singles_left > 0 && !waits_for_path(stream, to, cx) {
             self.tails.singles_left -= 1;

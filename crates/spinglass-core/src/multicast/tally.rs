@@ -9,19 +9,20 @@ use super::Multicast;
 use crate::id::TopicId;
 use crate::interest::rating::Rating;
 
-/// Topics of ended streams that are remembered.
+/// Maximum number of topics for which the counters of ended streams are kept.
 const TOPICS_MAX: usize = 1024;
 const FORGOTTEN_AT_ONCE: usize = TOPICS_MAX / 8;
 
-/// One member's counters of a topic since it started. They only grow, except for topics that were
-/// forgotten, since more than a thousand others have ended streams.
+/// One member's traffic counters for a topic since it started. They only grow, unless the topic is
+/// evicted because over a thousand others have ended streams.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TopicTally {
     /// Whether messages are delivered to the application.
     pub subscribed: bool,
-    /// The share of them that is taken; [`Rating::NONE`] if none are delivered.
+    /// The fraction of the topic's messages that is subscribed to; [`Rating::NONE`] if none are
+    /// delivered.
     pub rating: Rating,
-    /// Current streams of other members.
+    /// The number of other members' streams currently tracked on the topic.
     pub streams: usize,
     /// Messages published here.
     pub messages_published: u64,
@@ -35,7 +36,7 @@ pub struct TopicTally {
     pub messages_delivered: u64,
     /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,
-    /// Packets given up.
+    /// The number of packets that were never received and are no longer being repaired.
     pub packets_lost: u64,
 }
 
@@ -104,7 +105,7 @@ impl Past {
 }
 
 impl Multicast {
-    /// This member's counters of each topic, by its name on the wire.
+    /// Collects this member's traffic counters for each topic, by topic id.
     pub(crate) fn topics(&self) -> BTreeMap<TopicId, TopicTally> {
         let mut topics = self.past.0.clone();
         for stream in self.streams.all().filter(|stream| stream.id.sender != self.own) {

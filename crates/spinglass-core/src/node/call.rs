@@ -47,7 +47,7 @@ macro_rules! calls {
         }
 
         impl<'a> Call<'a> {
-            /// Has a node make the call. Its result is dropped.
+            /// Executes this call on `node` and discards the result.
             pub(crate) fn make(self, node: &mut Node, now: Now) {
                 match self {
                     $(Self::$Name $({ $($argument),* })? => make(node, now, $make),)*
@@ -55,7 +55,8 @@ macro_rules! calls {
                 }
             }
 
-            /// The encoding of an added call; empty for a released one.
+            /// Encodes a call from the `added` list as its number and arguments. Empty for
+            /// `released` calls, which have their own recording entries.
             pub(crate) fn encode_added(&self) -> Vec<u8> {
                 let mut bytes = Vec::new();
                 match self {
@@ -68,7 +69,7 @@ macro_rules! calls {
                 bytes
             }
 
-            /// Reads the encoding of an added call.
+            /// Decodes a call that `encode_added` wrote to a recording.
             pub(crate) fn decode_added(bytes: &'a [u8]) -> Result<Self, Malformed> {
                 let mut reader = Reader::new(bytes);
                 let call = match reader.u8()? {

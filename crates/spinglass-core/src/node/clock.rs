@@ -9,12 +9,12 @@ use crate::id::MemberId;
 use crate::table::{Kind, SKEW_MAX_MS, TableCx, TableRow, UnverifiedRow};
 use crate::time::Now;
 
-/// The date of a row, by which its issuer's clock may be known.
+/// The timestamp of a received table row, which serves as a sample of its publisher's clock.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Dated {
     member: MemberId,
     issued_ms: u64,
-    /// The count of rows merged before this one.
+    /// The count of merged table rows before this one arrived, to detect whether it was merged too.
     merged: u64,
 }
 
@@ -40,8 +40,9 @@ impl Node {
         self.clock.is_disputed()
     }
 
-    /// Checks a row's date before the row is merged. The table refuses a row from the future; if
-    /// its signature is right, it shows that its issuer's clock is ahead of this one.
+    /// Samples the publisher's clock from a table row before the merge. The table rejects a
+    /// future-dated row, but if its signature is valid it shows that the publisher's clock is
+    /// ahead.
     pub(super) fn check_row_date(&mut self, row: &UnverifiedRow<'_>, now: Now) -> Option<Dated> {
         let issued_ms = row.issued_ms();
         let is_dated = matches!(row.kind(), Kind::Agent | Kind::Zone);
@@ -73,7 +74,7 @@ impl Node {
         })
     }
 
-    /// Notes the time of a row's issuer, if the row was merged.
+    /// Records a table row's timestamp as a sample of its publisher's clock, if the row was merged.
     pub(super) fn note_date(&mut self, dated: Option<Dated>, now: Now) {
         if let Some(Dated { member, issued_ms, merged }) = dated
             && self.stats.rows_merged > merged
@@ -82,8 +83,8 @@ impl Node {
         }
     }
 
-    /// Lets the neighbours vote on the correction, once a round. If it changes, rows that others
-    /// refuse for their date are issued anew.
+    /// Recomputes the clock correction from the neighbours' clocks, once a round. If it changes,
+    /// republishes the table rows that others reject for their timestamp.
     pub(super) fn update_clock(&mut self, now: Now) {
         let own = self.own.id();
         let rows = self.table.held().filter(|row| row.kind().is_child() && !row.is_removed());

@@ -17,7 +17,7 @@ use crate::transport::Answer;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
-/// The bundle that the detector works with, borrowed from a node field by field.
+/// Builds the failure detector's context by borrowing the node's fields individually.
 macro_rules! detector_cx {
     ($node:ident, $now:expr, $asker:expr) => {
         DetectorCx {
@@ -45,7 +45,8 @@ impl Node {
         self.timers.set(Timer::Probe, next);
     }
 
-    /// Handles another agent's frame about failure detection.
+    /// Answers a liveness probe, or passes a probe answer, suspicion or accusation to the failure
+    /// detector.
     pub(super) fn on_detector_frame(
         &mut self,
         frame: Frame<'_>,

@@ -22,22 +22,22 @@ use crate::wire::outbox::{Content, Route};
 use crate::wire::{Malformed, Put as _, Reader};
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass direct v1";
-/// Datagrams that wait for the host. Further ones are dropped.
+/// Maximum number of received direct datagrams queued for the host. Further ones are dropped.
 const RECEIVED_MAX: usize = 1024;
 
 /// A verified datagram from [`Node::send_direct`]. A member of the group can replay it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Direct {
-    /// The member that has signed it.
+    /// The member that sent and signed the datagram.
     pub sender: MemberId,
-    /// The address that this member advertises.
+    /// The address that the sender advertises in its member record.
     pub address: SocketAddr,
     /// The datagram's content.
     pub payload: Vec<u8>,
 }
 
-/// The datagrams that wait for the host.
+/// Queues of received point-to-point datagrams that the host has not polled yet.
 #[derive(Debug, Default)]
 pub(super) struct Received {
     directs: VecDeque<Direct>,
@@ -63,7 +63,7 @@ impl Node {
         frame.first() == Some(&UNSIGNED) && frame.len() > self.introduced_bytes_max()
     }
 
-    /// Bytes of frames beside which a control datagram has room for this member's record.
+    /// The maximum bytes of frames in a control datagram that also carries this member's record.
     fn introduced_bytes_max(&self) -> usize {
         self.control_bytes_max() - (LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX)
     }
@@ -73,9 +73,9 @@ impl Node {
         self.introduced_bytes_max() / 4 * 3
     }
 
-    /// Bytes of direct datagrams that the path to an address takes now, from a connection that has
-    /// `in_flight` bytes unacknowledged. A host that sends more delays its own datagrams, and loses
-    /// those that wait for seconds. The room grows with received datagrams and timeouts.
+    /// Bytes of direct datagrams that the path to `address` accepts now from a connection with
+    /// `in_flight` unacknowledged bytes. Any excess is delayed, and dropped after seconds. Capacity
+    /// grows with received datagrams and timeouts.
     #[must_use]
     pub fn direct_room(&self, now: Now, address: SocketAddr, in_flight: usize) -> usize {
         self.room((address, Traffic::Signed), in_flight, now.monotonic)
@@ -114,9 +114,9 @@ impl Node {
     }
 
     /// Sends one datagram that the host authenticates, once its path has
-    /// [room](Self::unsigned_room). An urgent one overtakes all but urgent packets. One above the
-    /// [limit](Self::unsigned_bytes_max) is dropped, and released agents ignore all. The receiver
-    /// must know this member, which only a small one ensures.
+    /// [capacity](Self::unsigned_room). An urgent one overtakes all but urgent packets. One above
+    /// the [limit](Self::unsigned_bytes_max) is dropped, and older releases ignore them all. The
+    /// receiver needs this member's record, which only a small datagram can include.
     pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
         self.input(now, |node| {
             if payload.len() <= node.unsigned_bytes_max() {
@@ -179,8 +179,8 @@ impl Node {
         self.direct.as_mut()?.directs.pop_front()
     }
 
-    /// The next unsigned one, and the member that it claims to come from. Any other may have made
-    /// it. Recordings leave this call out.
+    /// Returns the next received unsigned datagram and its claimed sender, which any member could
+    /// have forged. Recordings omit this call.
     pub fn poll_unsigned(&mut self) -> Option<(MemberId, Vec<u8>)> {
         self.direct.as_mut()?.unsigned.pop_front()
     }

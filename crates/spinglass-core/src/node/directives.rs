@@ -40,7 +40,8 @@ pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
 /// Automatic rotations are delayed at random, by up to the interval divided by this.
 const ROTATION_SPREAD: u64 = 8;
 
-/// A node's state about directives, beside their rows.
+/// A node's state for fleet-wide commands (directives) and group key rotation, apart from the
+/// directives' table rows.
 #[derive(Debug)]
 pub(super) struct Directives {
     pub(super) epochs: Epochs,
@@ -51,7 +52,8 @@ pub(super) struct Directives {
     objects_heeded: BTreeSet<ObjectName>,
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
-    /// The state of the join handshake, as a stranger and for strangers.
+    /// The state of the join handshake, both for obtaining the group key and for giving it to
+    /// newcomers.
     pub(super) handshake: Handshake,
     /// The time of this member's next automatic rotation; `None` if not drawn yet, or off.
     next_rotation: Option<Instant>,
@@ -79,7 +81,8 @@ impl Directives {
         }
     }
 
-    /// The rank of the newest key that this member has.
+    /// The precedence of this member's newest group key, by which it is compared with other
+    /// members' keys.
     pub(super) fn rank(&self, crypto: &mut dyn Crypto) -> Rank {
         self.epochs.rank(self.handshake.is_shared(), crypto).unwrap_or_default()
     }
@@ -92,7 +95,8 @@ impl Node {
 
     // --- giving
 
-    /// Gives a directive to the whole group.
+    /// Signs a command (directive), such as a key rotation or a ban, and publishes it to the whole
+    /// group.
     ///
     /// # Errors
     /// This member may not give it, or it makes no sense at this moment: see [`DirectiveError`].
@@ -198,7 +202,7 @@ impl Node {
         Ok(())
     }
 
-    /// Draws a new link key, and directs the group to move to it.
+    /// Generates a new group key and publishes a command for all members to switch to it.
     fn rotate(&mut self, now: Now) -> Result<(), DirectiveError> {
         let directives = self.directives.as_ref().ok_or(DirectiveError::NotCertified)?;
         let (epoch, is_moving) =
@@ -218,7 +222,7 @@ impl Node {
         self.issue_directive(&Directive::Revoke(list), &issuer, None, now)
     }
 
-    /// Directs the group to follow other rules.
+    /// Publishes a command that replaces the group's access rules with `policy`.
     fn govern(&mut self, policy: &Policy, now: Now) -> Result<(), DirectiveError> {
         if !self.trust.as_ref().is_some_and(|trust| trust.has_rules()) {
             return Err(DirectiveError::NoRules);
@@ -230,7 +234,8 @@ impl Node {
         self.issue_directive(&Directive::Rules(rules), &Hash::default(), None, now)
     }
 
-    /// Puts bytes into a directive, or into an object if they may be too long for its row.
+    /// Wraps a directive's payload: inline if it surely fits in a table row, or else as a
+    /// separately fetched object.
     fn body(&mut self, bytes: Bytes) -> Result<Body, DirectiveError> {
         if bytes.len() <= BODY_BYTES_MAX {
             return Ok(Body::Here(bytes));
@@ -241,8 +246,8 @@ impl Node {
 
     // --- heeding
 
-    /// Handles an event of the directives' topic: a directive that came as a message. The table
-    /// brings those whose messages were lost, so gaps do not matter.
+    /// Merges a fleet-wide command (directive) that arrived by multicast into the table. Gaps are
+    /// ignored, since table gossip brings lost ones.
     pub(super) fn on_directive_event(&mut self, event: &Event, now: Now) {
         let Event::Message(message) = event else { return };
         let from = message.stream.sender;
@@ -300,7 +305,8 @@ impl Node {
         }
     }
 
-    /// Applies the bans, rules and choice of trees of the directives in force.
+    /// Applies the lasting fleet-wide commands (directives) in force: bans, access rules, and
+    /// whether to multicast by trees only.
     fn heed_standing(&mut self, now: Now) {
         let in_force = |row: &&Arc<TableRow>| !row.is_removed() && !row.has_lapsed(now.wall_ms);
         let directives = self.table.directives().filter(in_force);
@@ -323,8 +329,8 @@ impl Node {
         self.multicast.use_trees_alone(trees_alone);
     }
 
-    /// Applies the rules of a directive once they have arrived; without a directive, the configured
-    /// ones.
+    /// Applies the access rules of a fleet-wide command once they have been fetched, or the
+    /// configured rules for `None`.
     fn heed_rules(&mut self, rules: Option<&Body>) {
         let bytes = match rules {
             None => None,
@@ -420,7 +426,8 @@ impl Node {
         self.outbox.add(route, Content::of(&[Frame::KeyGive(give)], false));
     }
 
-    /// Accepts an epoch's key, and passes it on to the members that waited for it.
+    /// Accepts a new generation of the group key from a peer, and passes it on to the members that
+    /// waited for it.
     pub(super) fn on_key_give(&mut self, give: &KeyGive, now: Now) {
         let agents = self.table.agents_in_all();
         let Some(directives) = &mut self.directives else { return };
@@ -435,8 +442,8 @@ impl Node {
         }
     }
 
-    /// Notes that a datagram did not open. If it is under a key that this member does not have, its
-    /// sender may give the key.
+    /// Records that a datagram could not be decrypted. If it uses a key that this member lacks, its
+    /// sender may be asked for the key.
     pub(super) fn on_unopened(&mut self, from: SocketAddr, reject: Reject) {
         if !matches!(reject, Reject::Epoch | Reject::Unsealed) {
             return;
@@ -456,8 +463,8 @@ impl Node {
         self.link.strangers(self.multicast.round())
     }
 
-    /// Runs in each round of the multicast: moves to the next key, asks for a missing one, and
-    /// schedules the next automatic rotation.
+    /// Advances group key rotation each round: switches to the next key, requests a missing one,
+    /// and schedules the next automatic rotation.
     pub(super) fn on_epoch_round(&mut self, round: u32, now: Instant) {
         let Some(directives) = &mut self.directives else {
             let is_alone = || self.table.agents_in_all() <= 1;

@@ -55,7 +55,8 @@ impl Node {
         known
     }
 
-    /// Takes this agent's turn at announcing itself.
+    /// Decides at random whether to announce this agent on the local network, and sets the timer
+    /// for the next chance.
     pub(super) fn on_announce_due(&mut self, now: Instant) {
         let Some(turn) = self.discovery.turn() else { return };
         self.timers.set(Timer::Announce, now + turn);
@@ -64,7 +65,8 @@ impl Node {
         }
     }
 
-    /// Handles another agent's announcement. It gets no answer; its address may be tried later.
+    /// Processes another agent's discovery announcement without replying; an unknown agent may be
+    /// contacted later.
     pub(super) fn on_announcement(&mut self, from: MemberId, address: SocketAddr) {
         self.stats.announcements_received += 1;
         let key = RowKey::of_hash(Hash(from.0));
@@ -76,14 +78,15 @@ impl Node {
     }
 }
 
-/// A random time within the first turn, so that agents that start together do not announce
-/// themselves together.
+/// A random time within the first discovery interval, so that agents that start together do not
+/// announce themselves together.
 fn first_of(turn: Duration, now: Instant, rng: &mut Prng) -> Instant {
     let nanos = u64::try_from(turn.as_nanos()).unwrap_or(u64::MAX);
     now + Duration::from_nanos(rng.below(nanos.max(1)))
 }
 
-/// The time of this agent's first turn at announcing itself, if announcements are on.
+/// The time of this agent's first chance to announce itself on the local network, if discovery is
+/// on.
 pub(super) fn first_turn(discovery: &Discovery, now: Instant, rng: &Prng) -> Option<Instant> {
     Some(first_of(discovery.turn()?, now, &mut rng.fork("announcing phase")))
 }

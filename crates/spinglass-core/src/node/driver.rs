@@ -32,10 +32,10 @@ use crate::table::{NewFunction, SetError, ZonePath};
 use crate::time::{Instant, Now};
 use crate::trace::Sighting;
 
-/// The outside world, which takes a node's outputs.
+/// The runtime or simulator that sends a node's datagrams and receives its events.
 pub trait Host {
-    /// Sends a run of datagrams: `segments` cut every `transmit.segment_bytes`. `Break` means that
-    /// the socket is full: the run is kept and offered again at the next drain.
+    /// Sends `segments` as a batch of datagrams of `transmit.segment_bytes` each. `Break` means
+    /// that the socket is full: the batch is offered again at the next drain.
     fn transmit(&mut self, transmit: &Transmit, segments: &[u8]) -> ControlFlow<()>;
 
     /// Hands one event to the application.
@@ -46,24 +46,24 @@ pub trait Host {
         batch.for_each(|message| self.deliver(Event::Message(message)));
     }
 
-    /// Takes a topic that a pattern matches, before its first message: see [`Node::poll_matched`].
-    /// Recordings leave it out.
+    /// Called when a topic matches a wildcard subscription, before its first message: see
+    /// [`Node::poll_matched`]. Recordings omit it.
     fn matched(&mut self, _topic: TopicId, _text: &Arc<str>) {}
 
     /// Notes that a matched topic has no stream left. Its last events may follow in the same drain,
     /// and it is [matched](Self::matched) again before any later one.
     fn match_idle(&mut self, _topic: TopicId) {}
 
-    /// Takes a gap of a topic that was not matched, with its text if that is known. It concerns
+    /// Called for packets lost before their topic was matched, with its name if known. It affects
     /// each pattern that may match; with [`Start::Buffered`], only those that want retained
     /// messages.
     fn missed(&mut self, _gap: Gap, _text: Option<&str>, _start: Start) {}
 
-    /// Takes the answer to a question that the host asked.
+    /// Called with the result of a distributed query that the host started.
     fn answer(&mut self, _question: QuestionId, _answer: Answer) {}
 
-    /// Takes a sighting of a traced message: see [`Node::follow_messages`]. Recordings leave it
-    /// out.
+    /// Called with a trace event of a sampled message: see [`Node::follow_messages`]. Recordings
+    /// omit it.
     fn sight(&mut self, _sighting: Sighting) {}
 
     /// Maximum number of datagrams per transmit: as many as the socket's segmentation offload
@@ -71,21 +71,22 @@ pub trait Host {
     fn segments_max(&self) -> usize;
 }
 
-/// A node, the order in which its outputs are taken, and the recorder, if any.
+/// Wraps a node to pass it inputs, drain its outputs in a fixed order, and optionally record both
+/// for replay.
 ///
 /// After every call, or every batch of calls made at one instant, empty it with
 /// [`drain`](Self::drain).
 #[derive(Debug)]
 pub struct Driver {
     node: Node,
-    /// The run of datagrams last made, kept while the host refuses it.
+    /// The last batch of outgoing datagrams, kept while the host's socket is full.
     segments: Vec<u8>,
     refused: Option<Transmit>,
     recorder: Option<Box<dyn Recorder>>,
 }
 
 impl Driver {
-    /// Drives `node`.
+    /// Creates a driver for `node` that records nothing.
     #[must_use]
     pub fn new(node: Node) -> Self {
         Self { node, segments: Vec::new(), refused: None, recorder: None }
@@ -100,7 +101,7 @@ impl Driver {
         Self { recorder: Some(recorder), ..Self::new(node) }
     }
 
-    /// The node, to read from.
+    /// Returns the wrapped node for read-only access.
     #[must_use]
     pub const fn node(&self) -> &Node {
         &self.node
@@ -112,7 +113,7 @@ impl Driver {
         &mut self.node
     }
 
-    /// Handles datagrams, in the order they arrived.
+    /// Passes received datagrams to the node in arrival order, recording them if a recorder is set.
     pub fn handle_datagrams(&mut self, now: Now, batch: &mut [Datagram<'_>]) {
         let now = self.node.date(now);
         if let Some(recorder) = &mut self.recorder {
@@ -150,7 +151,7 @@ impl Driver {
         call.make(&mut self.node, now);
     }
 
-    /// Registers a topic's text and returns its name on the wire: see [`Node::topic`].
+    /// Registers a topic name and returns its id: see [`Node::topic`].
     pub fn topic(&mut self, text: &str) -> TopicId {
         if self.recorder.is_some() {
             self.record(&Entry::Topic(text.into()));
@@ -158,7 +159,8 @@ impl Driver {
         self.node.topic(text)
     }
 
-    /// Releases a topic's text: see [`Node::release_topic`].
+    /// Lets the node forget a topic name that the application no longer uses: see
+    /// [`Node::release_topic`].
     pub fn release_topic(&mut self, now: Now, topic: TopicId) {
         self.make(now, Call::ReleaseTopic { topic });
     }
@@ -192,7 +194,7 @@ impl Driver {
         self.node.subscribe(now, topic, start)
     }
 
-    /// Sets the share of a topic's messages that this member takes: see [`Node::rate`].
+    /// Sets the fraction of a topic's messages that this member receives: see [`Node::rate`].
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.make(now, Call::Rate { topic, rating });
     }
@@ -216,7 +218,7 @@ impl Driver {
         self.node.subscribe_pattern(now, pattern, start, rating)
     }
 
-    /// Keeps messages of a topic: see [`Node::keep`].
+    /// Retains messages of a topic for later subscribers: see [`Node::keep`].
     pub fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
         self.make(now, Call::Keep { topic, keep });
     }
@@ -302,7 +304,7 @@ impl Driver {
         self.node.offer_summary(now, zone, name, sql)
     }
 
-    /// Gives a directive to all members: see [`Node::give_directive`].
+    /// Publishes a signed command (directive) to all members: see [`Node::give_directive`].
     ///
     /// # Errors
     /// As [`Node::give_directive`].
@@ -371,7 +373,8 @@ impl Driver {
         self.make(now, Call::MeasureZones);
     }
 
-    /// Allows larger datagrams where they pass: see [`Node::allow_jumbo_datagrams`].
+    /// Allows larger datagrams on network paths that can carry them: see
+    /// [`Node::allow_jumbo_datagrams`].
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
         self.make(now, Call::AllowJumboDatagrams);
     }
@@ -396,7 +399,7 @@ impl Driver {
         self.make(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });
     }
 
-    /// Returns a signal for the host to send: see [`Node::seal_signal`].
+    /// Encrypts `payload` into a datagram that the host sends itself: see [`Node::seal_signal`].
     pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
         let now = self.note(now, || Call::SealSignal { bytes, payload: payload.into() });
         self.node.seal_signal(now, payload, bytes)
@@ -408,7 +411,7 @@ impl Driver {
         self.node.seal_certificate(now)
     }
 
-    /// Lowers the number of topics whose texts the node knows, so that a small test reaches it.
+    /// Lowers the limit on cached topic names, so that a small test can reach it.
     #[doc(hidden)]
     pub fn limit_topic_names(&mut self, now: Now, limit: usize) {
         self.make(now, Call::LimitTopicNames { limit });
@@ -434,7 +437,7 @@ impl Driver {
         self.make(now, Call::SetReplyPort { port });
     }
 
-    /// Asks a question: see [`Node::ask`].
+    /// Starts a distributed query of other agents: see [`Node::ask`].
     ///
     /// # Errors
     /// As [`Node::ask`]; nothing changed.
@@ -448,9 +451,8 @@ impl Driver {
         self.make(now, Call::Leave);
     }
 
-    /// Swaps `buffer` with the memory that datagrams are made in, so that a host of many drivers
-    /// can lend one buffer to each that it drains. Does nothing while a refused run of datagrams
-    /// waits.
+    /// Swaps `buffer` with the driver's datagram buffer, so that a host of many drivers can share
+    /// one among them. Does nothing while a batch that the host refused is waiting.
     pub const fn exchange_buffer(&mut self, buffer: &mut Vec<u8>) {
         if !self.is_blocked() {
             core::mem::swap(&mut self.segments, buffer);
@@ -500,7 +502,7 @@ impl Driver {
         }
     }
 
-    /// Whether the host refused a run of datagrams that is still waiting.
+    /// Whether a batch of datagrams is still waiting because the host's socket was full.
     #[must_use]
     pub const fn is_blocked(&self) -> bool {
         self.refused.is_some()
@@ -538,7 +540,8 @@ impl Driver {
         Some((question, answer))
     }
 
-    /// Records a call that is about to be made. Returns the time at which the node is to make it.
+    /// Records a call that is about to be made, and returns the clock-corrected time to make it
+    /// with.
     fn note<'a>(&mut self, now: Now, call: impl FnOnce() -> Call<'a>) -> Now {
         let now = self.node.date(now);
         if let Some(recorder) = &mut self.recorder {

@@ -37,7 +37,8 @@ impl Node {
         self.check_equivocator(member)
     }
 
-    /// Handles half of a proof, from any sender.
+    /// Verifies one half of an equivocation proof, from any sender, and quarantines the signer if
+    /// it conflicts with a packet, row or half held here.
     pub(super) fn on_exhibit(
         &mut self,
         exhibit: &ExhibitRef<'_>,
@@ -84,7 +85,8 @@ impl Node {
         Ok(())
     }
 
-    /// Acts on the proofs that multicast and table have found since the last call.
+    /// Quarantines the members against which multicast or the table has found proofs of
+    /// equivocation since the last call.
     pub(super) fn act_on_proofs(&mut self, now: Now) {
         for proof in self.multicast.take_proofs().into_iter().chain(self.table.take_proofs()) {
             self.convict(proof);
@@ -112,7 +114,7 @@ impl Node {
         self.pass_proofs_on();
     }
 
-    /// Sends each new proof to a few members, once.
+    /// Sends each new proof of equivocation to a few random members, once.
     pub(super) fn pass_proofs_on(&mut self) {
         while let Some(proof) = self.equivocators.take_news() {
             let draws = (0..PROOF_FANOUT).filter_map(|_| self.choose_partner());
@@ -126,7 +128,8 @@ impl Node {
         }
     }
 
-    /// Handles a list of members against which the sender holds proofs, or asks for them.
+    /// Sends a peer the equivocation proofs that it requests, or requests those that it advertises
+    /// and this node lacks.
     pub(super) fn on_proven(&mut self, from: &Peer, proven: &Proven) {
         let Proven { is_question, members } = proven;
         if *is_question {
@@ -152,9 +155,9 @@ impl Node {
         }
     }
 
-    /// Writes as many exhibits as fit one datagram; the rest goes back to the front of the queue. A
-    /// `long` datagram contains this member's record. A packet of the largest size has no room
-    /// beside that, and follows alone.
+    /// Writes as many equivocation proof halves as fit in one datagram, and requeues the rest at
+    /// the front. A `long` datagram includes this member's record, so a full-size packet follows
+    /// alone.
     pub(super) fn write_exhibits(
         &mut self,
         route: Route,

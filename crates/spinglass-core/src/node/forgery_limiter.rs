@@ -14,19 +14,20 @@ use core::net::SocketAddr;
 use crate::event::Reject;
 use crate::rng::Prng;
 
-/// Checks that each source may fail in a round. A healthy member fails none, since it has checked
-/// what it passes on.
+/// Failed signature checks per round after which a source address is throttled. A healthy member
+/// causes none, since it verifies what it forwards.
 const FAILURES_MAX: u32 = 4;
-/// Sources that are counted separately in a round. All further ones count as one.
+/// Maximum number of source addresses whose failed signature checks are counted separately in a
+/// round. All further ones count as one.
 const SOURCES_MAX: usize = 64;
-/// Checks that those further sources may fail in a round. With the ones above that makes 320, or
-/// some 13 ms of a processor in 100 ms.
+/// Failed signature checks allowed per round for all sources beyond `SOURCES_MAX` together. With
+/// the per-source limits that makes 320, some 13 ms of processor time in 100 ms.
 const OTHERS_FAILURES_MAX: u32 = 64;
-/// One in so many of the datagrams to be refused unread is checked all the same, so that an
-/// attacker who forges a member's address can't silence that member.
+/// One in this many datagrams from a throttled address is still checked, so that an attacker who
+/// spoofs a member's address cannot silence that member.
 const ADMITTED_ONE_IN: u64 = 64;
 
-/// Failed checks of this round, by source.
+/// Throttles source addresses that cause too many failed signature checks in a round.
 #[derive(Debug)]
 pub(super) struct ForgeryLimiter {
     failures: BTreeMap<SocketAddr, u32>,
@@ -44,7 +45,7 @@ impl ForgeryLimiter {
         self.others = 0;
     }
 
-    /// Notes that something from this source was refused; counts it if it did not verify.
+    /// Counts a rejected input against its source address, if the reason was an invalid signature.
     pub(super) fn note(&mut self, from: SocketAddr, reject: Reject) {
         if reject != Reject::Forged {
             return;
@@ -57,12 +58,13 @@ impl ForgeryLimiter {
         }
     }
 
-    /// Whether to check what came from this source.
+    /// Whether to process a datagram from `from`: always, unless the address is throttled for
+    /// invalid signatures, and then rarely.
     pub(super) fn admits(&mut self, from: SocketAddr) -> bool {
         !self.suspects(from) || self.rng.below(ADMITTED_ONE_IN) == 0
     }
 
-    /// Whether too much from this source has failed lately.
+    /// Whether `from` has reached this round's limit of failed signature checks.
     pub(super) fn suspects(&self, from: SocketAddr) -> bool {
         match self.failures.get(&from) {
             Some(failures) => *failures >= FAILURES_MAX,

@@ -16,9 +16,9 @@ use crate::table::object::Objects;
 use crate::table::{RowKey, Table, ZonePath, member};
 
 impl Node {
-    /// Returns the name on the wire of a topic's text. Remembers the text for rules and patterns:
-    /// call this before publishing or subscribing, and [release](Self::release_topic) it after the
-    /// last use.
+    /// Returns the id of a topic name, and remembers the name for access rules and patterns. Call
+    /// it before publishing or subscribing, and [release](Self::release_topic) it after the last
+    /// use.
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         if self.members.name_text(topic, text) {
@@ -27,13 +27,14 @@ impl Node {
         topic
     }
 
-    /// A topic's text, if it was passed to [`topic`](Self::topic) or learned from other members.
+    /// A topic's name, if it was passed to [`topic`](Self::topic) or learned from other members.
     #[must_use]
     pub fn topic_text(&self, topic: TopicId) -> Option<&Arc<str>> {
         self.members.text(topic)
     }
 
-    /// The use of bounded tables, and what their limits have cost.
+    /// The current sizes of the node's bounded tables, and the evictions that their limits have
+    /// caused.
     #[must_use]
     pub fn limit_stats(&self) -> LimitStats {
         LimitStats {
@@ -55,13 +56,14 @@ impl Node {
         self.identity.address
     }
 
-    /// This member's incarnation.
+    /// The number of this member's current run (incarnation), which rises when it restarts or
+    /// rejoins.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.own.incarnation
     }
 
-    /// The settings.
+    /// Returns the settings that the node was created with.
     #[must_use]
     pub fn config(&self) -> &Config {
         self.config.get()
@@ -73,15 +75,16 @@ impl Node {
         self.multicast.round()
     }
 
-    /// The number of the epoch whose key this member seals under. The settings give the first.
+    /// The generation (epoch) of the group key with which this member encrypts. The settings give
+    /// the first.
     #[must_use]
     pub fn epoch(&self) -> u32 {
         let first = self.link.epoch().0.into();
         self.directives.as_ref().map_or(first, |directives| directives.epochs.current())
     }
 
-    /// The number of the newest epoch whose key this member has: it seals under this key, or soon
-    /// will.
+    /// The newest generation (epoch) of the group key that this member holds: it encrypts with this
+    /// key, or soon will.
     #[must_use]
     pub fn newest_key(&self) -> u32 {
         let first = self.link.epoch().0.into();
@@ -179,28 +182,29 @@ impl Node {
         self.multicast.shared_waiting()
     }
 
-    /// The most bytes that may wait to be sent: those that leave in some milliseconds at the
-    /// present pace, and never more than `multicast.send_queue_bytes`. An empty queue takes any
-    /// message. Each stalled topic has this limit to itself.
+    /// The send queue's limit in bytes: a few milliseconds at the current send rate, and never more
+    /// than `multicast.send_queue_bytes`. An empty queue accepts any message. Each stalled topic
+    /// has this limit to itself.
     #[must_use]
     pub fn queue_bytes_max(&self) -> usize {
         self.multicast.queue_bytes_max()
     }
 
-    /// Bytes of messages [for all subscribers](TopicId::is_for_all) that may wait beyond that.
+    /// Bytes by which urgent messages, those [for all subscribers](TopicId::is_for_all), may exceed
+    /// the send queue's limit.
     #[must_use]
     pub fn urgent_bytes_max(&self) -> usize {
         self.multicast.urgent_bytes_max()
     }
 
-    /// Whether the pace has held messages back for most of the last round.
+    /// Whether flow control has delayed this member's messages for most of the last round.
     #[must_use]
     pub fn is_held_back(&self) -> bool {
         self.multicast.pace.is_held_back()
     }
 
-    /// The topic whose messages wait for a timer, and the bytes that may join them without leaving
-    /// any earlier. A host may keep so many until its next call.
+    /// The topic whose messages are being batched, and how many more bytes can be added before they
+    /// are sent early. A host may hold back that much until its next call.
     #[must_use]
     pub fn gathering(&self) -> Option<(TopicId, usize)> {
         self.multicast.gathering()
@@ -218,7 +222,7 @@ impl Node {
         &self.table
     }
 
-    /// The objects that this member holds or fetches.
+    /// The objects (values too large for a table row) that this member holds or is fetching.
     #[must_use]
     pub const fn objects(&self) -> &Objects {
         &self.objects

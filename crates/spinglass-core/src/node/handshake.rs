@@ -13,13 +13,14 @@ use crate::time::Now;
 use crate::wire::outbox::Content;
 
 impl Node {
-    /// Whether a datagram comes from a stranger, or answers one. Without certificates there are no
-    /// strangers: the datagram then counts as one of another version.
+    /// Whether a datagram belongs to the join handshake, for members without the group key. Always
+    /// false without certificates: it then counts as another protocol version.
     pub(super) fn is_strange(&self, datagram: &[u8]) -> bool {
         self.directives.is_some() && datagram.first().copied().is_some_and(handshake::is_strange)
     }
 
-    /// Notes that a datagram could be opened.
+    /// Records that a datagram was decrypted, which shows that this member shares a key with
+    /// others.
     pub(super) fn on_opened(&mut self) {
         self.directives.iter_mut().for_each(|directives| directives.handshake.on_heard());
     }
@@ -50,8 +51,8 @@ impl Node {
 
     // --- as the stranger
 
-    /// Starts a handshake with another member, if this one receives nothing that it can open, or if
-    /// a known member (`behind`) seals under another key.
+    /// Starts a join handshake to get the group key, if this member can decrypt nothing, or if the
+    /// known member at `behind` uses another key.
     pub(super) fn handshake_if_locked_out(&mut self, behind: Option<SocketAddr>) {
         let Some(directives) = &self.directives else { return };
         if self.has_left || !directives.handshake.is_locked_out() && behind.is_none() {
@@ -74,7 +75,8 @@ impl Node {
         }
     }
 
-    /// An address at which a member may be: a seed, or one that the table knows or remembers.
+    /// Picks a random address for a join handshake: a seed, or one that the table knows or
+    /// remembers.
     fn choose_acquaintance(&mut self) -> Option<SocketAddr> {
         let own = self.own.address;
         let seeds = self.table.seeds_given().iter().copied();
@@ -83,7 +85,7 @@ impl Node {
         known.get(self.object_rng.index(known.len().max(1))).copied()
     }
 
-    /// The address of a known member that may give the group a key.
+    /// The address of a random known member that is allowed to rotate the group key.
     fn choose_rotator(&mut self) -> Option<SocketAddr> {
         let rotators = self.trust.as_ref()?.rotators();
         let addresses = rotators.filter_map(|id| self.members.address_of(id));
@@ -91,7 +93,8 @@ impl Node {
         known.get(self.object_rng.index(known.len().max(1))).copied()
     }
 
-    /// A petition without the cookie's part, offer and signature. Fails outside certified mode.
+    /// Builds a join request for the group key, with its nonce, cookie, ephemeral key and signature
+    /// left empty. Fails outside certified mode.
     fn blank_petition(&mut self) -> Result<Petition, Reject> {
         let holder = self.trust.as_ref().and_then(|trust| trust.holder(self.own.id()));
         let chain = holder.ok_or(Reject::Uncertified)?.chain.clone();
@@ -126,7 +129,8 @@ impl Node {
         self.send_strange(from, Strange::Petition(petition));
     }
 
-    /// Adopts the key that a member of the group gives, if it ranks above this member's key.
+    /// Verifies the reply to a join request and adopts its group key, if that takes precedence over
+    /// this member's key.
     fn on_welcome(&mut self, from: SocketAddr, welcome: &Welcome, now: Now) -> Result<(), Reject> {
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
@@ -170,7 +174,8 @@ impl Node {
         }
     }
 
-    /// Gives a stranger the key, if it is certified, may join, and has a key of lower rank.
+    /// Answers a join request with the group key, if the requester is certified, may join, and
+    /// holds a key of lower precedence.
     fn on_petition(
         &mut self,
         from: SocketAddr,

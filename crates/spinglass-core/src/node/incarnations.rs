@@ -31,8 +31,8 @@ use crate::table::{Kind, TableCx, UnverifiedRow};
 use crate::time::Now;
 use crate::wire::outbox::Content;
 
-/// How long after the start a later incarnation counts as this host's previous one, even if others
-/// have answered already: not all of them know the previous one.
+/// For this long after the start, a report of a higher incarnation is attributed to this host's
+/// previous run, even if peers have answered already: not all of them know that run.
 const YOUNG: Duration = Duration::from_secs(60);
 
 /// Rounds for which another host with this member's key counts as present after its last record:
@@ -46,7 +46,8 @@ pub(super) struct Twin {
     round: u32,
 }
 
-/// A later incarnation of this member, as learned from others.
+/// Whether peers know a higher incarnation number of this member than the one it started with, and
+/// why.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Later {
     /// Others know of no later incarnation.
@@ -92,8 +93,8 @@ impl Node {
         self.outbox.post(None).later(to, Content::LaterIncarnation(record));
     }
 
-    /// Handles a record with this member's own id. Another member has sent it or, if `from` is that
-    /// id, the other host that has this member's key.
+    /// Checks a record with this member's own id for a higher incarnation or a second host with the
+    /// same key. If `from` is that id, the second host sent it.
     pub(super) fn on_own_record(
         &mut self,
         record: UnverifiedRecord,
@@ -124,8 +125,8 @@ impl Node {
         Ok(())
     }
 
-    /// Checks a row of this member itself that another one has sent: it may be of a later
-    /// incarnation.
+    /// Checks whether a received table row is this member's own from a higher incarnation, and
+    /// reacts if its signature is valid.
     pub(super) fn check_own_row(&mut self, row: &UnverifiedRow<'_>, now: Now) {
         let incarnation = row.version().incarnation;
         let is_own = row.kind() == Kind::Agent && *row.issuer() == self.own.public_key;
@@ -138,8 +139,8 @@ impl Node {
         }
     }
 
-    /// Handles a later incarnation of this member that others know of, and that its own signature
-    /// proves.
+    /// Reacts to signed evidence of a higher incarnation of this member: moves past it once after a
+    /// start, and otherwise concludes that another host uses the key.
     pub(super) fn on_later_incarnation(&mut self, incarnation: Incarnation, now: Now) {
         let is_young = now.monotonic.since(self.made.monotonic) < YOUNG;
         let is_former = is_young || !self.members.was_answered();
@@ -151,7 +152,8 @@ impl Node {
         self.live_on(Incarnation(incarnation.0.saturating_add(1)), now);
     }
 
-    /// Moves to a later incarnation.
+    /// Switches this member to `incarnation`, renewing its encryption key, record, streams and
+    /// table row.
     fn live_on(&mut self, incarnation: Incarnation, now: Now) {
         self.identity.incarnation = incarnation;
         self.link.renew(&mut *self.crypto);

@@ -33,7 +33,8 @@ impl Node {
         paths.reach(all, self.multicast.round())
     }
 
-    /// Counts packets that were sent, out of a run of `waiting`.
+    /// Counts sent packets towards probing their paths for jumbo datagrams, if enough were
+    /// `waiting` to fill one.
     pub(super) fn count_for_jumbo(&mut self, to: &Destinations, packets: u64, waiting: u64) {
         if let (Some(paths), Destinations::Members(all)) = (&mut self.jumbo, to)
             && waiting >= JUMBO_PACKETS as u64

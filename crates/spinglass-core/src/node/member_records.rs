@@ -19,9 +19,9 @@ use crate::wire::link::{Boot, Opened};
 use crate::wire::outbox::Content;
 
 impl Node {
-    /// Handles the first frames of a long datagram from an unknown boot: its record, perhaps behind
-    /// its certificate chain. Returns whether to read on: not after a chain alone, which is sent if
-    /// both do not fit.
+    /// Reads the member record, perhaps after a certificate chain, that starts a datagram from an
+    /// unknown process start (boot). Returns whether to read on: not after a lone chain, which is
+    /// sent if both do not fit.
     pub(super) fn on_first_frames(
         &mut self,
         reader: &mut Reader<'_>,
@@ -45,7 +45,8 @@ impl Node {
         }
     }
 
-    /// Handles the record with which an unknown boot introduces itself.
+    /// Verifies the member record in a datagram from an unknown process start (boot), and accepts
+    /// that sender's datagrams if the record matches.
     fn on_introduction(
         &mut self,
         record: UnverifiedRecord,
@@ -63,7 +64,8 @@ impl Node {
         }
     }
 
-    /// Handles a record; returns the copy that is kept if it is the latest of its member.
+    /// Verifies and stores a received member record. Returns the stored copy if it is that member's
+    /// latest.
     pub(super) fn on_record(
         &mut self,
         mut record: UnverifiedRecord,
@@ -105,8 +107,8 @@ impl Node {
         Ok(Some(record))
     }
 
-    /// Asks a member for others' records. `asker`: the member whose frame mentions them, if it may
-    /// want the request at its reply port.
+    /// Requests the signed records of `members` from `whom`. `asker` is the peer whose frame
+    /// mentioned them, if it may want the request at its reply port.
     pub(super) fn ask_who_is(
         &mut self,
         asker: Option<&Peer>,

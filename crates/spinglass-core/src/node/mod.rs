@@ -51,8 +51,8 @@ use crate::wire::link::{Boot, Link, Opened, Sealer};
 use crate::wire::outbox::Outbox;
 use directives::Directives;
 
-/// The bundle that sub-protocols work with, borrowed from a node field by field. `$asker` is the
-/// member whose frame is being handled, if it may get an answer.
+/// Builds the multicast context by borrowing the node's fields individually. `$asker` is the member
+/// whose frame is being handled, if it may get an answer.
 macro_rules! cx {
     ($node:ident, $now:expr) => {
         cx!($node, $now, None)
@@ -74,7 +74,7 @@ macro_rules! cx {
     }};
 }
 
-/// The bundle that the table works with, borrowed from a node field by field.
+/// Builds the membership table's context by borrowing the node's fields individually.
 macro_rules! table_cx {
     ($node:ident, $wall_ms:expr) => {
         table_cx!($node, $wall_ms, None)
@@ -133,9 +133,10 @@ pub use reply::REPLY_PORT_LIFE;
 pub use signal::Signal;
 pub(crate) use signal::SignedSignal;
 
-/// Datagrams and packets of a batch that are stored without an allocation: most batches are small.
+/// Inline capacity of the per-batch lists of datagrams and packets; most batches fit without an
+/// allocation.
 const FEW: usize = 4;
-/// Requests for records sent in one round at most.
+/// Maximum number of requests for unknown members' records per round.
 const WHO_IS_PER_ROUND: u32 = 16;
 
 /// A member's identity, which the host knows before it starts.
@@ -143,7 +144,8 @@ const WHO_IS_PER_ROUND: u32 = 16;
 pub struct Identity {
     /// The number of this incarnation: `max(persisted, wall-clock seconds) + 1`.
     pub incarnation: Incarnation,
-    /// 128 bits from the operating system, drawn anew at every start.
+    /// The salt for this run's encryption keys: 128 random bits from the operating system, drawn
+    /// anew at every start.
     pub salt: Salt,
     /// The address at which other members reach this one.
     pub address: SocketAddr,
@@ -157,12 +159,13 @@ pub struct Identity {
 /// Bytes of the longest name of a member, or of a summary function.
 pub const NAME_BYTES_MAX: usize = 64;
 
-/// One member of the group.
+/// The complete protocol state machine of one member, without sockets or clocks: its host supplies
+/// datagrams and the time.
 #[derive(Debug)]
 pub struct Node {
     config: Checked,
     identity: Identity,
-    /// The seed of all its random numbers, and the time of its creation.
+    /// The seed of all the node's random numbers. `made` is the time of the node's creation.
     seed: u64,
     made: Now,
     crypto: Box<dyn Crypto>,
@@ -176,9 +179,9 @@ pub struct Node {
     queries: Queries,
     objects: Objects,
     object_rng: Prng,
-    /// Present in certified mode.
+    /// Members' certificates and the access rules; present only in certified mode.
     trust: Option<Box<Trust>>,
-    /// Present in certified mode.
+    /// The state of fleet-wide commands and key rotation; present only in certified mode.
     directives: Option<Box<Directives>>,
     equivocators: Equivocators,
     outbox: Outbox,
@@ -196,18 +199,19 @@ pub struct Node {
     paths: Paths,
     path_table: PathTable,
     direct: Option<Box<direct::Received>>,
-    /// Present if the host allows jumbo datagrams.
+    /// Tracks which paths carry jumbo datagrams; present only if the host allows them.
     jumbo: Option<Box<JumboPaths>>,
     /// The port for answers to this member, if they are not to go to its address.
     reply_port: Option<NonZeroU16>,
     reply_ports: reply::ReplyPorts,
     forgery_limiter: forgery_limiter::ForgeryLimiter,
     clock: Clock,
-    /// A later incarnation of this member, as learned from others.
+    /// Whether peers have reported a higher incarnation of this member, and how that was resolved.
     later: incarnations::Later,
     /// Another host with this member's key, if one was detected.
     twin: Option<incarnations::Twin>,
-    /// The ceiling in this member's row; `None` if its subscriptions have changed since.
+    /// The per-stream rate ceiling last published in this member's table row; `None` if its
+    /// subscriptions have changed since.
     published_ceiling: Option<Load>,
     has_left: bool,
 }
@@ -321,7 +325,7 @@ impl Node {
 
     // --- inputs
 
-    /// Handles datagrams in the order in which they arrived. They are opened in place. A refused
+    /// Decrypts received datagrams in place and processes them in arrival order. A rejected
     /// datagram is counted in [`Stats::rejected`] and changes nothing else.
     pub fn handle_datagrams(&mut self, now: Now, batch: &mut [Datagram<'_>]) {
         self.stats.inputs += batch.len() as u64;
@@ -418,7 +422,7 @@ impl Node {
         }
     }
 
-    /// Queues a message, which leaves as soon as the pace allows: see
+    /// Queues a message, which is sent as soon as flow control allows: see
     /// [`queue_bytes_max`](Self::queue_bytes_max). The member itself does not receive it.
     ///
     /// # Errors
@@ -452,7 +456,8 @@ impl Node {
         });
     }
 
-    /// Runs a verb as one input. Every verb of the application goes through here.
+    /// Runs an application call as one counted input, then processes its follow-up events. Every
+    /// application call goes through here.
     fn input<T>(&mut self, now: Now, verb: impl FnOnce(&mut Self) -> T) -> T {
         self.stats.inputs += 1;
         let result = verb(self);
@@ -460,14 +465,14 @@ impl Node {
         result
     }
 
-    /// Ends an input: does what follows from deliveries and changes of the table, so that their
-    /// causes need not see to it.
+    /// Finishes an input by dispatching internal deliveries and table changes, so that the code
+    /// that caused them need not.
     fn settle(&mut self, now: Now) {
         self.hand_over(now);
         self.settle_table(now.monotonic);
     }
 
-    /// Hands the layers of this node the events of their topics.
+    /// Passes queued events of internal topics to the components of the node that consume them.
     fn hand_over(&mut self, now: Now) {
         while let Some((layer, event)) = self.deliveries.poll_inner() {
             match layer {
@@ -494,8 +499,8 @@ impl Node {
         self.tracer.follow(one_in);
     }
 
-    /// The next sighting of a traced packet. At most a thousand wait; further ones are counted as
-    /// [`Stats::sightings_missed`].
+    /// Returns the next trace event of a sampled packet. At most a thousand are queued; further
+    /// ones are counted as [`Stats::sightings_missed`].
     pub fn poll_sighting(&mut self) -> Option<Sighting> {
         self.tracer.poll()
     }
@@ -508,7 +513,8 @@ impl Node {
 
     // --- frames
 
-    /// Handles an opened datagram's frames; adds packets to `candidates`, to be hashed together.
+    /// Dispatches the frames of a decrypted datagram, collecting its packets in `candidates` to be
+    /// hashed together.
     fn on_frames<'a>(
         &mut self,
         opened: &Opened,
@@ -613,7 +619,7 @@ impl Node {
         Ok(())
     }
 
-    /// Handles a frame of a member whose record is known.
+    /// Dispatches a frame from a known member to the sub-protocol that it belongs to.
     fn on_frame_of(
         &mut self,
         from: &Peer,

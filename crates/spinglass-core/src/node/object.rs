@@ -22,11 +22,11 @@ use crate::wire::frame;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Route};
 
-/// Fetches at once, of any kind, beyond which the node starts none itself: the rest is reserved for
-/// the application.
+/// The node starts no object fetch of its own while this many are running; the remaining slots are
+/// reserved for the application.
 const TEXT_FETCHES_MAX: usize = FETCHES_MAX / 2;
 
-/// The bundle that objects work with, borrowed from a node field by field.
+/// Builds the context for object transfers by borrowing the node's fields individually.
 macro_rules! object_cx {
     ($node:ident, $now:expr) => {
         ObjectCx {
@@ -95,7 +95,7 @@ impl Node {
         }
     }
 
-    /// Stores a function's text that is too long for a row.
+    /// Stores a summary function's SQL as an object, since it is too long for a table row.
     pub(super) fn hold_text(&mut self, sql: &str) -> Result<ObjectName, SetError> {
         let bytes = Bytes::copy_from_slice(sql.as_bytes());
         self.objects.put(bytes, &mut *self.crypto).map_err(SetError::Object)
@@ -108,8 +108,8 @@ impl Node {
         }
     }
 
-    /// Protects objects in use from being dropped, and fetches missing texts of functions and
-    /// bodies of directives.
+    /// Protects objects in use from eviction, and fetches the missing ones that hold summary
+    /// functions' SQL or directives' payloads.
     pub(super) fn maintain_objects(&mut self, now: Now) {
         self.objects.begin_round(now.monotonic);
         self.objects.keep(self.table.objects_in_use());
@@ -131,7 +131,7 @@ impl Node {
         }
     }
 
-    /// Handles another agent's frame about objects.
+    /// Dispatches an object transfer frame: a search, its answer, a request for pieces, or a piece.
     pub(super) fn on_object_frame(
         &mut self,
         frame: &Frame<'_>,
@@ -169,7 +169,8 @@ impl Node {
             && self.path_table.windows().is_none_or(|it| it.flows().next().is_none())
     }
 
-    /// Writes the next fetcher's pieces, or lets them wait for their path. `None`: all of them do.
+    /// Writes the object pieces that the next peer requested, or queues them on its congested path.
+    /// `None` if no peer is left to serve.
     pub(super) fn serve_fetcher(
         &mut self,
         segments_max: usize,
@@ -192,8 +193,8 @@ impl Node {
         Some(None)
     }
 
-    /// Writes a run of a fetcher's pieces, as far as its path's window and the budget allow. They
-    /// fill their datagrams, but need no introduction: the fetcher has had an answer to its search.
+    /// Writes a batch of requested object pieces for `to`, within its congestion window and the
+    /// budget. They omit this member's record, which came with the answer to its search.
     pub(super) fn write_pieces(
         &mut self,
         to: SocketAddr,

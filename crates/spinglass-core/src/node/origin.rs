@@ -6,16 +6,16 @@ use crate::id::MemberId;
 use crate::security::crypto::Epoch;
 use crate::wire::frame::ReplyPort;
 
-/// The origin of the frames that are being handled.
+/// The sender, source address and key generation of the datagram whose frames are being processed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Origin {
-    /// The member that sealed the datagram.
+    /// The member that encrypted and sent the datagram.
     pub(crate) member: MemberId,
-    /// The address that this member signed; `None` while its record is not known.
+    /// The address in the sender's signed record; `None` while that record is unknown.
     pub(crate) address: Option<SocketAddr>,
     /// The address that the datagram came from. It is not signed, so answers do not go there.
     pub(crate) source: SocketAddr,
-    /// The epoch under whose key the datagram is sealed.
+    /// The generation (epoch) of the group key with which the datagram is encrypted.
     pub(crate) epoch: Epoch,
     /// The port for answers to the frames that follow, once a frame has named it.
     pub(crate) port: Option<ReplyPort>,
@@ -32,9 +32,9 @@ impl Origin {
 /// A member that has sent a frame, and where it wants the answer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Peer {
-    /// The member.
+    /// The id of the member that sent the frame.
     pub(crate) id: MemberId,
-    /// The address that the member signed.
+    /// The address in the member's signed record, to which answers go.
     pub(crate) address: SocketAddr,
     /// The port for answers, if not that of the address.
     pub(crate) port: Option<ReplyPort>,

@@ -21,7 +21,7 @@ use crate::wire::frame::{Data, PacketKind};
 type Touched = SmallVec<[(StreamId, MemberId); FEW]>;
 
 impl Node {
-    /// Adds a packet to a batch's `candidates`, or a fragment to its run.
+    /// Adds a packet to `candidates` for batched verification, or passes a fragment to reassembly.
     pub(super) fn on_data<'a>(
         &mut self,
         data: Data<'a>,
@@ -74,7 +74,8 @@ impl Node {
         !self.forgery_limiter.suspects(hop.source) && self.check_origin(stream, now).is_ok()
     }
 
-    /// Handles a batch's packets in the order of their arrival, then delivers complete messages.
+    /// Verifies and stores a batch's packets in arrival order, then delivers the messages that are
+    /// complete.
     pub(super) fn on_packets(&mut self, candidates: &[Candidate<'_>], now: Now) {
         let bytes = candidates.iter().map(|it| (it.packet.bytes.len() + ENVELOPE_BYTES) as u64);
         self.stats.packet_bytes_received += bytes.sum::<u64>();
@@ -113,7 +114,8 @@ impl Node {
         }
     }
 
-    /// Filters packets cheaply, hashes all their leaves together, and verifies each proof.
+    /// Verifies and stores packets one by one, after cheaply filtering out unwanted ones and
+    /// hashing the rest together.
     fn on_single_packets(&mut self, candidates: &[Candidate<'_>], touched: &mut Touched, now: Now) {
         if candidates.is_empty() {
             return;

@@ -48,7 +48,8 @@ impl Node {
         self.paths.received()
     }
 
-    /// The address from which another member last asked this one about its path.
+    /// The source address of the last request in which another member asked this one for its
+    /// external address.
     #[must_use]
     pub fn path_asker(&self) -> Option<SocketAddr> {
         self.paths.asker.as_deref().copied()
@@ -105,8 +106,8 @@ impl Node {
         self.paths.on_answer(answer, by);
     }
 
-    /// Writes a question or an answer, with this member's record. Certificates are left out: they
-    /// would make it larger than what it answers, and members that lack them ask for them.
+    /// Writes a reachability request or reply with this member's record. Certificates are omitted,
+    /// since a reply must not exceed its request; members that lack them ask.
     pub(super) fn write_path(
         &mut self,
         to: SocketAddr,

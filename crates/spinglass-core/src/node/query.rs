@@ -13,11 +13,12 @@ use crate::timer::Timer;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::link::LONG_HEADER_BYTES;
 
-/// Bytes that the sender's record and other wrapping take in a datagram about questions.
+/// The overhead in bytes of a distributed query datagram: headers, the sender's record and the
+/// authentication tag.
 const WRAPPING_BYTES: usize =
     LONG_HEADER_BYTES + RECORD_BYTES_MAX + 2 * FRAME_HEADER_BYTES + TAG_BYTES;
 
-/// The bundle that questions work with, borrowed from a node field by field.
+/// Builds the context for distributed queries by borrowing the node's fields individually.
 macro_rules! query_cx {
     ($node:ident, $now:expr) => {
         QueryCx {
@@ -50,7 +51,7 @@ impl Node {
         })
     }
 
-    /// The next answer to one of this node's questions.
+    /// Returns the next finished result of a distributed query that this node started.
     pub fn poll_answer(&mut self) -> Option<(QuestionId, Answer)> {
         self.queries.poll_answer()
     }
@@ -60,7 +61,8 @@ impl Node {
         self.set_query_timer();
     }
 
-    /// Handles another agent's message about a question. A member that has left ignores it.
+    /// Passes another agent's message to the distributed query protocol. A member that has left
+    /// ignores it.
     pub(super) fn on_query(
         &mut self,
         from: &Peer,

@@ -31,19 +31,20 @@ use crate::event::Datagram;
 use crate::security::crypto::PublicKey;
 use crate::time::Now;
 
-/// The version that new recordings name. Other versions may behave differently on the same calls.
+/// The crate version written to new recordings. Other versions may behave differently on the same
+/// calls.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Takes entries, in order.
+/// A sink for a node's inputs and outputs, in order, so that its run can be replayed.
 pub trait Recorder: Send {
-    /// Appends one entry.
+    /// Appends one entry to the recording.
     fn record(&mut self, entry: &Entry<'_>);
 }
 
 /// Everything that a node is made from, except keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Beginnings {
-    /// The settings.
+    /// The settings that the recorded node was created with.
     pub config: crate::Config,
     /// The member's identity, as the host gave it.
     pub identity: crate::Identity,
@@ -58,7 +59,8 @@ pub struct Beginnings {
 }
 
 impl<'a> Entry<'a> {
-    /// The entry of a batch of datagrams.
+    /// Builds the recording entry for received datagrams, keeping only each one's source, clear
+    /// header and length.
     #[must_use]
     pub fn datagrams(now: Now, batch: &'a [Datagram<'_>]) -> Self {
         let clear = |datagram: &'a Datagram<'_>| {

@@ -37,10 +37,11 @@ use crate::wire::outbox::{Content, Route};
 /// last announced it. A guess: long enough for datagrams under way, too short for an attacker to
 /// find the port by trying all.
 pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
-/// Members whose ports are remembered: more than send each other packets and probes. When full, the
-/// port announced longest ago is forgotten.
+/// Maximum number of members whose reply ports are remembered: more than exchange packets and
+/// probes with this one. When full, the oldest announcement is evicted.
 const PORTS_MAX: usize = 256;
-/// Senders in whose trees this member's parents are sent a new port: the ones seen last.
+/// A new reply port is announced to this member's parents in the multicast trees of this many most
+/// recently active streams.
 const SENDERS_MAX: usize = 16;
 
 /// Reply ports of other members, by the address that they signed.
@@ -60,22 +61,22 @@ impl ReplyPorts {
         self.announced.insert(address, (port, now));
     }
 
-    /// The port that the member at this address has named lately.
+    /// The reply port that the member at `address` has announced, unless it has expired.
     pub(super) fn of(&self, address: SocketAddr, now: Instant) -> Option<ReplyPort> {
         let (port, announced) = self.announced.get(&address)?;
         (now.since(*announced) < REPLY_PORT_LIFE).then_some(*port)
     }
 
-    /// Forgets a member's port, since it has a newer record.
+    /// Forgets the reply port of the member at `address`; called when a newer record of it arrives.
     pub(super) fn forget(&mut self, address: SocketAddr) {
         self.announced.remove(&address);
     }
 }
 
 impl Node {
-    /// Has answers sent to another port of this host, on which the host listens, too; `None`: to
-    /// the address for everything else. A host takes a new port every [`REPLY_PORT_LIFE`], and
-    /// reads the previous one for as long again.
+    /// Asks peers to reply to another port on which this host listens; `None`: to its usual
+    /// address. A host picks a new port every [`REPLY_PORT_LIFE`], and reads the previous one for
+    /// as long again.
     pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
         self.input(now, |node| {
             node.reply_port = port;
@@ -85,7 +86,8 @@ impl Node {
         });
     }
 
-    /// Announces the new port to the members that send to this one unasked.
+    /// Announces the new reply port to the members that send to this one unasked: its failure
+    /// observers and tree parents.
     fn announce_reply_port(&mut self, now: Now) {
         let mut whom = self.detector.own_observers(&self.table);
         let shape = self.config.get().multicast.tree_shape();
@@ -104,7 +106,8 @@ impl Node {
         self.reply_port
     }
 
-    /// Sends the receiver of a question the port for the answers.
+    /// Appends a frame with this member's reply port, if it has one and the message expects an
+    /// answer.
     pub(super) fn write_reply_port(&self, route: Route, question: &Content, buffer: &mut Vec<u8>) {
         let port = self.reply_port.filter(|_| question.asks());
         if let (Some(port), Some(to)) = (port, route.to) {
@@ -113,13 +116,14 @@ impl Node {
         }
     }
 
-    /// Notes a member's port for answers, to send it packets of trees and probes there, too.
+    /// Stores a member's announced reply port, to which forwarded packets and probes are then sent
+    /// too.
     pub(super) fn on_reply_port(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
         self.reply_ports.insert(address, port, now);
     }
 
-    /// Sends packets of a tree to their receivers' reply ports, if known. Returns whether any of
-    /// these receivers does not know this member; it counts as introduced then.
+    /// Redirects forwarded packets to their receivers' reply ports, if known. Returns whether any
+    /// of these lacks this member's record, which then counts as sent.
     pub(super) fn aim_packets(&mut self, to: &mut Destinations, now: Instant) -> bool {
         let Destinations::Members(members) = to else { return false };
         let mut are_strangers = false;

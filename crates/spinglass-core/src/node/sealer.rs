@@ -13,12 +13,12 @@ use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, Role};
 use crate::wire::jumbo::JUMBO_PACKETS;
 use crate::wire::link::{Link, OVERHEAD_BYTES};
 
-/// The packets that a send has taken of its source.
+/// The number and size of the packets that one send consumed from a stream or queue.
 #[derive(Debug, Default)]
 pub(super) struct Taken {
     pub(super) packets: u64,
     pub(super) bytes: u64,
-    /// The frames of a small packet that has yet to be sealed for each destination.
+    /// The frames of a small packet that must still be encrypted separately for each destination.
     pub(super) unsealed: Option<Vec<u8>>,
 }
 
@@ -28,20 +28,22 @@ impl Taken {
     }
 }
 
-/// The form of one send.
+/// Packs and encrypts packets into the datagrams of one batched send.
 pub(super) struct Sealer<'a> {
     pub(super) link: &'a mut Link,
     pub(super) crypto: &'a mut dyn Crypto,
     pub(super) kind: (PacketKind, Role),
-    /// The size up to which a datagram takes further packets.
+    /// The datagram size up to which several packets are bundled together; 0 for no bundling.
     pub(super) bundle_bytes: usize,
     pub(super) segments_max: usize,
-    /// The size of a datagram, if all destinations take fragments.
+    /// The datagram size for fragmented packet batches; `None` unless all destinations accept
+    /// fragments.
     pub(super) fragment_bytes: Option<usize>,
 }
 
 impl Sealer<'_> {
-    /// Seals as many packets as fit. Returns the datagrams' size.
+    /// Encrypts as many packets as fit in one send into `buffer`. Returns the size of each datagram
+    /// and how much was consumed.
     pub(super) fn seal<'p>(
         &mut self,
         packets: impl Iterator<Item = HeldRef<'p>> + Clone,

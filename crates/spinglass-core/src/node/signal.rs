@@ -20,14 +20,16 @@ use crate::wire::outbox::Route;
 use crate::wire::{Malformed, Put as _, Reader};
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass signal v1";
-/// Signals that wait for the host. Further ones are dropped.
+/// Maximum number of received path test datagrams (signals) queued for the host. Further ones are
+/// dropped.
 const RECEIVED_MAX: usize = 256;
 
-/// A verified signal from [`Node::seal_signal`]. A member of the group can replay it.
+/// A verified datagram from [`Node::seal_signal`], with which hosts test the paths between them. A
+/// member of the group can replay it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Signal {
-    /// The record of the member that has signed it.
+    /// The member record of the sender that signed the path test datagram.
     pub sender: Arc<MemberRecord>,
     /// The address that the signal came from, which is not signed.
     pub source: SocketAddr,
@@ -36,8 +38,8 @@ pub struct Signal {
 }
 
 impl Node {
-    /// Returns a signal for the host to send. Zeros behind the payload pad the datagram to `bytes`,
-    /// or to the largest size that the settings allow.
+    /// Builds a signed, encrypted path test datagram for the host to send. It is padded with zeros
+    /// to `bytes`, or to the largest size that the settings allow.
     pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
         self.input(now, |node| {
             let bytes = bytes.min(node.config.get().link.datagram_bytes);
@@ -55,8 +57,8 @@ impl Node {
         })
     }
 
-    /// Returns a datagram with this member's certificate chain, if it has one. A member that has
-    /// not met this one needs it before a signal.
+    /// Returns a datagram with this member's certificate chain, if it has one. A peer that does not
+    /// know this member needs it before a path test datagram.
     pub fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
         self.input(now, |node| {
             let (route, mut buffer) = (Route { to: None, port: None, epoch: None }, Vec::new());
@@ -64,7 +66,7 @@ impl Node {
         })
     }
 
-    /// The next signal that has arrived. Recordings leave this call out.
+    /// Returns the next received path test datagram (signal). Recordings omit this call.
     pub fn poll_signal(&mut self) -> Option<Signal> {
         self.direct.as_mut()?.signals.pop_front()
     }
@@ -90,7 +92,7 @@ impl Node {
     }
 }
 
-/// The body of a signal's frame.
+/// The frame body of a path test datagram: its payload and the sender's signature.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SignedSignal<'a> {
     signature: Signature,

@@ -27,11 +27,12 @@ use crate::time::{Instant, Now};
 use crate::timer::Timer;
 use crate::wire::frame::types::Frame;
 
-/// Refresh periods between two issues of an agent's unchanged row, if a failure detector runs:
-/// refreshing then only repairs what gossip and the detector missed.
+/// With a failure detector, an agent republishes its unchanged table row this many times less
+/// often, since that only repairs what gossip and the detector missed.
 const WATCHED_REFRESHES: u32 = 6;
 
-/// How many times shorter a newcomer's rounds are, until it has found its region.
+/// The factor by which a joining agent shortens its table gossip rounds, until it has found its
+/// region.
 const JOIN_HASTE: u32 = 10;
 
 impl Node {
@@ -61,9 +62,8 @@ impl Node {
         })
     }
 
-    /// Installs a summary function in a zone on this agent's path, or replaces the one of this
-    /// name; `None` removes it. It holds in that zone and below. A text that does not fit a row
-    /// travels as an object.
+    /// Installs or replaces a summary function in a zone that contains this agent; `None` removes
+    /// it. It applies in that zone and below. SQL too long for a table row travels as an object.
     ///
     /// # Errors
     /// The text is not a function, or the zone is not on the path; nothing changed.
@@ -113,7 +113,7 @@ impl Node {
         })
     }
 
-    /// Checks whether this agent may install or remove a function.
+    /// Checks that this agent may install or remove the summary function `name` in `zone`.
     fn may_install(&self, zone: &ZonePath, name: &str) -> Result<(), SetError> {
         if self.has_left {
             return Err(SetError::Closed);
@@ -128,12 +128,14 @@ impl Node {
         self.table.share(pool);
     }
 
-    /// Adds rows that need no checking, such as a simulator's, and issues this agent's row.
+    /// Adds table rows that need no verification, such as a simulator's, and publishes this agent's
+    /// row.
     pub fn adopt_rows(&mut self, now: Now, rows: &[Arc<TableRow>]) {
         self.table.adopt(rows, &mut table_cx!(self, now.wall_ms));
     }
 
-    /// Issues the rows of the zones that this agent represents, without waiting for its next round.
+    /// Publishes the summary rows of the zones that this agent represents, without waiting for its
+    /// next round.
     pub fn issue_zones(&mut self, now: Now) {
         self.table.issue_zones(&mut table_cx!(self, now.wall_ms));
     }
@@ -177,8 +179,8 @@ impl Node {
         self.table.on_news(&mut table_cx!(self, now.wall_ms));
     }
 
-    /// Schedules the next sending of news, which collects further news until then. Passes events of
-    /// the region's agents on to the rest of the node.
+    /// Schedules a batched send of recent table changes, and passes membership events on to the
+    /// rest of the node and the application.
     pub(super) fn settle_table(&mut self, now: Instant) {
         if self.table.has_news() {
             let wait = self.config.get().table.round / NEWS_WAIT_PARTS;
@@ -198,7 +200,8 @@ impl Node {
         }
     }
 
-    /// Handles another agent's frame about its table.
+    /// Dispatches a table gossip frame from another agent: a digest, a row listing or a request for
+    /// rows.
     pub(super) fn on_table_frame(
         &mut self,
         frame: Frame<'_>,
@@ -237,7 +240,8 @@ impl Node {
         Ok(())
     }
 
-    /// Handles a row, from any sender.
+    /// Verifies a table row, from any sender, merges it into the table, and applies any directive
+    /// in it.
     pub(super) fn on_table_row(
         &mut self,
         row: UnverifiedRow<'_>,
@@ -293,7 +297,7 @@ pub(super) fn first_round(config: &Config, now: Instant, rng: &Prng) -> Instant 
     now + Duration::from_nanos(rng.fork("table phase").below(nanos.max(1)))
 }
 
-/// The time of the table's first check: a newcomer does not wait for its first round.
+/// The time at which a new agent first gossips its table, well before its first regular round.
 pub(super) fn first_check(now: Instant, first_round: Instant) -> Instant {
     now + first_round.since(now) / JOIN_HASTE.pow(2)
 }

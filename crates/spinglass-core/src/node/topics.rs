@@ -20,13 +20,15 @@ use crate::wire::frame::{FRAME_HEADER_BYTES, WHAT_TOPIC_MAX};
 
 /// Rounds between two updates of the subscriptions in this member's row.
 const INTEREST_ROUNDS: u32 = 10;
-/// Subscriptions up to which the row follows each change at once. With more it does once a round.
+/// Up to this many subscriptions, each change is published in the member's table row at once; with
+/// more, once a round.
 const FEW_SUBSCRIPTIONS: usize = 256;
-/// Bytes of the texts in one datagram of an answer: they fit 1,200 bytes, beside a record.
+/// Maximum bytes of topic names in one reply datagram, so that they fit in 1,200 bytes beside a
+/// member record.
 const TEXTS_BYTES_MAX: usize = 800;
 
 impl Node {
-    /// Lowers the number of unused texts that are cached, so that a small test reaches it.
+    /// Lowers the limit on cached unused topic names, so that a small test can reach it.
     pub(super) fn limit_topic_names(&mut self, limit: usize) {
         self.members.limit_texts(limit);
     }
@@ -48,7 +50,8 @@ impl Node {
         })
     }
 
-    /// Ends the subscription to a topic by its name, and forgets its [share](Self::rate).
+    /// Ends the non-wildcard subscription to `topic`, and forgets its [sampling
+    /// fraction](Self::rate).
     pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| {
             node.multicast.unsubscribe(topic, &mut cx!(node, now.monotonic));
@@ -56,13 +59,13 @@ impl Node {
         });
     }
 
-    /// Lets this node forget a [topic's text](Self::topic) once no subscription or stream uses it.
+    /// Lets this node forget a [topic's name](Self::topic) once no subscription or stream uses it.
     pub fn release_topic(&mut self, topic: TopicId) {
         self.members.release_text(topic);
     }
 
-    /// Subscribes to a share of a topic's messages from now on; the default is all. The messages
-    /// are spread evenly over time, and the same at all members with the same share.
+    /// Sets the fraction of a topic's messages to receive from now on; the default is all. The
+    /// sample is spread evenly over time, and the same at all members with that fraction.
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.input(now, |node| {
             node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
@@ -70,9 +73,9 @@ impl Node {
         });
     }
 
-    /// Subscribes to a share of all topics that match a pattern, from now on or from what is kept;
-    /// [`Rating::NONE`] ends this. [`poll_matched`](Self::poll_matched) returns these topics.
-    /// Topics that the rules deny are skipped.
+    /// Subscribes to the fraction `rating` of all topics that match a pattern, from now on or from
+    /// their retained messages; [`Rating::NONE`] unsubscribes. [`poll_matched`](Self::poll_matched)
+    /// returns these topics. Topics that the access rules deny are skipped.
     ///
     /// # Errors
     /// There are 64 patterns already; nothing changed.
@@ -94,8 +97,8 @@ impl Node {
         })
     }
 
-    /// The next topic that was found to match a pattern, and its text, before any of its messages.
-    /// A topic may be reported again.
+    /// Returns the id and name of the next topic found to match a subscribed pattern, before any of
+    /// its messages. A topic may be reported again.
     pub fn poll_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
         core::iter::from_fn(|| self.poll_match_change()).find_map(|change| match change {
             MatchChange::Matched(topic, text) => Some((topic, text)),
@@ -122,7 +125,8 @@ impl Node {
         gaps
     }
 
-    /// Whether a topic's messages have waited for full paths when this round began, and still wait.
+    /// Whether congested paths blocked the topic's queued messages at the start of this round, and
+    /// some are still queued.
     #[must_use]
     pub fn is_stalled(&self, topic: TopicId) -> bool {
         self.multicast.is_stalled(topic)
@@ -134,8 +138,8 @@ impl Node {
         self.multicast.check_room(topic, bytes).is_ok()
     }
 
-    /// Whether a member's packets on a topic are coming in over a full path, so that more of them
-    /// are on their way. Messages for all subscribers have a topic of their own.
+    /// Whether `sender`'s packets on `topic` are arriving over a congested path, so that more are
+    /// in transit. Messages that bypass sampling have a separate topic id.
     #[must_use]
     pub fn is_arriving(&self, topic: TopicId, sender: MemberId, now: Instant) -> bool {
         self.multicast.is_arriving(topic, sender, now)
@@ -153,8 +157,8 @@ impl Node {
         self.multicast.kept_from(stream)
     }
 
-    /// Creates a reader of this node's own messages under a topic's name: from the next packet on,
-    /// or from the first one that is kept or still held for repair.
+    /// Creates a reader of the messages that this node publishes on `topic`: from the next packet
+    /// on, or from the first one retained or still buffered for repair.
     #[must_use]
     pub fn own_reader(&self, topic: TopicId, start: Start) -> OwnReader {
         self.multicast.own_reader(topic, start)
@@ -166,7 +170,7 @@ impl Node {
         self.multicast.read_own(reader, emit);
     }
 
-    /// The names of topics under which this node has published.
+    /// The ids of the topics on which this node has published.
     pub fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         self.multicast.own_topics()
     }
@@ -195,7 +199,7 @@ impl Node {
         self.members.is_taken_by_others(topic, &self.table)
     }
 
-    /// The subscriptions of this member and of all that its table shows.
+    /// Collects the subscriptions of this member and of all agents and zones in its table.
     #[must_use]
     pub fn demand(&self) -> Demand {
         let (mut demand, region) = (Demand::of(self.multicast.interest()), self.table.region());
@@ -217,7 +221,7 @@ impl Node {
         self.stats.packets_published
     }
 
-    /// Asks again for the texts of active topics, and forgets those that are no longer used.
+    /// Requests the still unknown names of active topics again, and evicts unused topic names.
     pub(super) fn maintain_texts(&mut self, now: Instant) {
         self.members.follow_table(&self.table);
         let topics = self.multicast.topics_unnamed(&self.members);
@@ -225,8 +229,8 @@ impl Node {
         self.members.trim_texts(|topic| self.multicast.uses_topic(topic));
     }
 
-    /// Matches topics against the patterns, or asks for their texts if those matter. Each comes
-    /// with the member that has just sent a packet of it, if any.
+    /// Matches topics against the subscribed patterns, or requests their names if those are needed.
+    /// Each comes with the member that just sent a packet of it, if any.
     pub(super) fn name_topics(
         &mut self,
         topics: impl Iterator<Item = (TopicId, Option<MemberId>)>,
@@ -253,7 +257,8 @@ impl Node {
         }
     }
 
-    /// Matches a topic against the patterns, if its text is known and this was not done yet.
+    /// Matches a topic against the subscribed patterns, if its name is known and this was not done
+    /// yet.
     fn resolve_topic(&mut self, topic: TopicId, now: Instant) {
         if !self.multicast.is_unresolved(topic) {
             return;
@@ -283,8 +288,8 @@ impl Node {
         }
     }
 
-    /// Handles a topic's text, which its hash proves. One that was not asked for is cached if
-    /// a pattern may match it: the packets that came just before it may still await their check.
+    /// Stores a received topic name, which its hash verifies. An unrequested one is cached if a
+    /// pattern may match it, since packets that came just before may still await verification.
     pub(super) fn on_topic_text(&mut self, text: &str, now: Instant) {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         let is_needed = self.members.is_text_asked(topic) || self.multicast.is_unresolved(topic);
@@ -302,9 +307,9 @@ impl Node {
         self.input(now, |node| node.multicast.keep(topic, keep));
     }
 
-    /// Lets this node's messages on a topic wait so many `times` as long for each other while it
-    /// publishes thousands a second: 1, the default, to 4. Receivers then wake up and check a
-    /// signature less often. That suits messages which wait at their receivers anyway.
+    /// Multiplies a topic's batching delay by `times` (1, the default, to 4) while this node
+    /// publishes thousands of messages a second. Receivers then wake up and check a signature less
+    /// often. That suits messages which wait at their receivers anyway.
     pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
         self.input(now, |node| node.multicast.stretch(topic, times));
     }

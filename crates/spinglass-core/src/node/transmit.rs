@@ -25,7 +25,8 @@ use crate::wire::outbox::{Content, Envelope, Route, Way};
 
 /// Bytes of a control datagram at most, also where packets may be larger: gossip stays small.
 pub(super) const CONTROL_BYTES_MAX: usize = 1200;
-/// Bytes that an introduction adds to a packet's datagram at most: a long header, two records.
+/// Maximum bytes added to a packet's datagram for a receiver that does not know the senders: a long
+/// header and two member records.
 pub(super) const INTRODUCTION_BYTES: usize =
     LONG_HEADER_BYTES - SHORT_HEADER_BYTES + 2 * (FRAME_HEADER_BYTES + RECORD_BYTES_MAX);
 /// Bytes that one offloaded send carries at most: what UDP's length field allows, headers aside.
@@ -81,8 +82,9 @@ impl Node {
         }
     }
 
-    /// Holds the copies of a send back that must be spaced. Returns what leaves at once. Gossip and
-    /// repairs do not come here, since they count for the budget of the round in which they leave.
+    /// Queues the copies of a send that must be spaced out on a slow link, and returns the rest for
+    /// sending now. Gossip and repairs bypass this, since they count for the round in which they
+    /// are sent.
     fn space(&mut self, mut transmit: Transmit, bytes: &[u8], now: Instant) -> Option<Transmit> {
         // A member that has left may end at any moment.
         if !self.has_left
@@ -109,7 +111,7 @@ impl Node {
         Some(Route::to(to).transmit(buffer.len()))
     }
 
-    /// The next control message that may leave.
+    /// Removes and returns the next control message that its path's congestion control admits.
     fn next_control(&mut self, now: Instant) -> Option<Envelope> {
         loop {
             let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip(now))?;
@@ -127,7 +129,8 @@ impl Node {
         }
     }
 
-    /// The next message that has waited for its path's credit, has it now, and is still of use.
+    /// Returns the next gossip message that was delayed by congestion control, may now be sent, and
+    /// is still needed.
     fn next_waiting_gossip(&mut self, now: Instant) -> Option<Envelope> {
         let windows = self.path_table.windows_mut()?;
         core::iter::from_fn(|| windows.pop_gossip(now)).find(|envelope| match &envelope.content {
@@ -136,8 +139,8 @@ impl Node {
         })
     }
 
-    /// Counts a datagram of gossip whose frames begin at `start`. Adds a request for an
-    /// acknowledgment if one is due.
+    /// Charges a gossip datagram, whose frames begin at `start`, to its path's congestion window,
+    /// and adds an acknowledgment request if one is due.
     fn count_gossip(
         &mut self,
         path @ (to, _): (SocketAddr, Class),
@@ -154,7 +157,8 @@ impl Node {
         }
     }
 
-    /// The work that is due on a path whose data waits. If there is none, the timer is set.
+    /// Returns the next send or acknowledgment request that is due on a path with queued data. If
+    /// there is none, sets the timer.
     fn next_due(&mut self, now: Instant) -> Option<Due> {
         let due = self.path_table.windows_mut()?.poll(now);
         let Due::Wait(until) = due else { return Some(due) };
@@ -198,7 +202,8 @@ impl Node {
         self.stats.bytes_sent += bytes as u64 * copies;
     }
 
-    /// Writes a control message, or what its destination must get before it.
+    /// Writes a control message as a datagram, or first this member's certificate chain if the
+    /// destination needs it.
     fn write_control(
         &mut self,
         envelope: Envelope,
@@ -329,7 +334,8 @@ impl Node {
         }
     }
 
-    /// Writes a member's certificate chain. This member's own chain introduces it.
+    /// Writes a datagram with `member`'s certificate chain. Sending this member's own chain also
+    /// counts as sending its record.
     fn write_chain(
         &mut self,
         route: Route,
@@ -375,7 +381,8 @@ impl Node {
         control_datagram(self.config.get()) - crate::security::crypto::TAG_BYTES
     }
 
-    /// Returns the first stream that did not fit.
+    /// Writes a digest for `to`, of the streams in `only` or of the recently active ones. Returns
+    /// the first stream that did not fit.
     fn write_digest(
         &mut self,
         to: SocketAddr,
@@ -405,7 +412,7 @@ impl Node {
         omitted
     }
 
-    /// Writes a topic's text, if it fits.
+    /// Appends a frame with the topic's name, if it is known and fits in the datagram.
     fn write_text(&self, topic: TopicId, buffer: &mut Vec<u8>) {
         let room = self.control_bytes_max().saturating_sub(buffer.len() + FRAME_HEADER_BYTES);
         let fits = |text: &&Arc<str>| (1..=TEXT_BYTES_MAX.min(room)).contains(&text.len());
@@ -441,7 +448,7 @@ impl Node {
     }
 }
 
-/// The room that datagrams have for packets.
+/// Computes the largest packet size that fits in the configured datagram size.
 pub(super) const fn packet_capacity(config: &Config) -> PacketCapacity {
     PacketCapacity {
         packet_bytes: config.link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES,

@@ -25,18 +25,20 @@ use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
 use crate::wire::link::OVERHEAD_BYTES;
 use crate::wire::outbox::{Content, Route, Run, Way};
 
-/// Packets from which a run may fill a queue.
+/// Sending this many packets at once may fill a network queue, so a new path's round trip is
+/// measured first.
 const BURST_PACKETS: u64 = 4;
-/// This many separate repairs for one member show that it is catching up.
+/// This many separate queued repairs for one member show that it is catching up, so they are merged
+/// into one send.
 const SCATTERED_RUNS: usize = 12;
 
 /// Packets that are about to be sent.
 #[derive(Debug, Clone, Copy)]
 struct Batch {
     flow: FlowId,
-    /// The port at which their one destination wants them, if not the usual one.
+    /// The reply port of the packets' single destination, if it differs from the usual port.
     port: Option<ReplyPort>,
-    /// Whether the packets go down a tree.
+    /// Whether the packets are forwarded along a multicast tree.
     is_forwarded: bool,
     role: Role,
     source: Source,
@@ -51,15 +53,16 @@ impl Batch {
 
 #[derive(Debug, Clone, Copy)]
 enum Source {
-    /// A range of packets of the stream, as far as they are held.
+    /// The stream's packets in this half-open range of sequence numbers, as far as they are still
+    /// buffered.
     Stream(u64, u64),
-    /// The queue of a path, up to the packet that exceeds these bytes.
+    /// The packets queued for this address, up to the one that exceeds this many bytes.
     Queue(SocketAddr, u64),
 }
 
 impl Node {
-    /// Writes as much of the first run as fits one send, or what its destinations must get before
-    /// it.
+    /// Writes as many packets of the first queued range as fit in one send, or first the member
+    /// records that its destinations need.
     pub(super) fn write_run(
         &mut self,
         mut run: Run,
@@ -178,8 +181,8 @@ impl Node {
         }
     }
 
-    /// Writes about so many bytes of the packets that wait for a path, also for other paths that
-    /// are ready for them.
+    /// Writes about `bytes` of the packets queued for `to`, and addresses them also to other paths
+    /// that are ready for the same packets.
     pub(super) fn write_queued(
         &mut self,
         (to, flow, bytes): (SocketAddr, FlowId, u64),
@@ -211,7 +214,8 @@ impl Node {
         transmit
     }
 
-    /// Counts packets for a path's window, and asks for an acknowledgment if one is due.
+    /// Charges sent packets to a path's congestion window, and requests an acknowledgment if one is
+    /// due.
     fn count_data(&mut self, to: SocketAddr, batch: Batch, taken: &Taken, now: Instant) {
         let stream = batch.is_forwarded.then_some(batch.flow.stream);
         let has_waited = matches!(batch.source, Source::Queue(..));
@@ -223,7 +227,8 @@ impl Node {
         }
     }
 
-    /// Writes the first packets of a batch, or what its destinations must get before them.
+    /// Writes the first packets of a batch, or first the member records that its destinations need
+    /// to verify them.
     fn write_batch(
         &mut self,
         batch: Batch,
@@ -282,8 +287,8 @@ impl Node {
         (Some(Transmit { to, segment_bytes: buffer.len() }), taken)
     }
 
-    /// Takes a packet that can share its datagram with a request for an acknowledgment, if its
-    /// path is congested. A full queue drops the second of two datagrams far more often.
+    /// On a congested path, takes a packet small enough to share a datagram with an acknowledgment
+    /// request, since a full queue drops the second of two datagrams far more often.
     fn take_small_packet(
         &mut self,
         batch: Batch,
@@ -307,8 +312,9 @@ impl Node {
         Some(Taken { unsealed: Some(frames), ..taken })
     }
 
-    /// The topic's text, if one of a stream's first packets has waited, and patterns may need that.
-    /// A full link may lose all answers to a question for it, whereas the packet is resent.
+    /// The topic name to send with one of a stream's first packets, if that was queued and patterns
+    /// may need the name. A saturated link may lose all replies to a name request, whereas the
+    /// packet is resent.
     fn text_to_attach(&self, Batch { flow, source, .. }: Batch) -> Option<Arc<str>> {
         let Source::Queue(to, _) = source else { return None };
         let first = self.path_table.windows()?.flow(to, &flow)?.packets.front();
@@ -328,7 +334,8 @@ impl Node {
         }
     }
 
-    /// Whether a flow's runs go in fragments on a path.
+    /// Whether the flow's packets are sent to `to` as compact fragmented batches rather than with a
+    /// proof each.
     fn takes_fragments(&self, to: SocketAddr, flow: FlowId, now: Instant) -> bool {
         flow == FlowId::new(flow.stream, PacketKind::Spread)
             && self.path_table.windows().is_some_and(|windows| windows.takes_fragments(to, now))
@@ -372,8 +379,9 @@ impl Node {
         (Some(Transmit { to, segment_bytes }), taken)
     }
 
-    /// Writes the records that receivers of packets need first: this member's, which seals them,
-    /// and their sender's. Adds a packet if it fits, since a later datagram may overtake this one.
+    /// Writes the member records that receivers need first: this member's, to decrypt, and the
+    /// publisher's, to verify. Adds a packet if it fits, since a later datagram may overtake this
+    /// one.
     fn write_introduction(
         &mut self,
         to: Destinations,
@@ -424,7 +432,8 @@ impl Node {
         }
     }
 
-    /// The end of those of a run's packets that take the same way as its first.
+    /// The sequence number up to which the packets of `run` have the same destinations as its
+    /// first.
     fn same_way_until(&mut self, run: &Run, first: &PacketKey) -> u64 {
         if matches!(run.way, Way::Repair(_) | Way::RepairMulticast) {
             return run.until;
@@ -439,7 +448,7 @@ impl Node {
         self.members.first_of_other_cut(first, packets, arity).unwrap_or(run.until)
     }
 
-    /// The current destinations of a run's first packet; `None` if there are none.
+    /// The current destinations of the first packet in a queued range; `None` if there are none.
     fn resolve(&mut self, run: &Run, packet: &PacketKey) -> Option<(Destinations, PacketKind)> {
         let multicast = &self.config.get().multicast;
         let (shape, has_trees) =
@@ -475,7 +484,7 @@ impl Node {
     }
 }
 
-/// Selects the packets that are still held, for a path to keep.
+/// Creates path queue entries for those packets in `sequences` that are still buffered.
 fn queued(
     multicast: &Multicast,
     stream: StreamId,

@@ -60,8 +60,8 @@ impl Node {
         });
     }
 
-    /// The paths to the other zones in this member's tables: the other regions beside its own, and
-    /// beyond these the zones that contain the rest.
+    /// Network statistics of the paths to the other zones in this member's tables: its sibling
+    /// regions, and the larger zones that contain the rest.
     #[must_use]
     pub fn zone_paths(&self, now: Now) -> Vec<(ZonePath, PathStats)> {
         let path = |row: Arc<TableRow>| {
@@ -76,7 +76,8 @@ impl Node {
         tables.flat_map(|(children, own)| children.filter(move |row| row.key() != own))
     }
 
-    /// Begins a round of the paths.
+    /// Runs the per-round upkeep of path measurements and congestion windows, and counts dropped
+    /// packets.
     pub(super) fn on_transport_round(&mut self, now: Instant) {
         let dropped = self.path_table.windows_mut().map_or(0, |windows| windows.take_dropped());
         if dropped > 0 {
@@ -103,8 +104,8 @@ impl Node {
             + windows.unconfirmed_streams().filter(|it| it.sender == self.id()).count()
     }
 
-    /// The most bytes of this member's packets that have yet to leave for one member that answers.
-    /// Topics whose subscribers [fetch what they miss](Self::skip_stale) do not count.
+    /// The largest backlog in bytes of this member's packets for any one responsive peer. Topics
+    /// whose subscribers [fetch what they miss](Self::skip_stale) do not count.
     #[must_use]
     pub fn queued_bytes(&self, now: Instant) -> usize {
         let Some(windows) = self.path_table.windows() else { return 0 };
@@ -150,7 +151,8 @@ impl Node {
         }
     }
 
-    /// Answers a request. `pending`: the packets that came before it, and are not counted yet.
+    /// Replies to an acknowledgment request with the bytes received and the packets missing.
+    /// `pending`: packets that came before it and are not counted yet.
     pub(super) fn on_ack_request(
         &mut self,
         from: &Peer,
@@ -217,14 +219,15 @@ impl Node {
         self.path_table.on_ack(from.address, answer, now);
     }
 
-    /// Reports to the windows whether answers may wait in this member's own socket.
+    /// Informs congestion control whether this member's own socket has a backlog, which may delay
+    /// acknowledgments.
     pub(super) fn note_socket_state(&mut self) {
         if let Some(windows) = self.path_table.windows_mut() {
             windows.set_busy_since(self.multicast.pace.overload.busy_since());
         }
     }
 
-    /// Counts a batch of packets for their senders' windows.
+    /// Adds a batch of packets to the per-peer received byte counts that acknowledgments report.
     pub(super) fn count_received(&mut self, candidates: &[Candidate<'_>]) {
         let Some(windows) = self.path_table.windows_mut() else { return };
         for run in candidates.chunk_by(|a, b| a.hop.from == b.hop.from) {

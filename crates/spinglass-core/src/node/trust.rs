@@ -21,7 +21,8 @@ use crate::wire::frame::{self, ReplyPort};
 use crate::wire::outbox::{Content, Route};
 
 impl Node {
-    /// Checks that the member that sealed a datagram is certified at this moment.
+    /// Checks that the member that encrypted a datagram is not quarantined and, in certified mode,
+    /// has a valid certificate.
     pub(super) fn check_sealer(&mut self, from: MemberId, now: Now) -> Result<(), Reject> {
         self.check_equivocator(from)?;
         let Some(trust) = &mut self.trust else { return Ok(()) };
@@ -94,7 +95,7 @@ impl Node {
         }
     }
 
-    /// Handles a chain of certificates; ignores it without trust anchors.
+    /// Verifies and stores a received certificate chain; ignores it outside certified mode.
     pub(super) fn on_certificate(&mut self, chain: Chain, now: Now) -> Result<(), Reject> {
         let Some(trust) = &mut self.trust else {
             self.stats.frames_skipped += 1;
@@ -116,8 +117,8 @@ impl Node {
         }
     }
 
-    /// Asks for the certificates that were missing in the last batch. A stranger that is asked for
-    /// its own is first sent this member's, or it would ignore the question.
+    /// Requests the certificates that were missing in the last batch. An unknown peer is first sent
+    /// this member's own, or it would ignore the request.
     pub(super) fn ask_for_certificates(&mut self) {
         let Some(trust) = &mut self.trust else { return };
         for (to, members) in trust.take_wanted() {
@@ -194,8 +195,8 @@ impl Node {
         Ok(Some((holder.certified.name(), &holder.chain)))
     }
 
-    /// This member's name in the rules, and the rules in force, which come from its configuration
-    /// or a directive. `None` if it has no rules.
+    /// This member's certified name and the access rules in force, from its configuration or a
+    /// fleet-wide command. `None` if it has no rules.
     #[must_use]
     pub fn rules(&self) -> Option<(&SpiffeId, &Policy)> {
         self.trust.as_ref()?.rules()
@@ -211,13 +212,14 @@ impl Node {
         Some(trust.decide(trust.holder(member)?, action).allowed)
     }
 
-    /// A number that changes with the rules in force.
+    /// A counter that changes whenever the access rules in force change.
     #[must_use]
     pub fn rules_changes(&self) -> u32 {
         self.trust.as_ref().map_or(0, |trust| trust.rules_changes())
     }
 
-    /// Writes a member's chain, and its record if there is room for both.
+    /// Writes a datagram with `member`'s certificate chain, and its record if both fit. Returns
+    /// `false` if the chain is not held.
     pub(super) fn write_certificate(
         &mut self,
         route: Route,
@@ -248,8 +250,8 @@ impl Node {
         true
     }
 
-    /// Queues the chains of this member and of a packet's sender for destinations that are notified
-    /// of them for the first time at this moment. Returns whether there are any.
+    /// Queues the certificate chains of this member and of `sender` for the destinations that are
+    /// getting their records for the first time. Returns whether there are any.
     pub(super) fn owe_certificates(
         &mut self,
         unintroduced: &Destinations,
@@ -283,7 +285,7 @@ impl Node {
     }
 }
 
-/// Creates the state of certified mode, if the settings ask for that mode.
+/// Sets up certificate checking and access rules, if the settings enable certified mode.
 ///
 /// # Errors
 /// The member's own chain is invalid, another member's or too large; or the rules keep it out.
@@ -304,7 +306,8 @@ pub(super) fn new_trust(
     Ok(Some((trust, hash)))
 }
 
-/// Checks this member's own chain. If `identity` has no name, takes the one in the chain.
+/// Verifies this member's own certificate chain against its key, region and name. An empty name in
+/// `identity` is filled in from the certificate.
 fn own_holder(
     config: &Config,
     chain: &Chain,

@@ -24,11 +24,12 @@ pub struct Signature(pub [u8; 64]);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Hash(pub [u8; 16]);
 
-/// A boot's random salt, drawn by the host from the operating system once per start.
+/// A random salt for key derivation, which the host draws from the operating system once per
+/// process start.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Salt(pub [u8; 16]);
 
-/// Names one of the group's link keys, under which a datagram is sealed.
+/// The generation number, modulo 256, of the group key with which a datagram is encrypted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Epoch(pub u8);
 
@@ -41,41 +42,42 @@ impl Epoch {
     }
 }
 
-/// An X25519 public key that an epoch's key is sealed to. It is drawn for one request, so that a
-/// member's own key, if stolen later, does not open the sealed one.
+/// An ephemeral X25519 public key to which a group key is encrypted. It is generated for one
+/// request, so that later theft of the member's own key does not expose the group key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Offer(pub [u8; 32]);
 
-/// An epoch's key, sealed to an [`Offer`] by HPKE (RFC 9180, base mode): the encapsulated key, the
-/// sealed epoch's key, and its tag.
+/// A group key encrypted to an [`Offer`] by HPKE (RFC 9180, base mode): the encapsulated key, the
+/// ciphertext and its tag.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct SealedKey(pub [u8; SEALED_KEY_BYTES]);
 
 /// Bytes of a [`SealedKey`]: 32 for the encapsulated key, 32 for the epoch's key, 16 for the tag.
 pub const SEALED_KEY_BYTES: usize = 80;
 
-/// A handle to a sealing key that the implementation of [`Crypto`] keeps.
+/// A handle to a datagram encryption key that the implementation of [`Crypto`] holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LinkKey(pub u32);
 
-/// The kind of data that is hashed. Each domain has a key of its own, so a leaf can't pass for a
-/// node.
+/// The kind of data that is hashed. Each domain has its own hash key, so that a Merkle leaf cannot
+/// pass for an inner node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Domain {
     /// A packet, as a leaf of its burst's hash tree.
     Leaf,
-    /// Two hashes of a burst's tree, side by side (32 bytes).
+    /// An inner node of a packet burst's Merkle tree: two child hashes, concatenated (32 bytes).
     Node,
     /// A public key, giving a [`MemberId`].
     Member,
-    /// A topic's text, giving a [`TopicId`](crate::TopicId).
+    /// A topic's name, hashed to give a [`TopicId`](crate::TopicId).
     Topic,
-    /// A boot's (sender, salt, generation), giving the short name in datagram headers.
+    /// The (sender, salt, generation) of a process start, hashed to give the short sender id in
+    /// datagram headers.
     Boot,
-    /// A row of the table with its signature: its part of a digest.
+    /// A signed table row, hashed to give its contribution to a table digest.
     Row,
-    /// The name of a zone, function or directive, giving the line of its row. Also the pattern of a
-    /// ban or the issuer of a list of revocations, giving the name of its directive.
+    /// The name of a zone, function or directive, hashed to give its table row's key. Also a ban's
+    /// pattern or a revocation list's issuer, giving its directive's name.
     Line,
     /// A piece of an object, as a leaf of the object's hash tree.
     Piece,
@@ -83,17 +85,19 @@ pub enum Domain {
     Object,
     /// A member's own certificate, in DER, or its whole chain.
     Certificate,
-    /// An epoch's key; the directive that introduces the key carries this hash. Only
-    /// implementations of [`Crypto`] hash in this domain.
+    /// A group key; the command that announces the key carries this hash. Only implementations of
+    /// [`Crypto`] hash in this domain.
     EpochKey,
-    /// A cookie, which proves that a stranger receives at the address that it sends from.
+    /// A join handshake cookie, which proves that a newcomer can receive at the address that it
+    /// sends from.
     Cookie,
-    /// A packet's leaf hash, a digest's sender and its round (36 bytes), giving the digest's
-    /// sample.
+    /// A packet's leaf hash with a digest's sender and round (36 bytes), hashed to give the
+    /// packet's fingerprint in that digest.
     Sample,
 }
 
-/// Signatures, hashes and seals.
+/// The cryptography that a host provides to a node: signatures, hashes and authenticated
+/// encryption.
 ///
 /// Hashes are keyed by domain only and must be the same everywhere: docs/reference/wire.md defines
 /// them.
@@ -107,7 +111,7 @@ pub trait Crypto: Send {
     /// Whether `signature` is `signer`'s, by strict verification.
     fn verify(&mut self, signer: &PublicKey, message: &[u8], signature: &Signature) -> bool;
 
-    /// Notes that many more signatures of `signer` are likely to follow. It changes no result.
+    /// Hints that many more signatures of `signer` are likely to be verified. It changes no result.
     fn expect_signatures(&mut self, _signer: &PublicKey) {}
 
     /// Hashes one message.
@@ -116,8 +120,8 @@ pub trait Crypto: Send {
     /// Hashes several messages, appending one hash each to `hashes`, in order.
     fn hash_many(&mut self, domain: Domain, messages: &[&[u8]], hashes: &mut Vec<Hash>);
 
-    /// Derives the sealing key of a boot: HKDF(epoch key, sender, salt, generation). `None` if
-    /// there is no key for this epoch.
+    /// Derives the datagram encryption key of one process start: HKDF(epoch key, sender, salt,
+    /// generation). `None` if there is no group key for this epoch.
     fn link_key(
         &mut self,
         epoch: Epoch,
@@ -129,7 +133,8 @@ pub trait Crypto: Send {
     /// Forgets a key that [`link_key`](Self::link_key) gave out.
     fn forget(&mut self, key: LinkKey);
 
-    /// Seals `frames` in place and returns the tag. `header` is authenticated, not hidden.
+    /// Encrypts `frames` in place and returns the authentication tag. `header` is authenticated,
+    /// not encrypted.
     fn seal(
         &mut self,
         key: LinkKey,
@@ -138,11 +143,12 @@ pub trait Crypto: Send {
         frames: &mut [u8],
     ) -> [u8; TAG_BYTES];
 
-    /// Opens `sealed` (frames, then tag) in place. On `false` the content of `sealed` is undefined.
+    /// Authenticates and decrypts `sealed` (frames, then tag) in place. On `false` the content of
+    /// `sealed` is undefined.
     fn open(&mut self, key: LinkKey, counter: u64, header: &[u8], sealed: &mut [u8]) -> bool;
 
-    /// Draws a new key for an epoch, replacing the one held, and returns its hash
-    /// ([`Domain::EpochKey`]). `None`: this implementation draws no keys.
+    /// Generates a new group key for an epoch, replacing the one held, and returns its hash
+    /// ([`Domain::EpochKey`]). `None` if this implementation cannot generate keys.
     fn new_epoch(&mut self, _epoch: Epoch) -> Option<Hash> {
         None
     }
@@ -152,19 +158,20 @@ pub trait Crypto: Send {
         None
     }
 
-    /// Makes a new offer. From now on, [`open_epoch`](Self::open_epoch) opens only keys sealed to
-    /// this one.
+    /// Generates an ephemeral key pair and returns its public key. From now on,
+    /// [`open_epoch`](Self::open_epoch) decrypts only group keys encrypted to it.
     fn offer(&mut self) -> Offer {
         Offer([0; 32])
     }
 
-    /// Seals an epoch's key to an offer. `context` is authenticated.
+    /// Encrypts an epoch's group key to a requester's ephemeral public key. `context` is
+    /// authenticated.
     fn seal_epoch(&mut self, _epoch: Epoch, _to: &Offer, _context: &[u8]) -> Option<SealedKey> {
         None
     }
 
-    /// Opens a key that was sealed to the last offer, and keeps it as the epoch's if it has the
-    /// expected hash. Returns whether it was kept; if not, nothing changes.
+    /// Decrypts a group key with the latest ephemeral key, and stores it for the epoch if it has
+    /// the expected hash. Returns whether it did; if not, nothing changes.
     fn open_epoch(
         &mut self,
         _epoch: Epoch,

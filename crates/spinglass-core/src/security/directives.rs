@@ -29,23 +29,24 @@ use crate::security::trust::Denied;
 use crate::table::SetError;
 use crate::table::object::ObjectName;
 
-/// Maximum number of directives held, lifted ones included. When full, directives with new names
-/// are refused.
+/// Maximum number of fleet-wide commands (directives) held, including withdrawn ones. When full,
+/// those with new names are rejected.
 pub const DIRECTIVES_MAX: usize = 64;
-/// Maximum bytes of a list or of rules in a directive's row; longer ones are sent as an object.
+/// Maximum bytes of a revocation list or access rules inside a directive's table row; longer ones
+/// are sent as an object.
 pub(crate) const BODY_BYTES_MAX: usize = 560;
 
 /// Name of the directive that gives the group a new link key.
 pub(crate) const KEY: &str = "key";
-/// Name of the directive about how packets are spread.
+/// The row name of the fleet-wide command that restricts multicast to unicast trees.
 pub(crate) const PATH: &str = "path";
-/// Name of the directive with rules.
+/// The row name of the fleet-wide command that replaces the access rules.
 pub(crate) const RULES: &str = "rules";
 /// Name of the directive to drop rows that were signed before it.
 pub(crate) const CLEAR: &str = "clear";
 /// Prefix of the names of directives with lists of revocations.
 const REVOKED: &str = "revoked-";
-/// Prefix of the names of bans.
+/// The prefix of the row names of fleet-wide commands that ban members.
 const BANNED: &str = "quarantine-";
 
 const ID: &str = "id";
@@ -57,14 +58,15 @@ const OBJECT: &str = "object";
 const WHO: &str = "who";
 const TTL_MS: &str = "lasts_ms";
 
-/// A directive.
+/// A signed command that an authorized member gives to the whole fleet, such as a key rotation or a
+/// ban.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Directive {
-    /// Seal under the key of this epoch.
+    /// Switch to the group key of this generation (epoch).
     Rekey {
-        /// The epoch's number. Datagrams carry its lowest byte.
+        /// The generation number of the new group key. Datagrams carry its lowest byte.
         epoch: u32,
-        /// The key's hash.
+        /// The hash of the new group key, by which members verify the key that they receive.
         hash: Hash,
     },
     /// Apply a list of revocations (an X.509 CRL in DER).
@@ -81,19 +83,19 @@ pub enum Directive {
     Clear,
 }
 
-/// A list of revocations, or rules, in a directive.
+/// The payload of a fleet-wide command (directive): a certificate revocation list or access rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Body {
-    /// In the directive itself.
+    /// The payload is stored inline in the directive's table row.
     Here(Bytes),
     /// The body is stored as an object, since it does not fit the directive.
     Object(ObjectName),
 }
 
-/// A directive to give.
+/// A fleet-wide command (directive) that the application asks this member to sign and publish.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NewDirective {
-    /// Draw a new link key, and move all members to it.
+    /// Generate a new group key, and move all members to it.
     Rotate,
     /// Have all members apply a list of revocations: an X.509 CRL in DER.
     Revoke(Bytes),
@@ -101,7 +103,7 @@ pub enum NewDirective {
     Quarantine {
         /// The names of the members to ignore.
         who: NamePattern,
-        /// The time, in whole milliseconds; `None`: until the directive is lifted.
+        /// The duration of the ban, in whole milliseconds; `None`: until it is lifted.
         lasts: Option<Duration>,
     },
     /// Lift a ban.
@@ -114,15 +116,15 @@ pub enum NewDirective {
     Clear,
 }
 
-/// Why a directive was not given. Nothing changed, except that this member applies a valid list of
-/// revocations even if the table refuses its directive.
+/// Why a fleet-wide command (directive) was not published. Nothing changed, except that this member
+/// applies a valid revocation list even if the table rejects its directive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DirectiveError {
     /// This member is not in certified mode, so others could not check whether it may give
     /// directives.
     NotCertified,
-    /// The rules do not let this member give it.
+    /// The access rules do not allow this member to give the directive.
     Denied(Denied),
     /// The group is moving to a new key.
     UnderWay,
@@ -130,9 +132,9 @@ pub enum DirectiveError {
     List(Refusal),
     /// The configuration has no rules that say which members may change the rules.
     NoRules,
-    /// There is nothing to lift.
+    /// No directive in force matches the one that was to be withdrawn.
     NoSuchOrder,
-    /// This member's cryptography draws no keys.
+    /// This member's `Crypto` implementation cannot generate a new group key.
     NoKey,
     /// The table refused the directive.
     Table(SetError),
@@ -176,13 +178,15 @@ fn name(text: &str) -> Name {
     Name::new(text).expect("the name is valid")
 }
 
-/// The name of one of several directives of a kind, distinguished by the front of a hash.
+/// Builds a directive's row name from `prefix` and the first eight bytes of `tag` in hex, to
+/// distinguish directives of one kind.
 fn tagged(prefix: &str, tag: &Hash) -> String {
     let digits = tag.0.iter().take(8).map(|byte| format!("{byte:02x}"));
     core::iter::once(prefix.to_string()).chain(digits).collect()
 }
 
-/// The name of a ban; `tag` is the hash of its pattern of members.
+/// The row name of the directive that bans members; `tag` is the hash of the pattern of their
+/// names.
 pub(crate) fn ban_name(tag: &Hash) -> String {
     tagged(BANNED, tag)
 }
@@ -194,7 +198,8 @@ pub(crate) fn list_name(tag: &Hash) -> String {
 }
 
 impl Directive {
-    /// The directive in a row; `None`, if this build does not understand it.
+    /// Decodes the directive in a table row's attributes; `None` if this build does not understand
+    /// it.
     #[must_use]
     pub fn of(row: &Row) -> Option<Self> {
         let text = |name: &str| row.get(name).and_then(Value::as_text);
@@ -222,7 +227,8 @@ impl Directive {
         }
     }
 
-    /// The attributes of its row; `tag` names it among others of its kind.
+    /// Encodes the directive as table row attributes. `tag` distinguishes it from others of its
+    /// kind, and `lasts` is its time to live.
     pub(crate) fn attributes(&self, tag: &Hash, lasts: Option<Duration>) -> Row {
         let mut builder = RowBuilder::default();
         let id = match self {

@@ -25,42 +25,43 @@ use crate::security::handshake::Rank;
 use crate::wire::link::Link;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Rounds between getting a key and sealing under it. If there are too few, members that still lack
-/// the key miss datagrams and need repairs; if too many, an evicted member reads on.
+/// Rounds between getting a new group key and encrypting with it. With too few, members that lack
+/// the key miss datagrams and need repairs; with too many, an evicted member reads on.
 const SWITCH_ROUNDS: u32 = 1;
-/// One round more for each factor of eight in the group's size: about the time in which a directive
-/// reaches nearly all members.
+/// The switch to a new group key waits one more round for this many doublings of the group's size:
+/// about the time that its announcement needs to reach nearly all members.
 const SWITCH_DOUBLINGS_PER_ROUND: u32 = 3;
-/// Rounds for which datagrams under the previous key are still opened: those under way, and those
-/// of members that got the directive late. 5 s.
+/// Rounds (5 s) for which the previous group key is still accepted, for datagrams in transit and
+/// members that learned of the rotation late.
 const GRACE_ROUNDS: u32 = 50;
 /// Maximum number of members that wait for a key which this member still awaits itself; further
 /// ones ask again.
 const WAITING_MAX: usize = 64;
-/// Maximum number of requests for keys answered per round: each takes a signature check and a seal,
-/// some 10 ms in all.
+/// Maximum number of group key requests answered per round: each takes a signature check and an
+/// encryption, some 10 ms in all.
 const GIVEN_PER_ROUND: u32 = 64;
 
 /// Keeps a request's signature from being valid for any other kind of message.
 const ASK_DOMAIN: &[u8] = b"spinglass key ask v1";
 
-/// A request for an epoch's key.
+/// A signed request for one generation (epoch) of the group key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyAsk {
-    /// The epoch's number.
+    /// The generation number of the requested group key.
     pub epoch: u32,
-    /// The key is to be sealed to this offer.
+    /// The requester's ephemeral public key, to which the group key is to be encrypted.
     pub offer: Offer,
-    /// The asker's signature, since any holder of the group's key can seal in others' names.
+    /// The requester's signature, needed because any holder of the group key can encrypt datagrams
+    /// in another member's name.
     pub signature: Signature,
 }
 
-/// The answer to a request for an epoch's key.
+/// The reply to a group key request, with the key encrypted for the requester.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyGive {
-    /// The epoch's number.
+    /// The generation number of the enclosed group key.
     pub epoch: u32,
-    /// The epoch's key, encrypted.
+    /// The group key, encrypted to the requester's ephemeral public key.
     pub sealed: SealedKey,
 }
 
@@ -75,13 +76,14 @@ fn context(epoch: u32, offer: &Offer, asker: MemberId) -> Vec<u8> {
 }
 
 impl KeyAsk {
-    /// Signs a request of this member.
+    /// Creates this member's signed request for the group key of `epoch`, to be encrypted to
+    /// `offer`.
     pub fn sign(epoch: u32, offer: Offer, own: MemberId, crypto: &mut dyn Crypto) -> Self {
         let signature = crypto.sign(&context(epoch, &offer, own));
         Self { epoch, offer, signature }
     }
 
-    /// Reads a request.
+    /// Parses a group key request from a frame body, without checking its signature.
     ///
     /// # Errors
     /// The body is malformed.
@@ -92,21 +94,21 @@ impl KeyAsk {
         if reader.is_empty() { Ok(Self { epoch, offer, signature }) } else { Err(Malformed) }
     }
 
-    /// Appends the request.
+    /// Appends the group key request's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.epoch);
         buffer.put(&self.offer.0);
         buffer.put(&self.signature.0);
     }
 
-    /// Whether this member made the request.
+    /// Whether the member with this id and public key signed the request.
     pub(crate) fn is_of(&self, (id, key): (MemberId, &PublicKey), crypto: &mut dyn Crypto) -> bool {
         crypto.verify(key, &context(self.epoch, &self.offer, id), &self.signature)
     }
 }
 
 impl KeyGive {
-    /// Reads an answer.
+    /// Parses the reply to a group key request from a frame body.
     ///
     /// # Errors
     /// The body is malformed.
@@ -116,43 +118,45 @@ impl KeyGive {
         if reader.is_empty() { Ok(Self { epoch, sealed }) } else { Err(Malformed) }
     }
 
-    /// Appends the answer.
+    /// Appends the epoch number and the encrypted group key to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.epoch);
         buffer.put(&self.sealed.0);
     }
 }
 
-/// This member's progress with the newest directive.
+/// This member's progress in the latest announced rotation of the group key.
 #[derive(Debug, Clone, Copy)]
 enum Next {
-    /// The member lacks the key.
+    /// The new group key with this `hash` has not arrived yet; it is requested with the ephemeral
+    /// key `offer`.
     Wanted { hash: Hash, offer: Offer },
-    /// The member has the key, and seals under it from this round on.
+    /// The member has the new group key, and encrypts with it from the round `from` on.
     Held { from: u32 },
 }
 
-/// A member that waits for a key.
+/// A peer's request for the new group key, deferred until this member has the key itself.
 #[derive(Debug)]
 struct Waiting {
     to: Asker,
     offer: Offer,
 }
 
-/// A member that asks for a key.
+/// A peer that requests the group key, and how to send it the reply.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Asker {
     pub(crate) id: MemberId,
     pub(crate) at: SocketAddr,
-    /// The epoch that it sealed its request under; it may lack newer keys.
+    /// The key generation with which the peer encrypted its request; it may lack newer keys.
     pub(crate) under: Epoch,
 }
 
-/// The epochs as one member knows them.
+/// One member's state of group key rotation: the current, next and expiring key generations
+/// (epochs).
 #[derive(Debug)]
 pub(crate) struct Epochs {
     own: MemberId,
-    /// The number of the epoch that this member seals under.
+    /// The generation number of the group key with which this member encrypts.
     current: u32,
     /// The number of the next epoch, if one was announced, and this member's progress.
     next: Option<(u32, Next)>,
@@ -182,7 +186,7 @@ impl Epochs {
         }
     }
 
-    /// The number of the epoch that this member seals under.
+    /// The generation number of the group key with which this member encrypts.
     pub(crate) const fn current(&self) -> u32 {
         self.current
     }
@@ -192,7 +196,7 @@ impl Epochs {
         self.next.map_or(self.current, |(number, _)| number)
     }
 
-    /// The highest number whose key it has.
+    /// The highest generation number of the group keys that this member holds.
     pub(crate) const fn held(&self) -> u32 {
         match self.next {
             Some((number, Next::Held { .. })) => number,
@@ -200,9 +204,8 @@ impl Epochs {
         }
     }
 
-    /// Whether this member has the next key, but does not seal under it yet. A key that it still
-    /// awaits does not count: that may never come, if the member that drew it is gone, and the next
-    /// rotation replaces it.
+    /// Whether this member has the next group key but does not encrypt with it yet. An awaited key
+    /// does not count: it may never come if its creator is gone, and the next rotation replaces it.
     pub(crate) const fn is_moving(&self) -> bool {
         matches!(self.next, Some((_, Next::Held { .. })))
     }
@@ -212,7 +215,8 @@ impl Epochs {
         matches!(self.next, Some((_, Next::Wanted { .. })))
     }
 
-    /// Takes in a directive. Returns whether to ask for its key.
+    /// Starts the rotation to the announced group key with this generation number and hash. Returns
+    /// whether the key must be requested.
     pub(crate) fn on_directive(
         &mut self,
         (number, hash): (u32, Hash),
@@ -254,8 +258,8 @@ impl Epochs {
         self.round.saturating_add(wait)
     }
 
-    /// The request for the announced key. If this member knows of no directive, members that know a
-    /// newer one answer the request with the directive.
+    /// Builds a signed request for the announced group key. If this member knows of no rotation,
+    /// peers that know a newer one answer with its announcement.
     pub(crate) fn ask(&mut self, crypto: &mut dyn Crypto) -> KeyAsk {
         match &mut self.next {
             Some((number, Next::Wanted { offer, .. })) => {
@@ -268,12 +272,12 @@ impl Epochs {
         }
     }
 
-    /// Whether the round's budget allows one more request; takes it from the budget.
+    /// Spends one of this round's answers to group key requests. Returns `false` if none is left.
     pub(crate) const fn may_give(&mut self) -> bool {
         take_one(&mut self.given_left)
     }
 
-    /// Answers a verified request, at once or as soon as this member has the key.
+    /// Answers a verified group key request, or defers it until this member has the key.
     pub(crate) fn on_ask(
         &mut self,
         asker: Asker,
@@ -293,7 +297,8 @@ impl Epochs {
         seal(ask.epoch, &ask.offer, asker.id, crypto)
     }
 
-    /// Takes in a key. Returns whether it is the announced one.
+    /// Decrypts a received group key and schedules the switch to it. Returns whether it is the
+    /// announced key.
     pub(crate) fn on_give(
         &mut self,
         give: &KeyGive,
@@ -352,8 +357,8 @@ impl Epochs {
         true
     }
 
-    /// Notes that the last offer was replaced by one for a handshake: the announced key needs a new
-    /// offer.
+    /// Records that a join handshake replaced this member's ephemeral key, so that the next group
+    /// key request needs a new one.
     pub(crate) const fn lose_offer(&mut self) {
         if let Some((number, Next::Wanted { hash, .. })) = self.next {
             let offer = Offer([0; 32]);
@@ -361,13 +366,14 @@ impl Epochs {
         }
     }
 
-    /// The rank of the newest key that this member has, to compare with a stranger's.
+    /// The precedence of this member's newest group key, to compare with a peer's in a join
+    /// handshake.
     pub(crate) fn rank(&self, is_shared: bool, crypto: &mut dyn Crypto) -> Option<Rank> {
         let epoch = self.held();
         Some(Rank { is_shared, epoch, hash: crypto.epoch_hash(byte(epoch))? })
     }
 
-    /// Takes over a key that another member gave in a handshake, and seals under it at once.
+    /// Adopts the group key received in a join handshake, and encrypts with it at once.
     pub(crate) fn adopt(&mut self, rank: Rank, link: &mut Link, crypto: &mut dyn Crypto) {
         let replaces = byte(self.current) == byte(rank.epoch);
         // Keys derived from another epoch's key with the same byte are of no use.

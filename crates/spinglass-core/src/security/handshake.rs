@@ -34,21 +34,25 @@ use crate::security::identity::Chain;
 use crate::wire::link::VERSION;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Marks, in the version byte, a datagram that is not sealed.
+/// The bit in a datagram's version byte that marks an unencrypted datagram of the join handshake.
 const STRANGER: u8 = 0x40;
-/// Bytes of an opening request: more than its answer has.
+/// Size in bytes of a handshake's opening request. It exceeds the cookie sent in reply, which
+/// prevents amplification.
 const OPENING_BYTES: usize = 64;
-/// Maximum bytes of these datagrams, which every path carries; a petition always has this many.
+/// Maximum size of a join handshake datagram, small enough for every network path. A key request
+/// (petition) is always padded to this size.
 pub const STRANGER_BYTES_MAX: usize = 1200;
-/// Maximum bytes of a chain in a welcome, whose other parts take 185.
+/// Maximum size of the certificate chain in the handshake's final reply (welcome), whose other
+/// fields take 185 bytes.
 pub(crate) const WELCOME_CHAIN_BYTES_MAX: usize = STRANGER_BYTES_MAX - 185;
 
-/// Rounds without a datagram that it could open after which a member starts a handshake. 2 s.
+/// A member starts a join handshake after this many gossip rounds (2 s) without a datagram that it
+/// could decrypt.
 const LOCKED_ROUNDS: u32 = 20;
-/// Rounds after its start in which a keyless member accepts any certified member's key of the first
-/// epoch, even if others already share its own: members that started at the same moment drew both
-/// keys at random, and no directive confirms either. A minute; later, only a member with the right
-/// to rotate may move the group to its key.
+/// For this many rounds (a minute), a member that started without a group key adopts a first-epoch
+/// key from any certified member, even if others already share its own. Members that start together
+/// each generate a random key, which no directive confirms. Later, only a member with the right to
+/// rotate may change the group's key.
 const YOUNG_ROUNDS: u32 = 600;
 /// Minimum number of rounds between two opening requests.
 const RETRY_ROUNDS: u32 = 5;
@@ -56,37 +60,42 @@ const RETRY_ROUNDS: u32 = 5;
 const COOKIE_ROUNDS: u32 = 100;
 /// Maximum number of opening requests answered per round: 64 datagrams of 34 bytes.
 const COOKIES_PER_ROUND: u32 = 64;
-/// Maximum number of petitions per round whose chain and signature are checked: some 5 ms.
+/// Maximum number of key requests (petitions) per round whose certificate chain and signature are
+/// verified: about 5 ms of work.
 const PETITIONS_PER_ROUND: u32 = 16;
 
 const PETITION_DOMAIN: &[u8] = b"spinglass petition v1";
 const WELCOME_DOMAIN: &[u8] = b"spinglass welcome v1";
 
-/// A random number in a handshake's opening request, by which the stranger recognizes the answer.
+/// A random number in a join handshake's opening request, by which the joining member matches
+/// replies to its request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Nonce(pub [u8; 16]);
 
-/// The rank of a key: the higher one wins.
+/// The precedence of a group key. When members with different keys meet, the key of higher rank
+/// wins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
-    /// Whether the key's holder receives datagrams from other members under it.
+    /// Whether the key's holder receives datagrams that other members encrypted with this key.
     pub is_shared: bool,
-    /// The epoch's number.
+    /// The generation number (epoch) of the group key.
     pub epoch: u32,
-    /// The key's hash.
+    /// The hash of the group key, which breaks ties between keys of the same epoch.
     pub hash: Hash,
 }
 
-/// A datagram from a stranger, or to one.
+/// An unencrypted datagram of the join handshake, by which a certified member obtains the group
+/// key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Strange {
-    /// Asks for a cookie.
+    /// Opens the handshake by asking for a cookie that validates the sender's address.
     Knock(Nonce),
-    /// The cookie for the petition.
+    /// Answers the opening request with a cookie, which the joining member must echo in its key
+    /// request.
     Cookie(Nonce, Hash),
-    /// Asks for the key, with certificates.
+    /// Requests the group key, presenting the cookie and the joining member's certificates.
     Petition(Petition),
-    /// The key.
+    /// Completes the handshake by delivering the encrypted group key.
     Welcome(Welcome),
 }
 
@@ -97,26 +106,26 @@ pub struct Petition {
     pub nonce: Nonce,
     /// The cookie that answered the opening request.
     pub cookie: Hash,
-    /// The key that the stranger has.
+    /// The rank of the group key that the joining member currently holds.
     pub rank: Rank,
-    /// The key is to be sealed to this offer.
+    /// The joining member's key-exchange offer, to which the group key is to be encrypted.
     pub offer: Offer,
-    /// The stranger's certificates.
+    /// The joining member's certificate chain.
     pub chain: Chain,
-    /// The stranger's signature.
+    /// The joining member's signature over the nonce, cookie, rank and offer.
     pub signature: Signature,
 }
 
-/// The group's key, in answer to a petition.
+/// The final message of the join handshake, which delivers the group key in reply to a `Petition`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Welcome {
-    /// The nonce of the petition.
+    /// The nonce of the key request that this message answers.
     pub nonce: Nonce,
-    /// The key's rank.
+    /// The precedence of the delivered group key over competing keys.
     pub rank: Rank,
     /// The group's key, encrypted.
     pub sealed: SealedKey,
-    /// The certificates of the member that gives it.
+    /// The certificate chain of the member that sends the group key.
     pub chain: Chain,
     /// The signature of the member that gives the key.
     pub signature: Signature,
@@ -127,8 +136,8 @@ pub(crate) const fn is_strange(first: u8) -> bool {
     first == VERSION | STRANGER
 }
 
-/// How many bytes at the front of a datagram a recording keeps; they include all clear ones.
-/// `first`: the datagram's first byte; `bytes`: its length.
+/// Returns how many leading bytes of a datagram a recording keeps, which covers all unencrypted
+/// bytes. `first` is the datagram's first byte, and `bytes` is its length.
 pub(crate) fn clear_bytes(first: Option<u8>, bytes: usize) -> usize {
     let most = if first.is_some_and(is_strange) {
         STRANGER_BYTES_MAX
@@ -161,7 +170,8 @@ impl Petition {
         buffer.put(&self.offer.0);
     }
 
-    /// The bytes that its signature covers, and that the sealed key in the welcome is bound to.
+    /// Returns the bytes that this key request's signature covers. The encrypted key in the reply
+    /// is bound to them too.
     pub(crate) fn signed(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(PETITION_DOMAIN.len() + 85);
         bytes.put(PETITION_DOMAIN);
@@ -177,7 +187,8 @@ impl Welcome {
         buffer.put(&self.sealed.0);
     }
 
-    /// The bytes that its signature covers: itself, and the petition that it answers.
+    /// Returns the bytes that this reply's signature covers: its own fields, then the key request
+    /// (`petition`) that it answers.
     pub(crate) fn signed(&self, petition: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(WELCOME_DOMAIN.len() + 117 + petition.len());
         bytes.put(WELCOME_DOMAIN);
@@ -188,7 +199,7 @@ impl Welcome {
 }
 
 impl Strange {
-    /// Reads a datagram.
+    /// Parses a datagram of the join handshake.
     ///
     /// # Errors
     /// The datagram is malformed.
@@ -261,12 +272,12 @@ impl Strange {
     }
 }
 
-/// An opening request that no welcome has answered yet.
+/// A join handshake that this member has started, and that has not yet delivered the group key.
 #[derive(Debug, Clone)]
 pub(crate) struct Asked {
     pub(crate) to: SocketAddr,
     pub(crate) nonce: Nonce,
-    /// The signed bytes of the petition, once it was sent.
+    /// The signed bytes of this member's key request, or `None` until the request is sent.
     pub(crate) petition: Option<Vec<u8>>,
 }
 
@@ -276,17 +287,18 @@ pub(crate) struct Handshake {
     /// The secret that cookies are made with.
     secret: [u8; 16],
     rng: Prng,
-    /// Whether this member began with a key that it drew itself.
+    /// Whether this member started without a group key, and so generated a random one.
     keyless: bool,
     round: u32,
-    /// The last round in which a datagram could be opened, or in which this member got its key from
-    /// another one or first gave it to one; `None`: there was none yet.
+    /// The last round in which this member decrypted a datagram, received the group key, or first
+    /// handed the key out. `None` if none of these has happened.
     last_seen: Option<u32>,
-    /// Rounds after that one in which this member does not start a handshake yet.
+    /// The number of rounds to wait after `last_seen` before starting a join handshake.
     patience: u32,
     /// The round of the last opening request.
     started: u32,
-    /// The round of the last opening request to a stranger that had petitioned.
+    /// The round in which this member last started a reverse handshake with a peer that had asked
+    /// it for the group key.
     turned: u32,
     asked: Option<Asked>,
     cookies_left: u32,
@@ -294,7 +306,8 @@ pub(crate) struct Handshake {
 }
 
 impl Handshake {
-    /// The state at a member's start. `keyless`: it begins with a key that it drew itself.
+    /// Creates the handshake state of a starting member. `keyless` means that it was given no group
+    /// key and generated a random one.
     pub(crate) fn new(keyless: bool, mut rng: Prng) -> Self {
         let mut secret = [0; 16];
         for word in secret.as_chunks_mut::<8>().0 {
@@ -320,36 +333,39 @@ impl Handshake {
         (self.cookies_left, self.petitions_left) = (COOKIES_PER_ROUND, PETITIONS_PER_ROUND);
     }
 
-    /// Notes that a datagram could be opened.
+    /// Records that a datagram was decrypted, which postpones the next join handshake.
     pub(crate) const fn on_heard(&mut self) {
         (self.last_seen, self.patience) = (Some(self.round), LOCKED_ROUNDS);
     }
 
-    /// Notes that the current key was given to a stranger: others share it now, even if none was
-    /// seen yet.
+    /// Records that the group key was sent to a joining member, so it counts as shared even before
+    /// any datagram arrives.
     pub(crate) const fn on_given(&mut self) {
         if self.last_seen.is_none() {
             self.on_heard();
         }
     }
 
-    /// Whether others share the current key: they were seen, got it or gave it not long ago.
+    /// Whether other members share the current group key, judged by a recently decrypted datagram
+    /// or a recent key handover.
     pub(crate) const fn is_shared(&self) -> bool {
         self.last_seen.is_some() && !self.is_locked_out()
     }
 
-    /// Whether this member began keyless, less than [`YOUNG_ROUNDS`] ago.
+    /// Whether this member started without a group key, less than [`YOUNG_ROUNDS`] rounds ago.
     pub(crate) const fn is_young(&self) -> bool {
         self.keyless && self.round < YOUNG_ROUNDS
     }
 
-    /// Notes that a key was taken over, and gives its other holders time to make contact.
+    /// Records that a new group key was adopted, and delays the next handshake so that the key's
+    /// other holders can make contact.
     pub(crate) fn on_new_key(&mut self) {
         self.on_heard();
         (self.started, self.asked) = (self.round, None);
     }
 
-    /// Whether no datagram could be opened for so long that this member should start a handshake.
+    /// Whether no datagram could be decrypted for so long that this member should start a join
+    /// handshake.
     pub(crate) const fn is_locked_out(&self) -> bool {
         let since = match self.last_seen {
             Some(last_seen) => last_seen,
@@ -358,8 +374,8 @@ impl Handshake {
         self.round.saturating_sub(since) >= self.patience
     }
 
-    /// Starts a handshake with an address, unless the last opening request was too recent.
-    /// `in_turn`: with a stranger that has just petitioned, at most once per round.
+    /// Starts a join handshake with `to`, unless the last one began too recently. `in_turn` marks a
+    /// reverse handshake with a peer that just asked for the key, allowed once per round.
     pub(crate) fn start(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
         let (last, wait) =
             if in_turn { (&mut self.turned, 1) } else { (&mut self.started, RETRY_ROUNDS) };

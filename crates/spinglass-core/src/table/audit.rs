@@ -27,29 +27,33 @@ use super::{Table, TableCx};
 use crate::event::Event;
 use crate::id::MemberId;
 
-/// Rounds in which an issuer's row must differ from the summary of a quiet table before it is
-/// reported, if enough others have the same table.
+/// Rounds for which a published zone summary must differ from the one computed from an unchanged
+/// local table before it is reported as false, provided that enough peers hold the same table.
 const FALSE_ROUNDS: u32 = 3;
-/// Rounds without an audit after an agent or a zone came, went or restarted: while a verdict
-/// spreads, or two halves merge, tables differ for up to half of that.
+/// Rounds for which audits of a zone's summary pause after an agent or child zone joins, leaves or
+/// restarts. Tables differ for up to half this time while a removal spreads or a partition heals.
 const SETTLE_ROUNDS: u32 = 60;
 /// Rounds by which a zone's row may be late before it counts as abandoned.
 const LATE_ROUNDS: u32 = 5;
-/// Maximum and minimum number of others that must have the same table.
+/// Upper and lower bounds on the number of peers that must hold the same table before a false zone
+/// summary is reported early.
 const AGREED_MAX: usize = 12;
 const AGREED_MIN: usize = 2;
-/// Refresh periods that are enough without them: by then gossip has brought every row, and lost
-/// representatives have been replaced.
+/// Refresh periods after which a mismatching zone summary is reported even without agreeing peers.
+/// By then gossip has delivered every row, and lost representatives have been replaced.
 const ALONE_REFRESHES: u32 = 4;
-/// Rounds before the same issuer is reported again.
+/// Minimum number of rounds between two reports that the same agent published a false zone summary.
 const REPORT_ROUNDS: u32 = 60;
-/// Issuers counted per zone. When full, the one counted first is forgotten.
+/// Maximum number of publishers of mismatching summaries tracked per zone. When full, the oldest
+/// entry is dropped.
 const ISSUERS_MAX: usize = 8;
 
-/// An agent's notes about a zone of its path.
+/// State for checking that the published summary of one of this agent's enclosing zones matches the
+/// zone's table.
 #[derive(Debug, Default)]
 pub(super) struct Audit {
-    /// Number of changes of the table and functions that the zone's row follows from.
+    /// The change count, at the last audit, of the rows and functions from which the zone's summary
+    /// is computed.
     changes: u32,
     /// The round in which the last change was seen.
     since: u32,
@@ -61,22 +65,23 @@ pub(super) struct Audit {
     agreed: Vec<u32>,
     /// Whether an agent with another table was seen in this round.
     is_contradicted: bool,
-    /// Boxed, since most agents never have any.
+    /// The agents that published mismatching summaries. Boxed, since there usually are none.
     disputes: Option<Box<Disputes>>,
 }
 
-/// Issuers of false rows.
+/// Tracks the agents whose published zone summary differs from the locally computed one.
 #[derive(Debug, Default)]
 struct Disputes {
-    /// Issuers of rows that differed since the last change, with the number of those rounds: all,
-    /// and those since another table was last seen.
+    /// Each agent whose summary has mismatched since the table last changed, with two counts of
+    /// such rounds: in total, and since a peer last showed a different table.
     differed: Vec<(MemberId, u32, u32)>,
-    /// Issuers that were reported, and the round of the report.
+    /// Agents recently reported for a false zone summary, each with the round of the report.
     reported: Vec<(MemberId, u32)>,
 }
 
 impl Table {
-    /// Compares the rows of the path's zones with the summaries of their tables.
+    /// Checks the published summary of each enclosing zone against the locally computed one, and
+    /// reports lasting mismatches.
     pub(super) fn audit(&mut self, cx: &mut TableCx<'_>) {
         let leaf = self.levels.len().saturating_sub(1);
         for depth in 1..=leaf {
@@ -119,7 +124,8 @@ impl Table {
         }
     }
 
-    /// Notes whether another agent's table of a zone of the path is the same.
+    /// Records, for the summary audit, whether the peer at `other` holds the same table at `depth`
+    /// as this agent.
     pub(super) fn note_comparison(&mut self, depth: usize, other: SocketAddr, is_same: bool) {
         // Only the region's table counts.
         let Some(audit) = self.audits.last_mut().filter(|_| depth + 1 == self.levels.len()) else {
@@ -180,7 +186,8 @@ impl Disputes {
         (1, fresh)
     }
 
-    /// Whether to report an issuer now.
+    /// Whether to report a false summary by `issuer` now. Records the report, so that repeats are
+    /// rate-limited.
     fn should_report(&mut self, issuer: MemberId, round: u32) -> bool {
         self.reported.retain(|(_, reported)| round.saturating_sub(*reported) < REPORT_ROUNDS);
         let is_reported = self.reported.iter().any(|(it, _)| *it == issuer);

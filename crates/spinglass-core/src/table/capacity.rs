@@ -6,14 +6,16 @@ use super::row::{Kind, TableRow};
 use super::{ATTRIBUTE_BYTES_MAX, Table};
 use crate::interest;
 
-/// Lines beside those of live members, for functions and for members that have left: a part of the
-/// limit, and at least so many.
+/// Extra table entries, for functions and departed members, number the row limit divided by this,
+/// and at least `SPARE_LINES_MIN`.
 const SPARE_ONE_IN: usize = 4;
 const SPARE_LINES_MIN: usize = 1024;
-/// Rounds between two searches for released agents, and for which one that is gone still counts.
+/// Rounds between two scans for agents that run an older release. Such an agent still counts for
+/// `RELEASED_ROUNDS` after it is gone.
 const RELEASED_SEARCH_ROUNDS: u32 = 4;
 const RELEASED_ROUNDS: u32 = 120;
-/// Bytes of the attribute `capped`.
+/// Bytes to reserve in an agent's table row for the `capped` attribute, which ranks candidates for
+/// zone representative.
 const CAPPED_BYTES: usize = 16;
 
 impl Table {
@@ -33,8 +35,8 @@ impl Table {
         level.is_some_and(|level| level.children().count() >= rows)
     }
 
-    /// Whether a row has room in its table, which has the row `held` in its line. The oldest row of
-    /// a member that has left goes first.
+    /// Returns whether `row` fits in its zone's table, evicting the oldest departed member's row if
+    /// needed. `held` is the row currently stored under the same key.
     pub(super) fn make_room_for(&mut self, row: &TableRow, held: Option<&TableRow>) -> bool {
         let (depth, lines_max) = (row.zone().depth(), self.lines_max());
         let is_live = |row: &TableRow| row.kind().is_child() && !row.is_removed();
@@ -56,8 +58,9 @@ impl Table {
         dropped.is_some()
     }
 
-    /// Has this agent elected as a representative before the released agents of its region, which
-    /// follow few streams. They evaluate the same function, so the preference must be in the row.
+    /// Ranks this agent ahead of older-release agents, which track few streams, in the election of
+    /// its region's representatives. They run the same election function, so the preference must be
+    /// in this agent's row.
     pub(super) fn precede_released(&mut self) {
         if self.levels.len() == 1 || !self.round.is_multiple_of(RELEASED_SEARCH_ROUNDS) {
             return;

@@ -15,7 +15,8 @@ use crate::security::directives::{Body, DIRECTIVES_MAX, Directive};
 use crate::table::object::ObjectName;
 
 impl Table {
-    /// Every directive held, lifted and lapsed ones included.
+    /// Returns the table rows of all known fleet-wide commands (directives), including cancelled
+    /// and expired ones.
     pub fn directives(&self) -> impl Iterator<Item = &Arc<TableRow>> {
         self.levels.iter().take(1).flat_map(Level::directives)
     }
@@ -40,18 +41,21 @@ impl Table {
         })
     }
 
-    /// Directives merged since the last call.
+    /// Drains the rows of fleet-wide commands (directives) merged into the table since the last
+    /// call.
     pub(crate) fn take_directives(&mut self) -> Vec<Arc<TableRow>> {
         core::mem::take(&mut self.directives)
     }
 
-    /// Whether there is room for a directive of this name. Few kinds of directives exist.
+    /// Whether the table can store a directive of this name: it replaces an existing one, or fewer
+    /// than `DIRECTIVES_MAX` are held.
     pub(super) fn has_capacity_for_directive(&self, name: &str) -> bool {
         self.directives().count() < DIRECTIVES_MAX
             || self.directives().any(|row| row.name() == name)
     }
 
-    /// Issues a directive's row; without attributes, the row that lifts it.
+    /// Publishes the table row of a fleet-wide command (directive), or cancels the directive if
+    /// `attributes` is `None`.
     ///
     /// # Errors
     /// The row is too large, or the table full.
@@ -93,14 +97,15 @@ impl Table {
         self.note_gone(&dropped);
     }
 
-    /// Whether a row was signed before the last clearing and is not a directive.
+    /// Whether a table row is invalid because it was signed no later than the cutoff set by
+    /// `clear`. Directives are exempt.
     pub(super) fn is_cleared(&self, kind: Kind, issued_ms: u64) -> bool {
         kind != Kind::Order && issued_ms <= self.cleared_ms
     }
 
-    /// The date of a row that is signed now. It is after the last clearing, even if the clock is
-    /// behind, and not before the date of this agent's row, unless the clock was set back so far
-    /// that others would refuse that date.
+    /// Returns the timestamp for a table row signed now. It is after the cutoff set by `clear`,
+    /// even if the clock is behind. It is also no earlier than this agent's current row, unless the
+    /// clock was set back so far that peers would reject that timestamp.
     pub(super) fn issue_ms(&self, cx: &TableCx<'_>) -> u64 {
         let time = cx.wall_ms.max(self.cleared_ms.saturating_add(1));
         let last = self.own_row().map_or(0, |row| row.issued_ms());

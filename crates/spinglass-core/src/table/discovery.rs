@@ -7,11 +7,11 @@ use super::Table;
 use super::path::{DEPTH_MAX, ZonePath};
 use super::row::RowKey;
 
-/// Maximum number of strangers that wait to be tried, one a round. When full, the oldest is
-/// dropped: it will announce itself again.
+/// Maximum number of discovered peers queued for a first contact, one per round. When full, the
+/// oldest is dropped, since it will announce itself again.
 const STRANGERS_MAX: usize = 8;
-/// Maximum number of addresses per level that are worth remembering. If there are more, those that
-/// follow the agent's own key count, so that all agents together remember all addresses.
+/// Maximum number of peer addresses to remember per zone level. Each agent picks the rows that
+/// follow its own key, so that all agents together remember all addresses.
 const ACQUAINTANCES_PER_LEVEL: usize = 64;
 /// Maximum number of addresses from [`Node::acquaintances`](crate::Node::acquaintances).
 pub const ACQUAINTANCES_MAX: usize = ACQUAINTANCES_PER_LEVEL * (DEPTH_MAX + 1);
@@ -41,8 +41,8 @@ impl Table {
         self.strangers.push_back(stranger);
     }
 
-    /// Whether the table shows an agent of `region`: by the agent's row if that is this agent's
-    /// region, else by the row of the zone that it is in.
+    /// Whether the table covers an agent of `region`: through the agent's own row if it is in the
+    /// local region, otherwise through the summary row of a zone that contains it.
     pub(crate) fn knows(&self, agent: RowKey, region: &ZonePath) -> bool {
         if *region == self.region {
             return self.agent(agent).is_some();
@@ -52,7 +52,8 @@ impl Table {
         self.row(&region.ancestor(shared), zone.last_name()).is_some()
     }
 
-    /// Addresses in the rows of every level, without this agent's own, the nearest level first.
+    /// Returns peer addresses from the tables of all enclosing zones, innermost zone first,
+    /// excluding this agent's own.
     pub(crate) fn acquaintances(&self) -> Vec<SocketAddr> {
         let mut known = Vec::new();
         for level in self.levels.iter().rev() {

@@ -8,20 +8,22 @@
 
 use crate::rng::Prng;
 
-/// A whole, in millionths.
+/// The factor 1.0, expressed in parts per million.
 const ONE_PPM: u64 = 1_000_000;
-/// Maximum effort, in millionths of the effort that is enough without loss.
+/// The maximum factor by which packet loss may increase the gossip fan-out, in parts per million.
 const EFFORT_MAX_PPM: u64 = 3 * ONE_PPM;
-/// Probes, of two datagrams each, that must all be answered for an action to count as successful.
+/// A gossip exchange is assumed to succeed as often as this many probes, of two datagrams each, are
+/// all answered.
 ///
 /// Two stand for a comparison, and one more for passing on what it found. With two, the last of
 /// 15,625 agents received an update after 1.7 times the clean rounds at a loss of 15 %; with three,
 /// after 1.1 times (`lab rounds`).
 const PROBES: u32 = 3;
-/// Half rounds over which the detector's loss is smoothed: it covers only 8 probes, so it jumps.
+/// The smoothing window for the failure detector's loss rate, in half rounds. The raw rate covers
+/// only 8 probes, so it is noisy.
 const MEMORY: u64 = 16;
 
-/// How often to repeat actions that may fail.
+/// Scales the gossip fan-out with the measured packet loss.
 #[derive(Debug)]
 pub(super) struct Effort {
     /// Smoothed number of unanswered probes in a million.
@@ -33,13 +35,14 @@ impl Effort {
         Self { lost: 0 }
     }
 
-    /// Takes in the current share of unanswered probes, in millionths.
+    /// Updates the smoothed loss rate with the current fraction of unanswered probes, in parts per
+    /// million.
     pub(super) const fn note(&mut self, lost_ppm: u32) {
         self.lost = (self.lost * (MEMORY - 1) + lost_ppm as u64) / MEMORY;
     }
 
-    /// How often to do something that is done `times` times without loss. A fraction is the chance
-    /// of one more.
+    /// Scales the loss-free attempt count `times` up for the current loss rate, rounding any
+    /// fraction up or down at random.
     pub(super) fn of(&self, times: usize, rng: &mut Prng) -> usize {
         let answered = ONE_PPM.saturating_sub(self.lost).max(1);
         let more = |effort: u64, _| (effort * ONE_PPM / answered).min(EFFORT_MAX_PPM);
@@ -54,7 +57,8 @@ impl Effort {
 mod tests {
     use super::*;
 
-    /// The average effort at this loss for something done four times without loss.
+    /// Returns the mean number of attempts to which a loss-free count of four is scaled at the loss
+    /// rate `lost_ppm`.
     fn average(lost_ppm: u32) -> f64 {
         let (mut effort, mut rng) = (Effort::new(), Prng::new(1));
         (0..200).for_each(|_| effort.note(lost_ppm));

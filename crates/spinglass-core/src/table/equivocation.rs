@@ -12,23 +12,26 @@ use crate::id::{Incarnation, MemberId};
 use crate::security::equivocation::{Exhibit, Proof};
 use alloc::sync::Arc;
 
-/// Maximum lead of a zone's or function's counter over the row's time of issue, in milliseconds
-/// since the Unix epoch. Each issuer uses the highest counter that it has seen plus one, so an
-/// issuer free to use the maximum would have the line's last word. With this limit, a higher
-/// counter is valid a millisecond later. Honest agents never issue a line that often; the lead of a
-/// million is for hosts whose clock stands at 1970.
+/// How far the version counter of a zone or function row may exceed the row's timestamp in Unix
+/// milliseconds. Each publisher uses the highest counter seen plus one, so a row with the maximum
+/// counter could never be superseded. With this limit, a higher counter is valid a millisecond
+/// later. Honest agents never publish that often; the margin of a million is for hosts whose clock
+/// stands at 1970.
 const COUNTER_AHEAD_MAX: u64 = 1 << 20;
-/// Maximum number of proofs kept until they are taken: a datagram brings one row or two.
+/// Maximum number of equivocation proofs buffered until `take_proofs` drains them. Few suffice,
+/// since a datagram carries only one or two rows.
 const PROOFS_MAX: usize = 16;
 
-/// Whether a row with several issuers has a higher counter than honest agents can have reached.
+/// Whether a table row that several agents may publish has a higher version counter than honest
+/// agents could have reached.
 pub(super) fn counts_ahead(row: &UnverifiedRow<'_>) -> bool {
     let highest = row.issued_ms().saturating_add(COUNTER_AHEAD_MAX);
     row.kind() != Kind::Agent && row.version().counter > highest
 }
 
 impl Table {
-    /// Keeps a proof if a verified agent's row differs from the held one of the same version.
+    /// Records a proof of equivocation if a verified agent row differs from the stored row of the
+    /// same version.
     pub(super) fn note_conflicting_row(&mut self, row: &Arc<TableRow>) {
         let held = self.levels.last().and_then(|level| level.find(row.key()));
         let Some(held) = held.filter(|_| row.kind() == Kind::Agent) else { return };
@@ -38,19 +41,21 @@ impl Table {
         self.proofs.extend(proof.filter(|_| self.proofs.len() < PROOFS_MAX));
     }
 
-    /// Proofs found since the last call.
+    /// Drains the equivocation proofs found since the last call.
     pub(crate) fn take_proofs(&mut self) -> Vec<Proof> {
         core::mem::take(&mut self.proofs)
     }
 
-    /// An agent's row of this version, if it is held.
+    /// Returns the stored agent row with this key and version, if any, as evidence for an
+    /// equivocation proof.
     pub(crate) fn exhibit(&self, key: RowKey, version: Version) -> Option<Exhibit> {
         let row = &self.levels.last()?.find(key)?.row;
         let is_it = row.kind() == Kind::Agent && row.version() == version;
         is_it.then(|| Exhibit::Row(Arc::clone(row)))
     }
 
-    /// Verifies an agent's row, of any region, that was sent as half of a proof.
+    /// Verifies the signature of an agent row, from any region, that was received as one half of an
+    /// equivocation proof.
     ///
     /// # Errors
     /// Its issuer did not sign it.
@@ -63,7 +68,8 @@ impl Table {
         self.verified(row, key, cx)
     }
 
-    /// Drops every row that a liar has signed. Other agents issue the rows of its zones anew.
+    /// Drops every table row signed by a member proven to equivocate. Other agents republish the
+    /// summaries of its zones.
     pub(crate) fn expel(&mut self, equivocator: MemberId) {
         let forget = self.round.saturating_add(self.config.gone_rounds);
         let mut dropped = Vec::new();
@@ -79,8 +85,8 @@ impl Table {
     }
 }
 
-/// The version up to which a line's rows are refused. Others continue a zone's line, but not an
-/// agent's.
+/// Returns the version up to which an equivocator's removed row stays blocked: all versions for an
+/// agent row, but only the current one for rows that others may republish.
 fn last_of(row: &TableRow) -> Version {
     match row.kind() {
         Kind::Agent => Version { incarnation: Incarnation(u64::MAX), counter: u64::MAX },

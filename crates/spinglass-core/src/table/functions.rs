@@ -29,32 +29,33 @@ pub const CORE_SQL: &str = "SELECT SUM(nmembers) AS nmembers, \
                             MAX(depth) + 1 AS depth FROM zone";
 /// Maximum number of functions evaluated for one zone; further ones, by name, are ignored.
 pub(crate) const FUNCTIONS_MAX: usize = 64;
-/// Budget of one function. All functions of a zone together may cost [`FUNCTIONS_MAX`] times as
-/// much; the size of the resulting row has its own limit.
+/// Resource limits for evaluating one summary function. All functions of a zone together may use
+/// [`FUNCTIONS_MAX`] times as much; the resulting row has its own size limit.
 const BUDGET: Budget =
     Budget { steps: 250_000, memory_bytes: 1 << 20, output_bytes: ATTRIBUTE_BYTES_MAX as u32 };
 
-/// Attribute of a zone's row that lists the functions which computed this row and those of all
-/// zones below it, 4 bytes each. Only the outputs of these functions prove anything about hosts'
-/// attributes. Those of a function that has a newer text, or was replaced in a zone below, prove
-/// nothing.
+/// Name of the zone-row attribute that lists, as 4-byte tags, the functions which computed this row
+/// and those of all zones below it. Only their outputs are reliable bounds on hosts' attributes.
+/// The outputs of a function whose SQL has changed, or that a lower zone overrides, are not.
 pub(crate) const PROVED: &str = "&functions";
-/// Maximum number of functions listed there; further ones, by name, prove nothing.
+/// Maximum number of functions listed in a zone row's `PROVED` attribute. Queries cannot use
+/// further ones, in name order, to skip zones.
 const PROVED_MAX: usize = 32;
 
-/// A function in force in a zone.
+/// A summary function (an SQL aggregation over a zone's rows) that currently applies to a zone.
 #[derive(Debug, Clone)]
 pub struct InForce {
     /// The function's name.
     pub name: String,
-    /// The zone in which it is installed; `None` for the built-in one.
+    /// The zone in which the summary function is installed, or `None` for the built-in function.
     pub since: Option<ZonePath>,
     /// The parsed function.
     pub function: Function,
-    /// Time at which it lapses, in milliseconds since the Unix epoch; `None`: it holds until
+    /// When the summary function expires, in Unix milliseconds, or `None` if it applies until
     /// removed.
     pub lapses_ms: Option<u64>,
-    /// Front of its row's hash, which identifies its text; `None` for the built-in one.
+    /// The first four bytes of the hash of the function's table row, which identify its SQL. `None`
+    /// for the built-in function.
     pub(crate) tag: Option<[u8; 4]>,
 }
 
@@ -63,7 +64,7 @@ pub struct InForce {
 pub struct Summary {
     /// The zone's attributes; `id` is its name.
     pub attributes: Row,
-    /// Attributes without a value: function, attribute, cause.
+    /// The attributes missing from the summary, each as function name, attribute name and error.
     pub errors: Vec<(String, Name, SummaryError)>,
 }
 
@@ -76,10 +77,10 @@ pub enum SummaryError {
     RowFull {
         /// Bytes that the attribute takes.
         needed: usize,
-        /// Bytes that were left.
+        /// The bytes that were still free in the zone's summary row.
         left: usize,
     },
-    /// A function whose name comes earlier yields it already.
+    /// Another summary function, whose name sorts earlier, already produces this attribute.
     GivenAlready,
 }
 
@@ -97,7 +98,7 @@ impl core::fmt::Display for SummaryError {
     }
 }
 
-/// The functions of one agent's path.
+/// Evaluates the summary functions of the zones that enclose an agent.
 #[derive(Debug, Default)]
 pub(crate) struct Summaries {
     core: OnceCell<Function>,
@@ -113,7 +114,7 @@ impl Summaries {
         &mut self.texts
     }
 
-    /// The functions in force in the path's zone at `depth`, by name.
+    /// Returns the summary functions that apply to the enclosing zone at `depth`, sorted by name.
     pub(crate) fn in_force(&self, levels: &[Level], depth: usize) -> Vec<InForce> {
         let mut nearest = BTreeMap::<&str, &Arc<TableRow>>::new();
         for level in levels.iter().take(depth + 1) {
@@ -155,8 +156,8 @@ impl Summaries {
         self.core.get_or_init(parse).clone()
     }
 
-    /// Computes the row of the path's zone at `depth` from the rows that came in round `since` or
-    /// later.
+    /// Computes the summary of the enclosing zone at `depth` from the child rows received in round
+    /// `since` or later.
     pub(crate) fn summarize(&self, levels: &[Level], depth: usize, since: u32) -> Summary {
         let Some(level) = levels.get(depth) else { return Summary::default() };
         let mut lines: Vec<&Line> =

@@ -20,27 +20,28 @@ use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
-/// Maximum time by which a row's time of issue may be ahead of this agent's clock; other rows are
-/// refused. This blocks no line for good, since versions are counters.
+/// How far a table row's timestamp may be ahead of the local clock before the row is rejected. This
+/// never blocks a key permanently, since versions are counters.
 pub(crate) const SKEW_MAX_MS: u64 = 60_000;
 /// Maximum number of removed rows that a zone's table remembers.
 pub(super) const GONE_MAX: usize = 4096;
 /// Rounds between two attempts to reach a seed once others are known. They heal a partition that
 /// lasted longer than rows are kept.
 pub(super) const REJOIN_ROUNDS: u32 = 10;
-/// In a table with more lines than this, a newcomer only gets the rows of `INTRODUCED` others. If a
-/// seed compared tables with each of many newcomers, it would serve few of them in a round, and the
-/// rest would know of no other agent to ask.
+/// If a zone's table has more rows than this, a joining agent is sent only `INTRODUCED` of them. A
+/// seed that reconciled full tables with many newcomers would serve few per round, and the rest
+/// would know no other agent to ask.
 const MANY_LINES: usize = 16;
 const INTRODUCED: usize = 2;
-/// Random draws of a partner's line before all lines are searched.
+/// The number of random table entries tried when picking a gossip partner, before falling back to a
+/// full scan.
 const DRAWS: usize = 4;
 /// Random agents per level that are notified at once of a departure.
 const GOODBYES: usize = 4;
 
-/// Bytes that may still be sent in this round. Inventories may use half of the budget, and together
-/// with the rows that follow from them three quarters. So even if a table is too large to compare
-/// in full, rows are still exchanged and news is passed on.
+/// The remaining byte budget of a table gossip round. Row-version lists (inventories) may use half,
+/// and together with the rows sent in response three quarters. So rows and fresh updates still flow
+/// if a table is too large to compare in full.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BytesLeft {
     all: usize,
@@ -48,7 +49,7 @@ pub(super) struct BytesLeft {
     inventories: usize,
 }
 
-/// Purpose of the bytes sent.
+/// The kind of table gossip traffic, which determines the byte budgets that it is charged to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Use {
     Inventory,
@@ -63,7 +64,8 @@ impl BytesLeft {
         Self { all: bytes_per_round, comparing, inventories: bytes_per_round / 2 }
     }
 
-    /// As [`take`](Self::take), for an inventory that reports a dropped row.
+    /// Charges a report of a dropped table row to the round's byte budget, as [`take`](Self::take)
+    /// does. Returns whether it fits.
     pub(super) fn take_report(&mut self, report: &Inventory) -> bool {
         let mut bytes = Vec::new();
         report.encode(&mut bytes);
@@ -92,8 +94,9 @@ impl Table {
         self.effort.note(lost_ppm);
     }
 
-    /// Begins a round. `lost` are rows that this agent's failure detector drops without a quorum,
-    /// in rising order.
+    /// Runs one round of table gossip: expires rows, publishes this agent's rows and sends digests.
+    /// `lost` lists, in ascending order, the rows that the local failure detector drops without a
+    /// quorum.
     pub(crate) fn on_round(&mut self, lost: &[RowKey], cx: &mut TableCx<'_>) {
         self.round += 1;
         self.bytes_left = BytesLeft::of(self.config.bytes_per_round);
@@ -116,9 +119,10 @@ impl Table {
         }
     }
 
-    /// Announces that this agent leaves: sends its last row, and new rows of the zones that it
-    /// represented, to their remaining representatives and a few others at once: all of a small
-    /// region, or else its `observers`, which would otherwise accuse it. Gossip informs the rest.
+    /// Announces this agent's departure. Its final row and updated summaries of the zones that it
+    /// represented go at once to the remaining representatives and a few others: everyone in a
+    /// small region, or else its `observers`, which would otherwise report it as failed. Gossip
+    /// informs the rest.
     pub(crate) fn leave(&mut self, observers: &[SocketAddr], cx: &mut TableCx<'_>) {
         (self.has_left, self.own_changed) = (true, true);
         self.issue_own(cx);
@@ -148,9 +152,9 @@ impl Table {
         }
     }
 
-    /// Drops rows that were silent for too long. The higher a zone, the longer its row may be
-    /// silent: first the dead agents must go, then their zones get new representatives, and these
-    /// must still know which agents to talk to.
+    /// Drops table rows that have not been refreshed in time. Higher zones get longer timeouts,
+    /// because dead agents must expire first, and the representatives that replace them must still
+    /// know which agents to contact.
     fn drop_silent(&mut self, lost: &[RowKey]) {
         let agents_silent = self.config.silent_rounds.saturating_mul(self.agent_refreshes);
         let (round, own, gone) = (self.round, self.own, self.config.gone_rounds);
@@ -183,10 +187,9 @@ impl Table {
         }
     }
 
-    /// The agents to compare tables with in this round: one of the region; a representative of a
-    /// sibling of each zone that this agent represents; a representative of a path zone that is
-    /// missing from that zone's table, which is then incomplete; and a stranger that announced
-    /// itself.
+    /// Picks this round's gossip partners: an agent of the region, a representative of a sibling of
+    /// each zone that this agent represents, an enclosing zone's representative that is missing
+    /// from the local table, and a newly discovered peer.
     fn choose_partners(&mut self) -> Vec<SocketAddr> {
         let mut partners = Vec::new();
         let leaf = self.levels.len() - 1;
@@ -219,14 +222,16 @@ impl Table {
         self.own_zone(depth).is_some_and(|line| self.rank(line.row.contacts()).is_some())
     }
 
-    /// The line of the zone at `depth` of the path, in its parent's table.
+    /// Returns the summary entry of this agent's enclosing zone at `depth`, from the parent zone's
+    /// table.
     pub(super) fn own_zone(&self, depth: usize) -> Option<&Line> {
         let line = self.levels.get(depth.checked_sub(1)?)?.find(*self.zone_keys.get(depth)?)?;
         Some(line).filter(|line| !line.row.is_removed())
     }
 
-    /// A representative of the path's zone at `depth` that is missing from the zone's table.
-    /// Through it a newcomer finds its zone, and two halves of a zone that formed apart merge.
+    /// Picks a representative of the enclosing zone at `depth` that is missing from the local
+    /// table. Contacting it lets a newcomer find its zone, and merges halves of a zone that formed
+    /// separately.
     fn choose_stranger(&mut self, depth: usize) -> Option<SocketAddr> {
         let unknown = self.unknown_speakers(depth);
         unknown.get(self.rng.index(unknown.len())).copied()
@@ -241,7 +246,8 @@ impl Table {
         speakers.iter().filter(|speaker| !stands(speaker)).copied().collect()
     }
 
-    /// A contact of a random row of the table at `depth`, other than this agent's own.
+    /// Picks a gossip partner's address from a random row of the zone table at `depth`, excluding
+    /// this agent's own row.
     pub(super) fn choose_sibling(&mut self, depth: usize) -> Option<SocketAddr> {
         let row = self.choose_line(depth)?;
         let is_other = |contact: &&SocketAddr| **contact != self.address;
@@ -268,13 +274,14 @@ impl Table {
         })
     }
 
-    /// The digest to send.
+    /// Returns the hashes of all zone tables held here, which a gossip partner compares with its
+    /// own.
     pub(crate) fn digest(&self) -> TableDigest {
         TableDigest { levels: self.levels.iter().map(Level::digest).collect() }
     }
 
-    /// Answers a digest with an inventory of each part of a shared level that differs, the nearest
-    /// level first.
+    /// Answers a peer's table digest by listing the row versions of each key range whose hash
+    /// differs, starting with the innermost shared zone.
     pub(crate) fn on_digest(
         &mut self,
         to: SocketAddr,
@@ -316,13 +323,14 @@ impl Table {
         self.send_rows(to, drawn, Use::News, cx);
     }
 
-    /// Levels, from the root, that an agent of `region` holds too.
+    /// Returns how many zone tables, counted from the root, this agent has in common with an agent
+    /// of `region`.
     pub(super) fn shared_levels(&self, region: &ZonePath) -> usize {
         self.region.common_depth(region) + 1
     }
 
-    /// Compares an inventory with the rows held: sends what the other agent lacks, and asks for
-    /// what it has newer.
+    /// Compares a peer's list of row versions with the local table, sends the rows that the peer
+    /// lacks, and requests those that are newer there.
     pub(crate) fn on_inventory(
         &mut self,
         to: SocketAddr,
@@ -453,8 +461,8 @@ impl Table {
         Ok(row)
     }
 
-    /// Handles a received row of this agent's line. If it is as new as the last row issued here,
-    /// the next one issued supersedes it.
+    /// Ensures that this agent's next row supersedes a received copy of its own row whose version
+    /// is at least the current one.
     fn outlive(&mut self, row: &TableRow) {
         let theirs = row.version();
         if theirs.incarnation == self.version.incarnation && theirs >= self.version {
@@ -464,8 +472,8 @@ impl Table {
     }
 }
 
-/// Sends inventories while the budget allows, as many per datagram as fit. Returns whether it sent
-/// them all; it stops building them at the first one over budget.
+/// Sends row-version lists (inventories), packing as many per datagram as fit, and stops at the
+/// first that exceeds the byte budget. Returns whether all were sent.
 fn send_inventories(
     to: SocketAddr,
     pieces: &mut dyn Iterator<Item = (Inventory, usize)>,
@@ -501,24 +509,24 @@ fn is_newcomer(level: &Level, theirs: &[u32; PARTS]) -> bool {
     is_large && theirs.iter().filter(|part| **part != 0).count() <= 1
 }
 
-/// The line of a part at which its inventory begins. If the part needs several inventories, the
-/// budget may cut them short, so the line is random and all lines get the same chance.
+/// Returns the index of the row at which to start listing a key range. It is random if the list
+/// needs several messages, so that all rows have an equal chance if the budget cuts it short.
 fn first_listed(level: &Level, part: usize, rng: &mut Prng) -> usize {
     let (first, last) = keys_of(part);
     let lines = level.between(first, last).len();
     if lines > LINES_MAX { rng.index(lines) } else { 0 }
 }
 
-/// The inventory of a part of a level, in pieces that fit a datagram each, with their bytes.
-/// Together they cover every key of the part.
+/// An iterator over the row-version lists that together cover one key range of a zone's table. Each
+/// fits in a datagram, and comes with its size in bytes.
 struct Pieces<'a> {
     depth: u8,
-    /// The part's lines before the start line, and from it on.
+    /// The key range's table entries, split at the entry where the listing starts.
     before: &'a [Line],
     after: &'a [Line],
     /// The next range of keys to cover.
     next: Option<(RowKey, RowKey)>,
-    /// The part's keys below the start line, covered last.
+    /// The keys below the listing's starting point, which are covered last by wrapping around.
     wrap: Option<(RowKey, RowKey)>,
 }
 
@@ -563,7 +571,7 @@ impl Iterator for Pieces<'_> {
     }
 }
 
-/// Whether another agent's line is newer than the row held.
+/// Whether the row version that a peer lists is newer than any known locally for that key.
 fn is_newer(level: &Level, theirs: &InventoryLine) -> bool {
     match level.find(theirs.key) {
         Some(held) => (held.row.version(), held.row.short_hash()) < (theirs.version, theirs.hash),
@@ -571,7 +579,7 @@ fn is_newer(level: &Level, theirs: &InventoryLine) -> bool {
     }
 }
 
-/// Whether another agent lacks a line that is held, or has it older.
+/// Whether a peer's row-version list omits the local row `held`, or shows an older version of it.
 fn lacks(theirs: &[InventoryLine], held: &Line) -> bool {
     match theirs.binary_search_by_key(&held.key(), |line| line.key) {
         Ok(at) => theirs.get(at).is_some_and(|line| {

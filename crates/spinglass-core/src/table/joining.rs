@@ -11,45 +11,48 @@ use super::listing::Listing;
 use super::{Table, TableCx};
 use crate::interest;
 
-/// Rounds that a new agent runs faster than others: the minimum, and the maximum if it does not
-/// find its region.
+/// A joining agent gossips at a faster rate for at least this many rounds, and for up to
+/// `SEARCH_ROUNDS` if it cannot find its region.
 const JOIN_ROUNDS: u32 = 10;
 const SEARCH_ROUNDS: u32 = 100;
-/// Fast rounds after an agent has found its region, if no synchronized member has listed it: all
-/// may be new, or of a release without listings. Any single partner may lack a new row.
+/// Fast gossip rounds that an agent runs after finding its region, if no synchronized member sent
+/// it a full table listing (all may be new, or of an older release). Several are needed, since any
+/// one partner may lack a new row.
 const SYNC_ROUNDS: u8 = 6;
-/// An announcement of subscriptions may use one part in so many of a round's budget.
+/// Announcing changed subscriptions may use at most a round's byte budget divided by this number.
 const ANNOUNCEMENT_ONE_IN: usize = 4;
 
-/// Rounds for which a refusal by a full region counts.
+/// The number of rounds for which an agent remembers that a full zone table refused a member.
 const REFUSED_ROUNDS: u32 = 60;
 
-/// How far an agent has come in learning its region.
+/// A joining agent's progress in downloading the membership table of its region.
 #[derive(Debug, Default)]
 pub(super) struct Join {
     pub(super) listing: Option<Box<Listing>>,
     stage: Stage,
-    /// Comparisons that it still makes before it counts as synchronized without a listing.
+    /// Gossip rounds left until the agent counts as synchronized even without a full table listing.
     syncs_left: u8,
-    /// The member that has listed the tables, and so holds this agent's row.
+    /// The address of the member from which this agent downloaded the tables, and which therefore
+    /// holds this agent's row.
     pub(super) introducer: Option<SocketAddr>,
-    /// The longest wait for a page.
+    /// The longest time that a page of the table download took to arrive, in milliseconds.
     pub(super) round_trip_ms: u16,
-    /// The last round in which a table had no room for a member: this agent's, or another's for it.
+    /// The last round in which a full table refused a member: either this agent refused another, or
+    /// was itself refused.
     pub(super) refused_round: Option<u32>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Stage {
-    /// The agent has no complete listing.
+    /// The agent has not yet completed a download of the membership tables.
     #[default]
     Unlisted,
-    /// The agent has a listing from a member that may not know all others, or from none of its
-    /// region.
+    /// The agent has downloaded the tables, but from a member that is outside its region or may not
+    /// know all members.
     Compared,
-    /// The agent has the live rows of a synchronized member.
+    /// The agent has downloaded all live table rows from a fully synchronized member.
     Listed,
-    /// Members that can list their tables have not done so in time.
+    /// The table download timed out, although some known members support it.
     Failed,
 }
 
@@ -73,22 +76,22 @@ impl Table {
             || self.join.syncs_left == 0 && !self.is_searching() && !self.awaits_listing()
     }
 
-    /// Whether the agent is synchronized, has not given up, and its region has room for all
-    /// members.
+    /// Whether this agent's view of its region is complete: it is synchronized, its table download
+    /// did not time out, and no member was refused for lack of capacity.
     #[must_use]
     pub fn knows_members(&self) -> bool {
         self.is_synchronized() && self.join.stage != Stage::Failed && !self.has_refused()
     }
 
-    /// Whether a member was refused in the last minute, since a zone was full: this one, or another
-    /// one here.
+    /// Whether, in the last minute, a full zone table caused this agent to be refused or to refuse
+    /// another member.
     #[must_use]
     pub fn has_refused(&self) -> bool {
         self.join.refused_round.is_some_and(|round| self.round - round <= REFUSED_ROUNDS)
     }
 
-    /// An upper bound of the round trip to the members that this one has joined through; zero if
-    /// none has listed its tables.
+    /// Returns an upper bound on the round-trip time to the members that this agent joined through,
+    /// or zero if none has sent its tables.
     #[must_use]
     pub fn join_round_trip(&self) -> Duration {
         Duration::from_millis(self.join.round_trip_ms.into())
@@ -120,7 +123,8 @@ impl Table {
         }
     }
 
-    /// Ends the listing. It `is_reliable` if synchronized members have listed all tables.
+    /// Finishes the initial table download. `is_reliable` means that every table came from a
+    /// synchronized member.
     pub(super) fn end_listing(&mut self, is_reliable: bool, cx: &mut TableCx<'_>) {
         self.join.listing = None;
         self.join.stage = if is_reliable { Stage::Listed } else { Stage::Compared };
@@ -130,7 +134,8 @@ impl Table {
         }
     }
 
-    /// Whether comparisons would only repeat what a listing brings. The first request goes alone.
+    /// Whether digests should be withheld because the initial table download would deliver the same
+    /// rows. This includes the round of its first request.
     pub(super) fn is_being_listed(&self) -> bool {
         self.join.listing.as_ref().is_some_and(|it| it.is_under_way() || self.round == 1)
     }

@@ -13,31 +13,34 @@ use super::path::ZonePath;
 use super::row::{Kind, RowKey, TableRow, Version};
 use crate::compact::make_room;
 
-/// The zone's rows, by key.
+/// An agent's copy of one zone's table, with the rows sorted by key.
 #[derive(Debug)]
 pub(crate) struct Level {
     zone: ZonePath,
     lines: Vec<Line>,
-    /// The sums of the rows' hashes, part by part: equal in two agents that hold the same rows.
+    /// The sum of the row hashes in each key range. Agents that hold the same rows have equal sums.
     digest: [u32; PARTS],
     /// Versions of rows that are gone, and the round in which each may be forgotten.
     gone: BTreeMap<RowKey, (Version, u32)>,
-    /// Lines with news that was not passed on yet, unsorted.
+    /// The keys of changed rows that have not yet been forwarded to peers, unsorted.
     news: Vec<RowKey>,
-    /// Number of changes of content: of agents' and zones' rows, and of functions' rows.
+    /// Counts content changes of agent and zone rows. `function_changes` does the same for function
+    /// rows.
     changes: u32,
     function_changes: u32,
-    /// Number of arrivals, departures and restarts.
+    /// Counts the joins, departures and restarts seen in this zone's table.
     moves: u32,
 }
 
-/// One line of a table. An agent has hundreds, which take most of its memory.
+/// One entry of a zone's table: the newest row for a key. An agent holds hundreds, which take most
+/// of its memory.
 #[derive(Debug, Clone)]
 pub(crate) struct Line {
     pub(crate) row: Arc<TableRow>,
-    /// The front of the row's key, so that a search seldom examines rows.
+    /// The upper 32 bits of the row's key, cached so that a binary search rarely dereferences the
+    /// row.
     front: u32,
-    /// This agent's round in which the row came: silence is counted from here.
+    /// The local gossip round in which the row arrived, from which its expiry timeout runs.
     pub(crate) last_seen: u32,
 }
 
@@ -50,7 +53,7 @@ impl Line {
 /// Result of merging a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Merged {
-    /// The first row of its line.
+    /// The row was inserted, since the table had none with its key.
     Added,
     /// The row replaced an older one.
     Replaced,
@@ -84,7 +87,7 @@ impl Level {
         self.function_changes
     }
 
-    /// Number of arrivals, departures and restarts.
+    /// Returns the number of joins, departures and restarts seen in this zone's table.
     pub(crate) const fn moves(&self) -> u32 {
         self.moves
     }
@@ -116,7 +119,7 @@ impl Level {
         rows.filter(|row| row.kind() == Kind::Function && !row.is_removed())
     }
 
-    /// Rows of directives, lifted ones included.
+    /// Returns the rows that hold fleet-wide commands (directives), including cancelled ones.
     pub(crate) fn directives(&self) -> impl Iterator<Item = &Arc<TableRow>> {
         self.lines.iter().map(|line| &line.row).filter(|row| row.kind() == Kind::Order)
     }
@@ -125,21 +128,22 @@ impl Level {
         self.lines.get(self.position(key).ok()?)
     }
 
-    /// The lines from one key to another, both included.
+    /// Returns the table entries whose keys lie in `from..=to`.
     pub(crate) fn between(&self, from: RowKey, to: RowKey) -> &[Line] {
         let start = self.position(from).unwrap_or_else(|position| position);
         let end = self.position(to).map_or_else(|position| position, |position| position + 1);
         self.lines.get(start..end).unwrap_or(&[])
     }
 
-    /// The index of a line, or (the error) the one at which to insert it.
+    /// Searches for `key`, returning `Ok` with its entry's index, or `Err` with the index at which
+    /// to insert it.
     fn position(&self, key: RowKey) -> Result<usize, usize> {
         let front = front(key);
         self.lines
             .binary_search_by(|line| line.front.cmp(&front).then_with(|| line.key().cmp(&key)))
     }
 
-    /// The highest known version of a line, removed rows included.
+    /// Returns the highest known version of the row with this key, even if the row was removed.
     pub(crate) fn highest(&self, key: RowKey) -> Option<Version> {
         let held = self.find(key).map(|line| line.row.version());
         held.max(self.gone.get(&key).map(|(version, _)| *version))
@@ -199,7 +203,8 @@ impl Level {
         merged
     }
 
-    /// Removes a line, and refuses its versions up to `last` until the round `forget`.
+    /// Removes the row with this key, leaving a tombstone that rejects versions up to `last` until
+    /// round `forget`.
     pub(crate) fn remove(
         &mut self,
         key: RowKey,
@@ -238,7 +243,8 @@ impl Level {
         taken
     }
 
-    /// Takes the rows that are news, by key, with the round in which each came.
+    /// Drains the changed rows that await forwarding, in key order, each with the round in which it
+    /// arrived.
     pub(crate) fn take_news(&mut self) -> impl Iterator<Item = (u32, Arc<TableRow>)> {
         let mut news = core::mem::take(&mut self.news);
         news.sort_unstable();
@@ -261,8 +267,8 @@ impl Level {
     }
 }
 
-/// Counts the changes of the table and functions that the row of the zone at this depth follows
-/// from.
+/// Returns a counter that advances when a row or function changes from which the summary of the
+/// zone at `depth` is computed.
 pub(super) fn changes(levels: &[Level], depth: usize) -> u32 {
     let of_functions = levels.iter().take(depth + 1).map(Level::function_changes);
     let of_rows = levels.get(depth).map_or(0, Level::changes);
@@ -286,7 +292,7 @@ fn subtract(digest: &mut [u32; PARTS], row: &TableRow) {
     }
 }
 
-/// A row's share of its part's digest: the front of its hash.
+/// Returns a row's contribution to the digest of its key range: the first four bytes of its hash.
 fn share(row: &TableRow) -> u32 {
     let [a, b, c, d, ..] = row.hash().0;
     u32::from_le_bytes([a, b, c, d])

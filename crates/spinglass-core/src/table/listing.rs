@@ -20,34 +20,39 @@ use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Rows in a page, and their bytes.
+/// Maximum number of rows in one page of a joining agent's table download. `PAGE_BYTES_MAX` limits
+/// their total size.
 const PAGE_ROWS_MAX: usize = 32;
 const PAGE_BYTES_MAX: usize = 8 << 10;
-/// The budget of a round for listings, in those for gossip.
+/// The per-round byte budget for serving table downloads to joining agents, as a multiple of the
+/// gossip budget.
 pub(super) const BUDGET_TIMES: usize = 16;
-/// Doublings of the wait for a page.
+/// Maximum number of times that the retry interval for a page of the table download doubles.
 const DOUBLINGS_MAX: u32 = 3;
-/// Answers after which the rows that a page still lacks count as refused here, not as lost.
+/// After more than this many replies for one page, its still missing rows are assumed to be
+/// rejected locally rather than lost, and the download moves on.
 const ANSWERS_MAX: u32 = 4;
-/// A longer wait for a page counts as this round trip: its source may have been down.
+/// Cap on the round-trip time measured from a page request, since a longer wait may mean that the
+/// sender was down.
 const ROUND_TRIP_MAX_MS: u16 = 700;
 
 const SYNCHRONIZED: u8 = 1;
 const FULL: u8 = 2;
 
-/// A place in the tables of a path. As a frame, it asks for the page that begins there.
+/// A position (zone depth and row key) in an agent's tables. Sent as a frame, it requests the page
+/// of rows that begins there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Cursor {
     depth: u8,
     key: RowKey,
 }
 
-/// The keys of all live rows from one place up to another.
+/// One page of a joining agent's table download: the keys of all live rows between two cursors.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Page {
-    /// Whether the page's sender knows its region.
+    /// Whether the page's sender has itself finished learning its region's membership.
     is_synchronized: bool,
-    /// Whether its sender has no room for the row of the member that asked.
+    /// Whether the table of the page's sender is too full to admit the requesting member's row.
     is_full: bool,
     from: Cursor,
     next: Cursor,
@@ -99,22 +104,23 @@ impl Page {
     }
 }
 
-/// A newcomer's progress.
+/// The progress of a joining agent's page-by-page download of the membership tables.
 #[derive(Debug)]
 pub(super) struct Listing {
     cursor: Cursor,
-    /// The page that begins there, while some of its rows have not come.
+    /// The page that begins at `cursor`, kept while some of its rows have yet to arrive.
     page: Option<Page>,
-    /// The member that has answered last.
+    /// The address of the member that most recently answered a page request.
     source: Option<SocketAddr>,
-    /// Requests and answers since the cursor has moved.
+    /// The numbers of page requests sent and of replies received since `cursor` last advanced.
     requests: u32,
     answers: u32,
-    /// The wall clock's time of the first of those requests.
+    /// The wall-clock time, in milliseconds, of the first request for the current page.
     asked_ms: u64,
-    /// The round in which to ask again.
+    /// The gossip round in which to retry the page request.
     due_round: u32,
-    /// Whether all pages so far are from members that know their region.
+    /// Whether all pages so far came from members that had finished learning their region's
+    /// membership.
     is_reliable: bool,
 }
 
@@ -133,7 +139,8 @@ impl Listing {
         }
     }
 
-    /// Whether a member has answered, and the last request is recent.
+    /// Whether the table download is making progress: a member has answered, and the current page
+    /// was requested at most twice.
     pub(super) const fn is_under_way(&self) -> bool {
         self.source.is_some() && self.requests <= 2
     }
@@ -144,7 +151,8 @@ impl Listing {
 }
 
 impl Table {
-    /// Asks one of this round's partners for the next page, if the last request has timed out.
+    /// Requests the current page of the table download again after a timeout, from the last source
+    /// or one of this round's gossip partners.
     pub(super) fn retry_listing(&mut self, partners: &[SocketAddr], cx: &mut TableCx<'_>) {
         let Some(listing) = self.join.listing.as_ref().filter(|it| it.due_round <= self.round)
         else {
@@ -172,7 +180,8 @@ impl Table {
         cx.outbox.ask(to, &[Frame::List(cursor)]);
     }
 
-    /// Sends a page to a member of `region`. Leaves out the agents that `is_silent` selects.
+    /// Answers a joining member of `region` with the page of live table rows that starts at `from`,
+    /// omitting agents for which `is_silent` holds.
     pub(crate) fn on_list(
         &mut self,
         (to, region): (SocketAddr, &ZonePath),
@@ -238,7 +247,8 @@ impl Table {
         }
     }
 
-    /// Asks for the next page once all rows of the last one are here.
+    /// Requests the next page of the table download, or finishes it, once all rows of the current
+    /// page have arrived.
     pub(super) fn continue_listing(&mut self, cx: &mut TableCx<'_>) {
         let Some(listing) = &mut self.join.listing else { return };
         let is_known = |row: &Cursor| {

@@ -16,74 +16,79 @@ use super::row::{RowKey, Version};
 use crate::id::Incarnation;
 use crate::wire::{Malformed, Put, Reader, varint_bytes};
 
-/// Maximum number of lines in an inventory or a want.
+/// Maximum number of table rows listed in one `Inventory` or `Want` message.
 pub const LINES_MAX: usize = 110;
-/// Maximum bytes of inventories in one datagram: they fit 1,200 bytes beside the sender's record.
+/// Maximum total size of the row-version lists in one datagram, so that they fit in 1,200 bytes
+/// together with the sender's member record.
 pub(crate) const LINES_BYTES_MAX: usize = 880;
 
-/// Minimum bytes of a line of an inventory.
+/// Minimum encoded size, in bytes, of one entry in a row-version list (`Inventory`).
 pub(crate) const LINE_BYTES_MIN: usize = 12;
-/// Bytes of an inventory before its lines, and of its frame's header.
+/// The fixed overhead of a row-version list (`Inventory`), in bytes: its own header plus the frame
+/// header.
 const HEAD_BYTES: usize = 17 + 3;
-/// Parts into which keys split a level. A digest has a number for each, so if a few rows are new,
-/// only their parts are compared.
+/// The number of key ranges into which a zone's table is split. A digest has one hash per range, so
+/// only the ranges that differ are compared.
 pub(crate) const PARTS: usize = 8;
-/// Bits of a key below those that select its part.
+/// The right shift that turns a row key into the index of its key range in the digest.
 const PART_SHIFT: u32 = 64 - PARTS.ilog2();
 
-/// A number per part of each level, root first: equal numbers mean equal rows.
+/// One hash per key range of each zone table that an agent holds, root zone first. Equal hashes
+/// mean equal rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TableDigest {
-    /// The levels' parts.
+    /// For each zone table, root first, the hashes of its key ranges.
     pub levels: Vec<[u32; PARTS]>,
 }
 
-/// The part that a key lies in.
+/// Returns the index of the digest's key range that contains `key`.
 pub(crate) const fn part_of(key: RowKey) -> usize {
     (key.0 >> PART_SHIFT) as usize
 }
 
-/// The first and the last key of a part.
+/// Returns the first and last row key of the digest's key range with index `part`.
 pub(crate) const fn keys_of(part: usize) -> (RowKey, RowKey) {
     let first = (part as u64) << PART_SHIFT;
     (RowKey(first), RowKey(first | (u64::MAX >> PARTS.ilog2())))
 }
 
-/// The lines that the sender holds of one level, between two keys.
+/// A gossip message that lists the keys and versions of the rows that its sender holds in one key
+/// range of a zone's table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Inventory {
-    /// Depth of the level's zone.
+    /// The depth of the zone whose rows are listed, where the root is 0.
     pub depth: u8,
-    /// The first key covered.
+    /// The inclusive start of the listed range of row keys.
     pub from: RowKey,
-    /// The last key covered. The sender holds no row between the two that is not listed.
+    /// The inclusive end of the listed range of row keys. Every row that the sender holds in
+    /// `from..=to` is listed.
     pub to: RowKey,
-    /// The lines, by key.
+    /// The key, version and short hash of each row in the range, sorted by key.
     pub lines: Vec<InventoryLine>,
 }
 
-/// A line of an inventory.
+/// The key, version and short hash of one table row, as listed for a gossip partner to compare.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct InventoryLine {
-    /// The line's key.
+    /// The key that identifies the listed row in its zone's table.
     pub key: RowKey,
-    /// The version held.
+    /// The version of the row that the sender holds.
     pub version: Version,
     /// A piece of the row's hash, which distinguishes rows of one version.
     pub hash: u16,
 }
 
-/// A request for rows of one level.
+/// A gossip message that requests rows of one zone's table by key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Want {
-    /// Depth of the level's zone.
+    /// The depth of the zone whose rows are requested, where the root is 0.
     pub depth: u8,
-    /// Keys of the rows, rising.
+    /// The keys of the requested rows, in ascending order.
     pub keys: Vec<RowKey>,
 }
 
 impl TableDigest {
-    /// Reads a digest.
+    /// Parses a table digest from a frame body.
     ///
     /// # Errors
     /// The bytes are not a digest.
@@ -103,14 +108,14 @@ impl TableDigest {
         Ok(Self { levels })
     }
 
-    /// Appends the digest.
+    /// Appends the table digest's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.levels.iter().flatten().for_each(|part| buffer.put_u32(*part));
     }
 }
 
 impl InventoryLine {
-    /// Bytes that the line takes.
+    /// Returns the encoded size of this row-version entry, in bytes.
     pub(crate) const fn encoded_bytes(&self) -> usize {
         10 + varint_bytes(self.version.incarnation.0) + varint_bytes(self.version.counter)
     }
@@ -123,7 +128,7 @@ impl Inventory {
         HEAD_BYTES + lines
     }
 
-    /// Reads an inventory.
+    /// Parses a list of table row versions from a frame body.
     ///
     /// # Errors
     /// The bytes are not an inventory.
@@ -145,7 +150,7 @@ impl Inventory {
         Ok(Self { depth, from, to, lines })
     }
 
-    /// Appends the inventory.
+    /// Appends the wire encoding of this list of row versions to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(self.depth);
         buffer.put_u64(self.from.0);
@@ -160,7 +165,7 @@ impl Inventory {
 }
 
 impl Want {
-    /// Reads a request.
+    /// Parses a request for table rows from a frame body.
     ///
     /// # Errors
     /// The bytes are not a request.
@@ -178,7 +183,7 @@ impl Want {
         Ok(Self { depth, keys })
     }
 
-    /// Appends the request.
+    /// Appends the wire encoding of this request for table rows to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(self.depth);
         self.keys.iter().for_each(|key| buffer.put_u64(key.0));

@@ -100,8 +100,8 @@ use level::Level;
 
 /// Attributes that the agent sets itself.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
-/// The order in which agents are elected as representatives: 1 if one caps its receive rate, and -1
-/// if it is to come before released agents.
+/// Name of the attribute that ranks candidates for zone representative, lowest first: 1 for an
+/// agent that caps its receive rate, -1 for one that should precede agents of an older release.
 const CAPPED: &str = "capped";
 
 /// Whether the agent itself sets the attribute of this name.
@@ -110,7 +110,8 @@ pub fn is_reserved(name: &str) -> bool {
     RESERVED.contains(&name)
 }
 
-/// Context in which the table handles one input.
+/// The wall clock, cryptography, outbox and counters that the membership table borrows while it
+/// processes one input.
 pub(crate) struct TableCx<'a> {
     pub(crate) wall_ms: u64,
     pub(crate) crypto: &'a mut dyn Crypto,
@@ -125,12 +126,12 @@ pub enum SetError {
     Reserved(Name),
     /// The row would be too large.
     TooLarge {
-        /// Bytes that the attributes may take.
+        /// The maximum encoded size of a row's attributes, in bytes.
         limit: usize,
-        /// Bytes that they would take.
+        /// The encoded size, in bytes, that the row's attributes would have had.
         got: usize,
     },
-    /// The zone is not on the agent's path.
+    /// The zone is neither the agent's region nor one of that region's ancestors.
     NotOnPath(ZonePath),
     /// There is no such function in this zone.
     NoSuchFunction(String),
@@ -187,7 +188,7 @@ impl core::error::Error for SetError {}
 pub trait RowPool: Send {
     /// The row that has these bytes, if some agent holds it.
     fn find(&mut self, encoded: &[u8]) -> Option<Arc<TableRow>>;
-    /// Lets others share a row.
+    /// Adds a verified row to the pool, so that other agents in this process can share it.
     fn add(&mut self, row: &Arc<TableRow>);
 }
 
@@ -197,7 +198,8 @@ impl fmt::Debug for dyn RowPool {
     }
 }
 
-/// The table as one agent holds it.
+/// One agent's copy of the fleet-wide membership table, with the rows of each zone that encloses
+/// the agent.
 #[derive(Debug)]
 pub struct Table {
     config: TableConfig,
@@ -209,18 +211,20 @@ pub struct Table {
     version: Version,
     /// Attributes that the user has set on this agent's row.
     attributes: Row,
-    /// The topics that this agent takes, and how much of each, once known.
+    /// The topics to which this agent subscribes, and the fraction of each topic's messages that it
+    /// wants. `None` until known.
     interest: Option<Interest>,
     /// Whether this agent caps its receive rate.
     is_capped: bool,
-    /// Tables of the path's zones, root first; the last is the region's.
+    /// The tables of the zones that enclose this agent, from the root down to its region.
     levels: Vec<Level>,
-    /// Keys of the path's zones in their parents' tables, root first. The root's entry is unused.
+    /// The row key of each enclosing zone in its parent's table, root first. The root's entry is
+    /// unused.
     zone_keys: Vec<RowKey>,
-    /// The duty to issue the rows of the path's zones, root first.
+    /// The publishing state of each enclosing zone's summary row, root first.
     duties: Vec<Duty>,
     summaries: Summaries,
-    /// Audits of the path's zones, root first.
+    /// For each enclosing zone, root first, the state for detecting a false summary row.
     audits: Vec<Audit>,
     /// Rounds that this agent has run. Those slept through don't count, so that others don't look
     /// silent.
@@ -235,20 +239,22 @@ pub struct Table {
     has_left: bool,
     /// Whether the region removed this agent in its current incarnation.
     is_suspended: bool,
-    /// Whether fast rejoin is on.
+    /// Whether the optimization that speeds up an agent's return to its region (fast rejoin) is
+    /// enabled.
     rejoins_fast: bool,
     join: Join,
-    /// Bytes that listings may still take in this round.
+    /// This round's remaining byte budget for serving table downloads to joining agents.
     listing_bytes: usize,
-    /// The last round in which the region had an agent of a release with fixed limits.
+    /// The last round in which the region contained an agent of an older release, which can track
+    /// only a fixed number of streams.
     released_round: Option<u32>,
     /// Agents whose last rows were dropped, some time after they had left.
     departed: Vec<(MemberId, Incarnation)>,
     /// Whether the region has yet to be sent this agent's changed subscriptions.
     has_new_interest: bool,
-    /// Whether some rows held are news that was not passed on yet.
+    /// Whether some changed rows have not yet been forwarded to peers.
     has_news: bool,
-    /// How often news may still be passed on before the next round.
+    /// How many more times changed rows may be pushed to peers before the next gossip round.
     news_left: u32,
     /// Bytes of rows and inventories that may still be sent in this round.
     bytes_left: BytesLeft,
@@ -263,7 +269,8 @@ pub struct Table {
     absent: Vec<(SocketAddr, u32)>,
     /// Counts changes of the rows held.
     revision: u64,
-    /// Counts changes of agents, contacts and topics taken.
+    /// A counter that rises whenever the known agents, their addresses or their subscriptions
+    /// change.
     peers_revision: u64,
     /// Agents of the region that came or went: at most one departure and one arrival per merged
     /// row.
@@ -272,18 +279,19 @@ pub struct Table {
     directives: Vec<Arc<TableRow>>,
     /// A directive has cleared the rows signed up to this time, in milliseconds since 1970.
     cleared_ms: u64,
-    /// Proofs that agents lie, found since they were last taken.
+    /// Proofs that an agent signed conflicting rows, buffered until `take_proofs` drains them.
     proofs: Vec<Proof>,
     pool: Option<Box<dyn RowPool>>,
     rng: Prng,
 }
 
-/// The state of issuing a zone's row.
+/// Tracks whether a zone's summary row needs to be republished.
 #[derive(Debug, Clone, Copy, Default)]
 struct Duty {
-    /// The round since which a new row is pending.
+    /// The round since which the zone's summary row has been waiting to be republished, if it is.
     pending: Option<NonZero<u32>>,
-    /// The changes counted when the row was last equal to the summary of the zone's table.
+    /// The table's change count when the zone's published row last matched the locally computed
+    /// summary.
     equal: Option<NonZero<u32>>,
 }
 
@@ -387,7 +395,8 @@ impl Table {
         Ok(())
     }
 
-    /// Publishes in this agent's row which topics it takes, and how much of each.
+    /// Publishes in this agent's row the topics to which it subscribes, and the fraction of each
+    /// topic's messages that it wants.
     pub(crate) fn set_interest(&mut self, interest: Interest) {
         if self.interest.as_ref() != Some(&interest) {
             // An agent that has announced no subscriptions yet is sent everything.
@@ -419,12 +428,12 @@ impl Table {
         self.issue_function(zone, name, Some(new.attributes(name, object)), cx)
     }
 
-    /// Whether a function's text fits its row.
+    /// Whether a summary function's SQL is small enough to be stored inline in its table row.
     pub(crate) fn fits_row(name: &str, new: &NewFunction<'_>) -> bool {
         new.attributes(name, None).encoded_bytes() <= ATTRIBUTE_BYTES_MAX
     }
 
-    /// Removes a summary function from a zone of the path.
+    /// Removes a summary function from one of the zones that enclose this agent.
     ///
     /// # Errors
     /// The zone has no function of this name, or is not on the path.
@@ -442,7 +451,7 @@ impl Table {
         self.issue_function(zone, name, None, cx)
     }
 
-    /// Merges rows that need no check, such as a simulator's.
+    /// Merges trusted rows, such as a simulator's, without verifying or forwarding them.
     pub(crate) fn adopt(&mut self, rows: &[Arc<TableRow>], cx: &mut TableCx<'_>) {
         self.issue_own(cx);
         for row in rows {
@@ -464,8 +473,8 @@ impl Table {
         &self.region
     }
 
-    /// The rows of a zone on the path: its agents', or its child zones'. `None`: it is not on the
-    /// path.
+    /// Returns the rows of a zone's agents or child zones, sorted by name, or `None` if the zone
+    /// does not enclose this agent.
     #[must_use]
     pub fn rows(&self, zone: &ZonePath) -> Option<Vec<Arc<TableRow>>> {
         let level = self.levels.get(self.depth_of(zone).ok()?)?;
@@ -491,14 +500,16 @@ impl Table {
         self.levels.iter().flat_map(Level::lines).map(|line| &line.row)
     }
 
-    /// The row called `name` in a zone of the path.
+    /// Returns the row of the agent or child zone called `name` in `zone`, which must enclose this
+    /// agent.
     #[must_use]
     pub fn row(&self, zone: &ZonePath, name: &str) -> Option<&Arc<TableRow>> {
         let level = self.levels.get(self.depth_of(zone).ok()?)?;
         level.children().map(|line| &line.row).find(|row| row.name() == name)
     }
 
-    /// This agent's rounds since a row came. `None`: the row is not held.
+    /// Returns the number of local gossip rounds since a row was received, or `None` if it is not
+    /// in the table.
     #[must_use]
     pub fn age(&self, row: &TableRow) -> Option<u32> {
         let level = self.levels.get(self.depth_of(row.zone()).ok()?)?;
@@ -508,14 +519,16 @@ impl Table {
         Some(self.round.saturating_sub(level.find(row.key())?.last_seen))
     }
 
-    /// The summary of a zone on the path, computed from the rows held now.
+    /// Computes a zone's summary from the rows now held. Returns `None` if the zone does not
+    /// enclose this agent.
     #[must_use]
     pub fn summary(&self, zone: &ZonePath) -> Option<Summary> {
         let depth = self.depth_of(zone).ok()?;
         Some(self.summaries.summarize(&self.levels, depth, 0))
     }
 
-    /// The functions in force in a zone of the path, by name.
+    /// Returns the summary functions that apply to a zone, sorted by name, or `None` if the zone
+    /// does not enclose this agent.
     #[must_use]
     pub fn functions(&self, zone: &ZonePath) -> Option<Vec<InForce>> {
         let depth = self.depth_of(zone).ok()?;
@@ -528,13 +541,13 @@ impl Table {
         self.revision
     }
 
-    /// The current round.
+    /// Returns the number of table gossip rounds that this agent has run.
     #[must_use]
     pub const fn round(&self) -> u32 {
         self.round
     }
 
-    /// Rows held, over all levels.
+    /// Returns the total number of rows in all zone tables that this agent holds.
     #[must_use]
     pub fn row_count(&self) -> usize {
         self.held().count()
@@ -546,7 +559,8 @@ impl Table {
         self.held().map(|row| row.encoded().len()).sum()
     }
 
-    /// Checks what must always hold. For tests and simulators.
+    /// Panics if a zone's table is internally inconsistent or exceeds its size limit. For tests and
+    /// simulators.
     pub fn check_invariants(&self) {
         for level in &self.levels {
             level.check_invariants();

@@ -20,20 +20,23 @@ use super::row::TableRow;
 use super::{Table, TableCx};
 use crate::wire::frame::FRAME_HEADER_BYTES;
 
-/// Agents per level that news is passed on to: three reach 94 in 100, two would reach 80. With two,
-/// an update took 2.2 rounds to the last of 625 agents; with three, 1.6 rounds and as many bytes
-/// (`lab rounds`), since comparisons then find fewer rows to send.
+/// The number of peers per zone level to which a changed row is pushed at once: three reach 94 % of
+/// the agents, two only 80 %. In `lab rounds`, an update reached the last of 625 agents in 2.2
+/// rounds with two, and in 1.6 rounds with three, for equal traffic, since reconciliation then
+/// sends fewer rows.
 const NEWS_FANOUT: usize = 3;
-/// Maximum number of times that news is passed on between two rounds. It bounds what an agent that
-/// changes its row all the time costs others.
+/// Maximum number of immediate pushes of changed rows between two gossip rounds. It bounds the load
+/// caused by an agent whose row changes constantly.
 const NEWS_PER_ROUND: u32 = 4;
-/// Bytes of news passed on at once: they fit a datagram of the smallest size.
+/// Maximum bytes of changed rows in one immediate push, chosen to fit the smallest datagram size.
 const NEWS_BYTES_MAX: usize = 1000;
-/// Parts of a round. News waits for one of them, so that other news can go with it.
+/// A changed row waits for the gossip interval divided by this number before it is pushed, so that
+/// other changes can be batched with it.
 pub(crate) const NEWS_WAIT_PARTS: u32 = 32;
 
 impl Table {
-    /// Whether news waits to be passed on before the next round.
+    /// Whether changed rows are waiting to be pushed to peers, and another push is allowed in this
+    /// round.
     pub(crate) const fn has_news(&self) -> bool {
         (self.has_news || self.own_changed) && self.news_left > 0
     }
@@ -42,7 +45,7 @@ impl Table {
         self.news_left = NEWS_PER_ROUND;
     }
 
-    /// Passes on the rows that are new since the last time, and the zones' rows that follow from
+    /// Pushes recently changed rows to peers, together with the zone summaries recomputed from
     /// them.
     pub(crate) fn on_news(&mut self, cx: &mut TableCx<'_>) {
         self.news_left = self.news_left.saturating_sub(1);
@@ -55,7 +58,8 @@ impl Table {
         self.pass_on(cx);
     }
 
-    /// Sends the newest news; rows that do not fit are left to the rounds.
+    /// Pushes the most recently changed rows to a few random peers. Rows that do not fit are left
+    /// to periodic gossip.
     pub(super) fn pass_on(&mut self, cx: &mut TableCx<'_>) {
         self.has_news = false;
         self.announce_interest(cx);
@@ -89,16 +93,16 @@ impl Table {
         }
     }
 
-    /// Number of agents of a level that news is passed on to. If a table is too large to be
-    /// compared in a round's budget, comparisons repair little, so the news itself must reach every
-    /// agent. If n agents pass it on to k each, n exp(-k) are missed.
+    /// Returns how many peers at `depth` a changed row is pushed to. If the table is too large to
+    /// reconcile within a round's budget, the push alone must reach everyone: with n agents and
+    /// fan-out k, it misses n exp(-k).
     fn news_fanout(&self, depth: usize) -> usize {
         let lines = self.levels.get(depth).map_or(0, |level| level.lines().len());
         let compared = self.config.bytes_per_round / LINE_BYTES_MIN / 2;
         if lines > compared { lines.ilog2() as usize } else { NEWS_FANOUT }
     }
 
-    /// Marks all rows held as passed on.
+    /// Marks all changed rows as already forwarded, so that none is pushed to peers.
     pub(super) fn forget_news(&mut self) {
         (self.has_news, self.has_new_interest) = (false, false);
         self.levels.iter_mut().for_each(|level| level.take_news().for_each(drop));

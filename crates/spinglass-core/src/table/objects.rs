@@ -39,7 +39,8 @@ impl Table {
         others.get(rng.index(others.len())).map(|address| **address)
     }
 
-    /// Objects that this agent's row, a function or a directive names: they are kept.
+    /// Returns the objects that must not be evicted: those that this agent's row, a summary
+    /// function or a directive refers to.
     pub(crate) fn objects_in_use(&self) -> BTreeSet<ObjectName> {
         let own = self.attributes.iter().flat_map(|(_, value)| named_by(value));
         let functions = self.function_rows().filter_map(|row| row.object());
@@ -48,13 +49,13 @@ impl Table {
         own.chain(functions).chain(before).chain(directives).collect()
     }
 
-    /// Objects with functions' texts that are still missing.
+    /// Returns the objects that hold a summary function's SQL and have not been downloaded yet.
     pub(crate) fn texts_awaited(&self) -> BTreeSet<ObjectName> {
         let awaited = self.function_rows().filter(|row| self.summaries.texts().awaits(row));
         awaited.filter_map(|row| row.object()).collect()
     }
 
-    /// Takes in an object that may be the text of a function.
+    /// Parses and caches a downloaded object as SQL, if a summary function's row refers to it.
     pub(crate) fn on_object(&mut self, name: ObjectName, bytes: &[u8]) {
         let is_awaited = name.bytes() <= Function::SQL_BYTES_MAX
             && self.function_rows().any(|row| row.object() == Some(name));

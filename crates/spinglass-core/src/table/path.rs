@@ -7,7 +7,8 @@ use core::fmt;
 use crate::config::REGION_BYTES_MAX;
 use crate::wire::{Malformed, Reader};
 
-/// Maximum number of names in a path. An agent holds at most one level more.
+/// Maximum number of segments in a zone path. An agent holds one table per segment, plus the
+/// root's.
 pub const DEPTH_MAX: usize = 8;
 
 /// A zone's path: names between slashes, the root being `/` alone.
@@ -17,12 +18,12 @@ pub const DEPTH_MAX: usize = 8;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ZonePath(Arc<str>);
 
-/// Why a text is not a path.
+/// The reason why a string is not a valid zone path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PathError {
     /// More than [`REGION_BYTES_MAX`] bytes.
     TooLong,
-    /// More than [`DEPTH_MAX`] names.
+    /// The zone path has more than [`DEPTH_MAX`] segments.
     TooDeep,
     /// A name is empty, or has characters other than letters, digits, `-`, `_` and `.`.
     BadName,
@@ -103,7 +104,7 @@ impl ZonePath {
         self.0.split('/').filter(|name| !name.is_empty())
     }
 
-    /// Number of names: 0 for the root.
+    /// Returns the number of segments in the zone path, which is 0 for the root.
     #[must_use]
     pub fn depth(&self) -> usize {
         self.names().count()
@@ -131,7 +132,7 @@ impl ZonePath {
         Self::parse(&path)
     }
 
-    /// The last name; empty for the root.
+    /// Returns the last segment of the zone path, or an empty string for the root.
     #[must_use]
     pub fn last_name(&self) -> &str {
         self.names().last().unwrap_or("")

@@ -13,10 +13,11 @@ use spinglass_summary::{Query, SqlError};
 use super::level::Level;
 use super::{NewFunction, SetError, Table, TableCx, TableRow, ZonePath};
 
-/// Begins the name of a policy's row. The service's name follows.
+/// The name prefix of a table row that holds a service's instance-weighting policy. The service's
+/// name follows it.
 pub const POLICY_PREFIX: &str = "service.";
 
-/// Compiles the text of a policy.
+/// Compiles a service's weighting policy, which is a SQL query over `instances`.
 ///
 /// # Errors
 /// It is no query over `instances`.
@@ -25,7 +26,8 @@ pub fn parse_policy(sql: &str) -> Result<Query, SqlError> {
 }
 
 impl Table {
-    /// Installs a policy. `None` if the name or the text is not that of a policy.
+    /// Publishes a service's weighting policy in `zone`. Returns `None` if `name` lacks the policy
+    /// prefix or the SQL is not a policy query.
     pub(crate) fn install_policy(
         &mut self,
         zone: &ZonePath,
@@ -37,7 +39,8 @@ impl Table {
         is_policy.then(|| self.issue_function(zone, name, Some(new.attributes(name, None)), cx))
     }
 
-    /// The rows of the policies in force here, by service. That of the deepest zone holds.
+    /// Returns the table row of each service's weighting policy, by service name. If several
+    /// enclosing zones define one, the deepest wins.
     #[must_use]
     pub fn policies(&self) -> BTreeMap<String, Arc<TableRow>> {
         let mut policies = BTreeMap::new();

@@ -23,23 +23,24 @@ use super::row::{Draft, Kind, RowKey, TableRow, Version, contacts};
 use super::{NewFunction, SetError, Table, TableCx};
 use crate::id::Incarnation;
 
-/// Rounds that a representative waits for each one before it in rank, and rounds after which a row
-/// counts as quiet: about as long as a region's gossip takes to bring the other's row.
+/// Rounds that a representative waits per higher-ranked one before publishing a zone's summary, and
+/// the age at which that row counts as quiet. Gossip takes about this long to deliver another
+/// representative's row.
 const STAGGER_ROUNDS: u32 = 3;
 /// Refresh periods after which a zone's row counts as abandoned.
 const STALE_REFRESHES: u32 = 2;
 /// The longest name of a function, in bytes.
 const FUNCTION_NAME_BYTES_MAX: usize = 64;
-/// Rounds that an agent runs before it installs an offered function, for each one before it in
-/// turn: time enough for that one to do so, and for the function to arrive.
+/// Rounds that an agent waits, per agent ranked ahead of it, before installing a default summary
+/// function. This leaves time for the other agent's installation to arrive.
 const OFFER_ROUNDS: u32 = 60;
 
-/// Why a zone's row may be issued now.
+/// The event that triggers a check of whether to republish a zone's summary row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Due {
-    /// A round has begun.
+    /// A periodic gossip round has started.
     Round,
-    /// News came between two rounds.
+    /// A table row changed between two gossip rounds.
     News,
 }
 
@@ -64,7 +65,8 @@ impl Table {
         self.issue(draft, cx);
     }
 
-    /// Issues this agent's row again. Members that have dropped it take only a later version.
+    /// Schedules this agent's row for republishing, since members that have dropped it accept only
+    /// a higher version.
     pub(crate) const fn renew_own(&mut self) {
         self.own_changed = true;
     }
@@ -79,15 +81,16 @@ impl Table {
         self.version.incarnation
     }
 
-    /// Moves to this incarnation, or to the next one if that is later.
+    /// Resumes membership with a higher incarnation number: `incarnation`, or the current one plus
+    /// 1 if that is greater.
     pub(crate) fn live_on(&mut self, incarnation: Incarnation) {
         let next = Incarnation(self.version.incarnation.0.saturating_add(1));
         self.version = Version { incarnation: next.max(incarnation), counter: 0 };
         (self.is_suspended, self.own_changed) = (false, true);
     }
 
-    /// Adapts to a corrected clock: issues rows anew that this agent dated so far ahead that others
-    /// refuse them.
+    /// After a clock correction, republishes the rows that this agent timestamped so far in the
+    /// future that peers reject them.
     pub(crate) fn date_anew(&mut self, cx: &mut TableCx<'_>) {
         self.own_changed = true;
         let latest = cx.wall_ms.saturating_add(SKEW_MAX_MS);
@@ -106,16 +109,16 @@ impl Table {
         }
     }
 
-    /// Issues the rows of the path's zones if they are due, from the region upwards.
+    /// Publishes the summary row of each enclosing zone if it is due, from the region upwards.
     pub(crate) fn issue_zones(&mut self, cx: &mut TableCx<'_>) {
         for depth in (1..self.levels.len()).rev() {
             self.issue_zone(depth, Due::Round, cx);
         }
     }
 
-    /// Issues zone rows between two rounds, for zones whose row was quiet and whose first
-    /// representative is this agent. So news climbs a level at once, and only one representative
-    /// issues it.
+    /// Publishes changed zone summaries between gossip rounds, where this agent is the first
+    /// representative and the row was not updated recently. A change thus moves up a level at once,
+    /// from a single publisher.
     pub(super) fn issue_zones_at_once(&mut self, cx: &mut TableCx<'_>) {
         for depth in (1..self.levels.len()).rev() {
             self.issue_zone(depth, Due::News, cx);
@@ -189,8 +192,8 @@ impl Table {
         }
     }
 
-    /// Issues the row of the path's zone at `depth` again if its counter is not above `counter`, at
-    /// most once a round.
+    /// Republishes the summary of the enclosing zone at `depth` with a version above `counter`,
+    /// unless it already has one. Acts at most once per round.
     pub(super) fn reissue_zone(&mut self, depth: usize, counter: u64, cx: &mut TableCx<'_>) {
         let Some(line) = self.own_zone(depth).filter(|line| line.last_seen != self.round) else {
             return;
@@ -203,8 +206,8 @@ impl Table {
         }
     }
 
-    /// Issues the row of the path's zone at `depth` without this agent, if it was a representative.
-    /// If the zone is empty now, this is its last row.
+    /// On departure, publishes the summary of the zone at `depth` without this agent, if it was a
+    /// representative. If the zone is now empty, publishes a tombstone.
     pub(super) fn hand_over(
         &mut self,
         depth: usize,
@@ -221,8 +224,8 @@ impl Table {
         Some(Arc::clone(&self.levels.get(depth - 1)?.find(key)?.row))
     }
 
-    /// Counts all changes that may change the result of comparing a zone's row with the summary of
-    /// the zone's table. `None`: unknown.
+    /// Returns a counter that advances whenever a zone's published or locally computed summary may
+    /// have changed, or `None` if unknown.
     pub(super) fn compared_changes(&self, depth: usize) -> Option<NonZero<u32>> {
         let of_parent = depth.checked_sub(1).and_then(|parent| self.levels.get(parent));
         let of_row = of_parent.map_or(0, Level::changes);
@@ -230,7 +233,8 @@ impl Table {
         NonZero::new(changes(&self.levels, depth).wrapping_add(of_row).wrapping_add(of_texts))
     }
 
-    /// Notes the changes counted when a zone's row was equal to the summary of the zone's table.
+    /// Records the change count at which a zone's published summary matched the local one, so that
+    /// it need not be recomputed until the next change.
     pub(super) fn note_equal(&mut self, depth: usize, equal: Option<NonZero<u32>>) {
         if let Some(duty) = self.duties.get_mut(depth) {
             duty.equal = equal;
@@ -248,7 +252,7 @@ impl Table {
         contacts.iter().position(|contact| *contact == self.address)
     }
 
-    /// Issues a function's row; without attributes, the row that removes it.
+    /// Publishes a summary function's table row, or a tombstone for it if `function` is `None`.
     pub(super) fn issue_function(
         &mut self,
         zone: &ZonePath,
@@ -313,8 +317,8 @@ impl Table {
         Ok(())
     }
 
-    /// This agent's position among those that speak for the rows of the table at `depth`, by the
-    /// names of the rows: agents themselves, or representatives of zones.
+    /// Returns this agent's rank among the agents or zone representatives in the table at `depth`,
+    /// ordered by row name. The rank staggers the installation of default functions.
     fn turn_to_offer(&self, depth: usize) -> Option<u32> {
         if self.has_left || self.is_suspended {
             return None;
@@ -325,7 +329,8 @@ impl Table {
         u32::try_from(speakers.position(|speaker| *speaker == self.address)?).ok()
     }
 
-    /// Issues the row of a function or a directive; without attributes, the row that removes it.
+    /// Publishes the table row of a summary function or directive, or a tombstone for it if
+    /// `attributes` is `None`.
     pub(super) fn issue_named(
         &mut self,
         kind: Kind,
@@ -350,7 +355,8 @@ impl Table {
         line.filter(|_| issued).map(|line| Arc::clone(&line.row)).ok_or(SetError::Closed)
     }
 
-    /// Issues a row of a line that has several issuers.
+    /// Publishes a table row that several agents may write, with a version one above the highest
+    /// known. Returns whether it was stored.
     fn issue_shared(
         &mut self,
         kind: Kind,
@@ -378,7 +384,8 @@ impl Table {
         !matches!(self.merge(&row), Merged::Old | Merged::Full)
     }
 
-    /// Merges a verified row.
+    /// Stores a verified row in its zone's table if it is newer and fits, and queues the resulting
+    /// events.
     pub(super) fn merge(&mut self, row: &Arc<TableRow>) -> Merged {
         let (depth, lines_max) = (row.zone().depth(), self.lines_max());
         let Some(level) = self.levels.get(depth) else { return Merged::Old };
@@ -403,7 +410,8 @@ impl Table {
     }
 }
 
-/// Checks a function's name.
+/// Checks that a summary function's name consists of 1 to 64 lowercase letters, digits, `-`, `_` or
+/// `.`.
 fn check_name(name: &str) -> Result<(), SetError> {
     let legal =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_.".contains(&byte);

@@ -20,37 +20,39 @@ const REGION_COLUMN: &str = "zone";
 /// A verified row and its maximum age.
 #[derive(Debug, Clone)]
 pub struct AgedRow {
-    /// The row.
+    /// The table row, whose signature has been verified.
     pub row: Arc<TableRow>,
-    /// Milliseconds since its holder received it, transit to here included.
+    /// Milliseconds since the agent that supplied the row received it, including the transit time
+    /// to this agent.
     pub age_ms: u64,
 }
 
 /// The table of any zone: its rows, the functions in force there, and the resulting summary.
 #[derive(Debug, Clone, Default)]
 pub struct Excerpt {
-    /// The zone's agents, or its child zones, by name.
+    /// The rows of the zone's agents or child zones, sorted by name.
     pub rows: Vec<AgedRow>,
-    /// The functions in force in it, by name.
+    /// The summary functions that apply to the zone, sorted by name.
     pub functions: Vec<InForce>,
-    /// The summary of the rows.
+    /// The zone's aggregate attributes, computed by applying `functions` to `rows`.
     pub summary: Summary,
 }
 
-/// The way to a zone.
+/// Where to send a query for a given zone, according to the local table.
 #[derive(Debug)]
 pub(crate) enum Route {
-    /// The zone is on this agent's path: its table is held here.
+    /// The zone encloses this agent, so its table is held locally.
     Here,
-    /// The zone is in this child zone of the last zone that both paths share.
+    /// The query must be forwarded to the zone of this row: the child of the deepest common
+    /// ancestor that contains the target.
     Toward(Arc<TableRow>),
     /// The zone does not exist: this is the first zone missing on the way to it.
     Nowhere(ZonePath),
 }
 
 impl Excerpt {
-    /// Builds an excerpt from verified rows: those of the zone, and functions of it and of zones
-    /// above.
+    /// Builds a snapshot of a zone's table and summary from verified rows: the zone's own, and the
+    /// summary functions installed in or above it.
     pub(crate) fn new(zone: &ZonePath, rows: Vec<AgedRow>) -> Self {
         let depth = zone.depth();
         let mut levels: Vec<_> =
@@ -80,7 +82,8 @@ impl Excerpt {
 }
 
 impl Table {
-    /// The current state of a zone on the path, root included. `None`: the zone is not on the path.
+    /// Returns a snapshot of a zone's rows, functions and summary, or `None` if the zone does not
+    /// enclose this agent. The root always does.
     #[must_use]
     pub fn excerpt(&self, zone: &ZonePath) -> Option<Excerpt> {
         let aged = |row: Arc<TableRow>| AgedRow { age_ms: self.age_ms(&row), row };
@@ -91,8 +94,8 @@ impl Table {
         })
     }
 
-    /// All rows that another agent needs to build the same excerpt of a zone on the path: the
-    /// functions first, and the zone's rows by name.
+    /// Returns the rows from which a remote agent can rebuild an enclosing zone's snapshot: the
+    /// summary functions, then the zone's rows by name.
     pub(crate) fn excerpt_rows(&self, zone: &ZonePath) -> Vec<AgedRow> {
         let levels = self.levels.iter().take(zone.depth() + 1);
         let functions = levels.flat_map(Level::functions).cloned();
@@ -124,8 +127,8 @@ impl Table {
         rows.filter(move |row| row.kind() == Kind::Zone && Some(&row.key()) != own)
     }
 
-    /// The functions in force at `depth` of the path; [`proving`] selects those that computed a
-    /// row.
+    /// Returns the summary functions that apply to the enclosing zone at `depth`. [`proving`]
+    /// narrows them to those that computed a given row.
     pub(crate) fn functions_at(&self, depth: usize) -> Vec<InForce> {
         self.summaries.in_force(&self.levels, depth)
     }
@@ -176,14 +179,15 @@ impl Table {
     }
 }
 
-/// The functions of a zone that computed its child zone's row, so that their outputs are proofs.
+/// Selects the summary functions that computed `zone_row`, whose outputs can therefore be trusted
+/// to rule the zone out of a query.
 pub(crate) fn proving<'a>(functions: &'a [InForce], zone_row: &Row) -> Vec<&'a Function> {
     let made = functions.iter().filter(|function| function.made(zone_row));
     made.map(|function| &function.function).collect()
 }
 
-/// The range of the regions of all hosts in a zone: each is the zone's path, or begins with it and
-/// a slash. The upper bound ends with `0`, the character next to the slash.
+/// Returns a string range that contains the region path of every host in `zone`: from the zone's
+/// path to that path plus `0`, the character after `/`.
 pub(crate) fn regions_below(zone: &ZonePath) -> Range {
     let mut high = String::from(zone.as_str());
     high.push('0');

@@ -19,12 +19,12 @@ const REMEMBERED_MAX: usize = 64;
 /// Maximum number of addresses kept of agents that the region lost: the latest ones, which may be
 /// dead or out of reach.
 const ABSENT_MAX: usize = 16;
-/// Calls to lost agents that a region makes in [`REJOIN_ROUNDS`], on average. A few find a region's
-/// other part; more would cost a large region with many dead agents more than its failure detector
-/// does.
+/// The average number of attempts that a whole region makes per [`REJOIN_ROUNDS`] to contact lost
+/// agents. A few heal a partition; more would cost a large region with many dead agents more than
+/// its failure detector does.
 const ABSENT_CALLS: usize = 4;
-/// Rounds after which a lost agent is called. After a shorter absence, the failure detector lets it
-/// return.
+/// Rounds that an agent must have been lost before gossip tries its address again. After a shorter
+/// absence, the failure detector readmits it.
 const ABSENT_ROUNDS: u32 = 60;
 
 impl Table {
@@ -33,14 +33,14 @@ impl Table {
         (self.own, self.address)
     }
 
-    /// A number that changes with the region's agents, the contacts of zones on or beside the path,
-    /// and the topics that any of these take.
+    /// Returns a counter that rises when the region's agents, the known zones' representatives, or
+    /// the subscriptions of either change.
     pub(crate) const fn peers_revision(&self) -> u64 {
         self.peers_revision
     }
 
-    /// The tables above the region, root first: the child zones, by rising key, and the key of the
-    /// one on the path.
+    /// For each ancestor of the region, root first, yields its child zones' rows in key order, and
+    /// the key of the child that contains this agent.
     pub(crate) fn zones_above(
         &self,
     ) -> impl Iterator<Item = (impl Iterator<Item = Arc<TableRow>>, RowKey)> {
@@ -48,8 +48,8 @@ impl Table {
         above.map(|(level, own)| (level.children().map(|line| Arc::clone(&line.row)), *own))
     }
 
-    /// Number of agents in the group: those of the region, this one included, and the counts in the
-    /// rows of zones beside the path.
+    /// Returns the number of agents in the fleet: those in this region, including this one, plus
+    /// the member counts in other zones' summaries.
     #[must_use]
     pub fn agents_in_all(&self) -> usize {
         let near = 1 + self.agents().filter(|row| row.key() != self.own).count();
@@ -72,7 +72,8 @@ impl Table {
         core::mem::take(&mut self.events)
     }
 
-    /// Notes that a line changed. `after` is its new row, or `None` if the line was dropped.
+    /// Emits member up and down events for a changed table row, and updates `peers_revision`.
+    /// `after` is `None` if the row was dropped.
     pub(super) fn note_change(&mut self, before: Option<&TableRow>, after: Option<&TableRow>) {
         let is_there = |row: &&TableRow| row.kind().is_child() && !row.is_removed();
         let reason = if after.is_some() { DownReason::Left } else { DownReason::Silent };
@@ -146,7 +147,7 @@ impl Table {
         (self.is_suspended, self.own_changed) = (false, true);
     }
 
-    /// Notes that these lines were dropped.
+    /// Advances the table's revision for dropped rows, and records the resulting member departures.
     pub(super) fn note_gone(&mut self, dropped: &[Line]) {
         self.revision += dropped.len() as u64;
         dropped.iter().for_each(|line| self.note_change(Some(&line.row), None));
@@ -155,7 +156,8 @@ impl Table {
         self.departed.extend(left.map(|row| (row.member(), row.version().incarnation)));
     }
 
-    /// Takes the agents that have left so long ago that their last rows were dropped.
+    /// Drains the list of departed agents whose tombstone rows have now been dropped from the
+    /// table.
     pub(crate) fn take_departed(&mut self) -> Vec<(MemberId, Incarnation)> {
         core::mem::take(&mut self.departed)
     }
@@ -179,14 +181,16 @@ impl Table {
         }
     }
 
-    /// Whether there are speakers, and the region has lost all of them.
+    /// Whether all of a zone's representatives (`speakers`) are among the region's lost agents.
+    /// `false` if there are none.
     pub(super) fn has_lost(&self, speakers: &[SocketAddr]) -> bool {
         let is_lost = |speaker| self.absent.iter().any(|(address, _)| address == speaker);
         !speakers.is_empty() && speakers.iter().all(is_lost)
     }
 
-    /// Now and then, a random agent that the region lost a while ago. If a partition cuts through a
-    /// region, no zone falls silent, and the lost agents are all that one part knows of the other.
+    /// Occasionally picks a long-lost agent of the region to gossip with. If a network partition
+    /// splits a region, no zone disappears, so these addresses are each side's only link to the
+    /// other.
     pub(super) fn choose_absent(&mut self) -> Option<SocketAddr> {
         if !self.round.is_multiple_of(REJOIN_ROUNDS) || self.absent.is_empty() {
             return None;

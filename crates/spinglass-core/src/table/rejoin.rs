@@ -8,8 +8,9 @@ use super::level::Level;
 use super::{Inventory, RowKey, Table, TableCx};
 use crate::wire::frame::types::Frame;
 
-/// The most recently lost agents, and representatives, that are contacted in every round. Older
-/// addresses are more likely those of retired machines, and take turns.
+/// How many of the most recently lost agents, and of lost zone representatives, fast rejoin
+/// contacts in every round. Older addresses more likely belong to retired machines, so only one is
+/// tried per round.
 const RECENT: usize = 2;
 
 impl Table {
@@ -39,7 +40,8 @@ impl Table {
         chosen
     }
 
-    /// Shows an agent that its row is missing here, if it offers a version that was dropped.
+    /// With fast rejoin, notifies a peer that its own row is missing here, if it advertises a
+    /// version that was already dropped.
     pub(crate) fn report_missing(
         &mut self,
         (agent, address): (RowKey, SocketAddr),
@@ -58,8 +60,9 @@ impl Table {
         }
     }
 
-    /// Issues this agent's row again, at most once a round, if an inventory lacks it. Its sender
-    /// may have dropped the row, and then accepts only a later version.
+    /// With fast rejoin, republishes this agent's row, at most once per round, if a peer's
+    /// row-version list omits it. The peer may have dropped the row, and then accepts only a higher
+    /// version.
     pub(super) fn reissue_if_missing(&mut self, theirs: &Inventory, cx: &mut TableCx<'_>) {
         if self.rejoins_fast
             && usize::from(theirs.depth) + 1 == self.levels.len()

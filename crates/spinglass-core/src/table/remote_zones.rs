@@ -14,18 +14,20 @@ use super::row::{Kind, RowKey, TableRow};
 /// Agents per level that are notified of a silent zone. They probe it themselves, and notify
 /// others.
 const NOTIFIED: usize = 3;
-/// The number of agents up to which a zone counts as small.
+/// A remote zone with at most this many agents is probed by the failure detector, since a few
+/// crashes could silence it.
 const FEW_AGENTS: usize = 8;
 
 impl Table {
-    /// The row of a small zone beside the path.
+    /// Returns the summary row with this key, if its zone has at most `FEW_AGENTS` agents and does
+    /// not contain this agent.
     pub(crate) fn small_zone(&self, key: RowKey) -> Option<&Arc<TableRow>> {
         let line = self.levels.iter().find_map(|level| level.find(key))?;
         Some(&line.row).filter(|row| is_small(row) && !self.zone_keys.contains(&key))
     }
 
-    /// Whether all agents of a zone are its contacts, so that the zone is empty if none of them
-    /// answers.
+    /// Whether every agent of a small zone is one of its representatives, so that the zone must be
+    /// empty if none of them answers.
     pub(crate) fn speaks_for_itself(&self, zone: RowKey) -> bool {
         self.small_zone(zone).is_some_and(|row| agents_in(row) <= row.contacts().len())
     }
@@ -36,14 +38,16 @@ impl Table {
         line.map_or(&[], |line| line.row.contacts())
     }
 
-    /// This agent's rounds since the last row of a line came.
+    /// Returns the number of local gossip rounds since the row with this key was last refreshed, or
+    /// `None` if it is absent.
     pub(crate) fn silent_rounds(&self, key: RowKey) -> Option<u32> {
         let line = self.levels.iter().find_map(|level| level.find(key))?;
         Some(self.round.saturating_sub(line.last_seen))
     }
 
-    /// The small zones that this agent watches: in each table with a zone that it represents, the
-    /// next ones by key. So each zone is watched by the representatives of others.
+    /// Returns the small zones that this agent monitors for failure: the next `count` siblings, in
+    /// key order, of each zone that it represents. Each zone is thus monitored by other zones'
+    /// representatives.
     pub(crate) fn small_neighbours(
         &self,
         count: usize,
@@ -88,8 +92,8 @@ impl Table {
         depths.collect::<Vec<_>>().into_iter().find_map(|depth| self.choose_sibling(depth))
     }
 
-    /// The only other agent that this one knows of: its row, or that of the zone in which it is
-    /// alone.
+    /// If the fleet has exactly two agents, returns the key of the other agent's row, or of the
+    /// zone that contains only that agent.
     pub(crate) fn only_other(&self) -> Option<RowKey> {
         if self.agents_in_all() != 2 {
             return None;

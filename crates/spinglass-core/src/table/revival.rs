@@ -15,7 +15,8 @@ use crate::members::MemberRecord;
 use crate::wire::frame::types::Frame;
 
 impl Inventory {
-    /// The row and version that this inventory reports as dropped, if it is such a report.
+    /// Returns the row key and version if this message reports a dropped row, which is encoded as a
+    /// single entry with hash 0.
     pub(crate) fn as_report(&self) -> Option<(RowKey, Version)> {
         let [InventoryLine { key, version, hash: 0 }] = self.lines[..] else { return None };
         (self.from == self.to).then_some((key, version))
@@ -23,7 +24,8 @@ impl Inventory {
 }
 
 impl Table {
-    /// Reports the dropped version if an agent sends a row of its own zone that is no later.
+    /// If `sender` offers a summary of its own zone that is no newer than a version dropped here,
+    /// reports that version back so that the zone can exceed it.
     pub(crate) fn report_dropped(
         &mut self,
         row: &UnverifiedRow<'_>,
@@ -40,7 +42,8 @@ impl Table {
         }
     }
 
-    /// Reports the first dropped agent that another agent of the region lists, except that agent.
+    /// Notifies a peer of the first agent in its row-version list, other than the peer itself,
+    /// whose row has been dropped here.
     pub(crate) fn report_listed(
         &mut self,
         (sender, to): (RowKey, SocketAddr),
@@ -54,7 +57,8 @@ impl Table {
         }
     }
 
-    /// Reports a row if it was dropped in this version or a later one. Returns whether it was.
+    /// Notifies `to` if the row `key` was dropped here at version `listed` or higher, and returns
+    /// whether it was.
     fn report(
         &mut self,
         to: SocketAddr,
@@ -74,8 +78,8 @@ impl Table {
         true
     }
 
-    /// Returns whether an inventory is such a report. A representative then issues its zone's row
-    /// with a later version.
+    /// Returns whether a peer's message is a report of a dropped row. If the row is of a zone that
+    /// this agent represents, republishes it with a higher version.
     pub(super) fn on_dropped(&mut self, report: &Inventory, cx: &mut TableCx<'_>) -> bool {
         let depth = usize::from(report.depth) + 1;
         let Some((key, version)) = report.as_report() else { return false };

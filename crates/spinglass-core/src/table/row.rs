@@ -33,12 +33,13 @@ pub const ATTRIBUTE_BYTES_MAX: usize = ROW_BYTES_MAX - 193;
 /// Prefix of the signed bytes, so that a row's signature is valid for nothing else.
 const SIGNING_DOMAIN: &[u8] = b"spinglass row v1";
 const SIGNATURE_BYTES: usize = 64;
-/// Marks the last row of a line: its agent left, or its function was removed.
+/// The flag that marks a table row as a tombstone: its agent left, or its function was removed.
 const FLAG_REMOVED: u8 = 1;
 /// The highest number of a [`Kind`]. Rows with higher ones come from later versions.
 const LAST_KIND: u8 = 3;
 
-/// The kind of a row.
+/// The subject of a table row: an agent, a zone's summary, a summary function or a fleet-wide
+/// directive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     /// An agent, in its region's table; issued by the agent.
@@ -52,13 +53,15 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Whether such rows stand for agents: they are summarised, and dropped when silent.
+    /// Whether this is an agent or zone row. Only those feed into summaries, and expire unless
+    /// refreshed.
     pub(crate) const fn is_child(self) -> bool {
         matches!(self, Self::Agent | Self::Zone)
     }
 }
 
-/// The key of a line in a table: 64 bits of a hash that its issuer can't choose.
+/// Identifies a table row across all its versions: 64 bits of a hash that the publisher cannot
+/// choose.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RowKey(pub u64);
 
@@ -67,7 +70,8 @@ pub struct RowKey(pub u64);
 pub struct Version {
     /// The agent's incarnation. 0 for zones, functions and directives, which have several issuers.
     pub incarnation: Incarnation,
-    /// An agent's own counter; otherwise the highest that the issuer had seen plus one.
+    /// The update counter. An agent increments its own; for rows with several publishers, it is the
+    /// highest that the publisher had seen, plus one.
     pub counter: u64,
 }
 
@@ -88,10 +92,10 @@ pub struct TableRow {
     draft: Draft,
     issuer: PublicKey,
     key: RowKey,
-    /// Name of the member that signed it.
+    /// The id of the member that signed this row.
     member: MemberId,
-    /// Hash of all its bytes: distinguishes rows of one version, and is their share of a level's
-    /// digest.
+    /// The hash of the encoded row. It distinguishes rows of equal version, and contributes to the
+    /// table's digest.
     hash: Hash,
     encoded: Arc<[u8]>,
     /// Addresses of the agent or the zone's representatives; parsed once, since they are read
@@ -127,7 +131,8 @@ impl Draft {
         self.attributes.encode(buffer);
     }
 
-    /// The key of the row's line.
+    /// Computes the row's table key: from the signer's public key for an agent row, otherwise from
+    /// its kind, zone and name.
     fn key(&self, issuer: &PublicKey, crypto: &mut dyn Crypto) -> RowKey {
         match self.kind {
             Kind::Agent => RowKey::of_hash(crypto.hash(Domain::Member, &issuer.0)),
@@ -174,37 +179,37 @@ impl TableRow {
         Self { draft, issuer, key, member, hash, encoded, contacts, members, terms }
     }
 
-    /// The kind of row.
+    /// Returns whether the row describes an agent, a zone, a summary function or a directive.
     #[must_use]
     pub const fn kind(&self) -> Kind {
         self.draft.kind
     }
 
-    /// The zone in whose table it stands.
+    /// Returns the path of the zone whose table contains this row.
     #[must_use]
     pub const fn zone(&self) -> &ZonePath {
         &self.draft.zone
     }
 
-    /// The key of the row's line.
+    /// Returns the key that identifies this row, across all its versions, in its zone's table.
     #[must_use]
     pub const fn key(&self) -> RowKey {
         self.key
     }
 
-    /// The row's version.
+    /// Returns the incarnation and counter that order this row against others with the same key.
     #[must_use]
     pub const fn version(&self) -> Version {
         self.draft.version
     }
 
-    /// The public key that signed it.
+    /// Returns the public key of the member that signed this row.
     #[must_use]
     pub const fn issuer(&self) -> &PublicKey {
         &self.issuer
     }
 
-    /// The name of the member that signed it.
+    /// Returns the id of the member that signed this row.
     #[must_use]
     pub const fn member(&self) -> MemberId {
         self.member
@@ -217,7 +222,8 @@ impl TableRow {
         self.draft.issued_ms
     }
 
-    /// Whether this row is a tombstone: the last row of its line.
+    /// Whether this row is a tombstone, which marks its agent, zone, function or directive as
+    /// removed.
     #[must_use]
     pub const fn is_removed(&self) -> bool {
         self.draft.is_removed
@@ -247,13 +253,15 @@ impl TableRow {
         self.members
     }
 
-    /// The function, if the row contains its text and this build understands it.
+    /// Returns the parsed summary function, if the row holds its SQL inline and this build can
+    /// parse it.
     #[must_use]
     pub const fn function(&self) -> Option<&Function> {
         self.terms.function.as_ref()
     }
 
-    /// The object with the function's text, if that did not fit the row.
+    /// Returns the name of the object that stores the summary function's SQL, if that was too long
+    /// for the row.
     #[must_use]
     pub const fn object(&self) -> Option<ObjectName> {
         self.terms.object
@@ -278,8 +286,8 @@ impl TableRow {
         self.hash
     }
 
-    /// The front of its hash. It sorts as the whole hash does, so the few bytes in an inventory
-    /// decide which row wins.
+    /// Returns the first two bytes of the row's hash. They sort like the full hash, so gossip
+    /// partners can use them to break ties between equal versions.
     #[must_use]
     pub fn short_hash(&self) -> u16 {
         let [first, second, ..] = self.hash.0;
@@ -348,7 +356,7 @@ impl<'a> UnverifiedRow<'a> {
         Ok(Self { draft, issuer, bytes })
     }
 
-    /// The row as it was read.
+    /// Returns the row's raw wire bytes, including the signature.
     #[must_use]
     pub const fn bytes(&self) -> &'a [u8] {
         self.bytes
@@ -361,7 +369,7 @@ impl<'a> UnverifiedRow<'a> {
         signature.into_iter().for_each(|signature| buffer.put(signature));
     }
 
-    /// The key of the line that it claims.
+    /// Computes the table key under which this row would be stored, without verifying the row.
     pub fn key(&self, crypto: &mut dyn Crypto) -> RowKey {
         self.draft.key(&self.issuer, crypto)
     }
@@ -445,7 +453,7 @@ pub(super) fn contacts(attributes: &Row) -> impl Iterator<Item = SocketAddr> {
     list.iter().filter_map(Value::as_text).filter_map(|text| text.parse().ok())
 }
 
-/// The name in a row's attributes.
+/// Returns a row's name, which is its `id` attribute, or an empty string if it has none.
 pub(crate) fn name_of(attributes: &Row) -> &str {
     attributes.get("id").and_then(Value::as_text).unwrap_or("")
 }

@@ -15,14 +15,15 @@ use super::functions::name_id;
 use super::row::{RowKey, TableRow};
 use crate::table::object::ObjectName;
 
-/// Attribute with the function's text.
+/// Name of the row attribute that holds a summary function's SQL inline.
 const SQL: &str = "sql";
-/// Attribute that names the object with the text.
+/// Name of the row attribute that refers to the object holding a summary function's SQL, when that
+/// is too long for the row.
 const OBJECT: &str = "object";
 /// Attribute with the lifetime in milliseconds, from the row's issue on.
 const TTL_MS: &str = "lasts_ms";
 
-/// A function to install.
+/// The SQL and optional TTL of a summary function to be installed in a zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NewFunction<'a> {
     /// The function's SQL text, at most [`Function::SQL_BYTES_MAX`] bytes.
@@ -32,15 +33,15 @@ pub struct NewFunction<'a> {
 }
 
 impl<'a> From<&'a str> for NewFunction<'a> {
-    /// The function of this text, which holds until it is removed.
+    /// Creates a summary function definition from `sql`, without a TTL.
     fn from(sql: &'a str) -> Self {
         Self { sql, lasts: None }
     }
 }
 
 impl NewFunction<'_> {
-    /// The attributes of its row, with either its text or the name of the `object` that contains
-    /// it.
+    /// Builds the attributes of the summary function's table row, with either its SQL or the name
+    /// of the `object` that holds the SQL.
     pub(super) fn attributes(&self, name: &str, object: Option<ObjectName>) -> Row {
         let mut builder = RowBuilder::default();
         let legal = |name| Name::new(name).expect("the name is valid");
@@ -63,7 +64,7 @@ pub(super) struct Terms {
     /// The function, if its text is in the row and this build understands it.
     pub(super) function: Option<Function>,
     pub(super) object: Option<ObjectName>,
-    /// By the wall clock.
+    /// When the function or directive expires, in Unix milliseconds, or `None` if it has no TTL.
     pub(super) lapses_ms: Option<u64>,
 }
 
@@ -80,7 +81,7 @@ impl Terms {
 }
 
 impl Terms {
-    /// A directive has no text, but may lapse.
+    /// Extracts the expiry time from a directive's row, which contains no SQL.
     pub(super) fn of_directive(attributes: &Row, issued_ms: u64) -> Self {
         Self { lapses_ms: lapses_ms(attributes, issued_ms), ..Self::default() }
     }
@@ -92,14 +93,18 @@ pub(super) fn lapses_ms(attributes: &Row, issued_ms: u64) -> Option<u64> {
     Some(issued_ms.saturating_add(lasts.unwrap_or(0)))
 }
 
-/// Texts that came as objects, and the rows in force until they come.
+/// A cache of summary functions whose SQL is downloaded as an object, and of the earlier versions
+/// that apply until it arrives.
 #[derive(Debug, Default)]
 pub(super) struct Texts {
-    /// Functions by object; `None`: the object is not a function.
+    /// The summary function parsed from each downloaded object, or `None` if the object is not a
+    /// valid one.
     known: BTreeMap<ObjectName, Option<Function>>,
-    /// For lines whose newest text is missing: the newest row whose text is here.
+    /// For each summary function whose newest SQL is still missing, the latest earlier row whose
+    /// SQL is available.
     before: BTreeMap<RowKey, Arc<TableRow>>,
-    /// Counts what may change the functions in force without a new row.
+    /// Counts changes to this cache, which can alter the effective summary functions although no
+    /// table row changed.
     changes: u32,
 }
 
@@ -108,7 +113,8 @@ impl Texts {
         self.changes
     }
 
-    /// The row and the function in force for a line whose newest row is `row`.
+    /// Returns the effective version of the summary function in `row`: that row's own, or the
+    /// previous one while its SQL is still missing.
     pub(super) fn in_force<'a>(
         &'a self,
         row: &'a Arc<TableRow>,
@@ -121,12 +127,13 @@ impl Texts {
         row.function().or_else(|| self.known.get(&row.object()?)?.as_ref())
     }
 
-    /// Whether a row's text is still missing.
+    /// Whether a summary function's row refers to a SQL object that has not been downloaded yet.
     pub(super) fn awaits(&self, row: &TableRow) -> bool {
         !row.is_removed() && row.object().is_some_and(|object| !self.known.contains_key(&object))
     }
 
-    /// Notes that a function's row was replaced.
+    /// Keeps the `older` version of a replaced summary function as a fallback while the SQL of the
+    /// `newer` one is missing.
     pub(super) fn on_replaced(&mut self, older: Arc<TableRow>, newer: &TableRow) {
         if !self.awaits(newer) {
             self.before.remove(&newer.key());
@@ -140,8 +147,8 @@ impl Texts {
         self.changes = self.changes.wrapping_add(1);
     }
 
-    /// Forgets the texts and rows that no row in `rows` needs. `rows` are those of all functions
-    /// held.
+    /// Drops the cached SQL and fallback rows that no current summary function needs. `rows` must
+    /// hold all function rows in the table.
     pub(super) fn prune<'a>(
         &mut self,
         rows: impl Iterator<Item = &'a Arc<TableRow>>,
@@ -162,7 +169,8 @@ impl Texts {
         self.changes = self.changes.wrapping_add(u32::from(is_changed));
     }
 
-    /// Objects of older rows that are in force because the newer rows' texts are missing.
+    /// Returns the SQL objects of earlier function versions that still apply because their
+    /// replacements' SQL is missing.
     pub(super) fn objects_before(&self) -> impl Iterator<Item = ObjectName> {
         self.before.values().filter_map(|row| row.object())
     }
@@ -173,7 +181,8 @@ mod tests {
     use super::*;
     use crate::security::crypto::Hash;
 
-    /// Agents compute a zone's summary anew only after a change.
+    /// The change counter must advance with the cached SQL, because agents recompute a zone's
+    /// summary only after a counted change.
     #[test]
     fn adding_or_pruning_a_function_text_counts_as_a_change() {
         let mut texts = Texts::default();

@@ -22,11 +22,11 @@ use crate::time::Instant;
 /// The first window and the smallest one, in datagrams.
 pub(crate) const WINDOW_INITIAL: u64 = 12;
 const WINDOW_MIN: u64 = 2;
-/// The window up to which a path grows before it has been the limit. A light stream then needs few
-/// acknowledgments, and does not wait for a queue of other traffic.
+/// The congestion window, in datagrams, that an application-limited path may reach. A light stream
+/// then needs few acknowledgments, and is not held up by other traffic's queue.
 const WINDOW_LIGHT: u64 = 48;
-/// The startup's window, in datagrams, while the window is the limit and answers are prompt: two
-/// full bursts.
+/// The congestion window during BBR startup, in datagrams, while the window is full and
+/// acknowledgments arrive promptly: two full bursts.
 const WINDOW_PROMPT: u64 = 256;
 /// Pacing gains, in per cent.
 const STARTUP_GAIN: u64 = 277;
@@ -34,30 +34,36 @@ const UP_GAIN: u64 = 125;
 const DOWN_GAIN: u64 = 75;
 /// Round trips without growth that end the startup.
 const PLATEAU_ROUNDS: u8 = 3;
-/// Round trips between two probes, and the most that drain a probe's queue.
+/// The number of round trips between two bandwidth probes. `DOWN_ROUNDS_MAX` limits those spent
+/// draining a probe's queue.
 const CRUISE_ROUNDS: u8 = 6;
 const DOWN_ROUNDS_MAX: u8 = 6;
-/// The shortest round: less says more about the hosts' schedulers than about the path.
+/// The minimum length of a BBR measurement round. Shorter ones reflect the hosts' scheduling more
+/// than the network path.
 const ROUND_MIN: Duration = Duration::from_millis(10);
-/// The window also covers this time, for which a busy receiver may not run.
+/// Extra time's worth of data that the congestion window allows, because a busy receiver may not be
+/// scheduled for this long.
 pub(super) const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
-/// The most bytes that the allowance adds: half of what a socket holds.
+/// The most bytes that `ACK_ALLOWANCE` may add to the congestion window: half of a socket buffer.
 const ALLOWANCE_BYTES_MAX: u64 = 2 << 20;
 /// The time after which the shortest round trip is measured again, and for how long.
 const MIN_RTT_TTL: Duration = Duration::from_secs(10);
 const PROBE_RTT_TIME: Duration = Duration::from_millis(200);
-/// The time without a limit or congestion after which the path starts up again.
+/// BBR re-enters startup after the network path has been neither the bottleneck nor congested for
+/// this long.
 const RESTART_AFTER: Duration = Duration::from_secs(10);
-/// One part in so many may be lost at random, and this many datagrams more in a sample.
+/// Loss of up to one byte in this many, plus `LOSS_MARGIN` datagrams per sample, counts as random
+/// rather than as congestion.
 const RANDOM_LOSS_ONE_IN: u64 = 4;
 const LOSS_MARGIN: u64 = 4;
 const LITTLE_LOSS_PPM: u64 = 50_000;
-/// The datagrams from which a loss rate is computed.
+/// The number of datagrams that must be accounted for before the loss rate is updated.
 const LOSS_SAMPLE: u64 = 16;
-/// A policer stops dropping once a path sends no more than it delivers. A high loss that outlasts
-/// so many samples is not caused by the rate, which would otherwise follow it down to nothing.
+/// After this many consecutive high-loss samples, the loss is deemed independent of the send rate,
+/// which would otherwise fall to zero. A policer would have stopped dropping once the rate matched
+/// delivery.
 const FUTILE_SAMPLES: u8 = 3;
-/// The lowest rate is a datagram in this many round trips.
+/// The minimum pacing rate is one datagram per this many round trips.
 const FLOOR_ROUND_TRIPS: u32 = 16;
 pub(super) const MILLION: u64 = 1_000_000;
 
@@ -67,7 +73,8 @@ enum Phase {
     Down,
     Cruise,
     Up,
-    /// With the shortest round trip so far, and the end once the queue has had time to drain.
+    /// Remeasuring the minimum round-trip time. Holds the lowest sample so far and, once the queue
+    /// has drained, the phase's end time.
     ProbeRtt(Duration, Option<Instant>),
 }
 
@@ -83,8 +90,8 @@ struct Round {
     has_loss: bool,
     /// Whether the round began when the receiver answered after a stall.
     follows_stall: bool,
-    /// Whether the round follows a stall, or a host was busy. Delay and loss may then be those of a
-    /// socket.
+    /// Whether this round's delay and loss may stem from a socket buffer rather than the network,
+    /// because a host stalled or was busy.
     is_void: bool,
 }
 
@@ -112,7 +119,8 @@ pub(super) struct Bbr {
     round: Round,
     /// The highest delivery rates of this probing cycle and of the one before, in bytes per second.
     rates: [u64; 2],
-    /// The estimate when it last grew during the startup, or when the last probe began.
+    /// The bandwidth estimate, in bytes per second, when it last grew during startup or when the
+    /// last probe began.
     rate_before: u64,
     /// Probes in a row that have found more capacity, and no sign of congestion.
     clear_probes: u8,
@@ -124,16 +132,20 @@ pub(super) struct Bbr {
     /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
-    /// Loss samples in a row that pacing has not lowered: see [`FUTILE_SAMPLES`].
+    /// The number of consecutive samples in which loss stayed high despite pacing: see
+    /// [`FUTILE_SAMPLES`].
     futile_samples: u8,
-    /// Whether the overload test, which covers many rounds, finds the loss to be random.
+    /// Whether link overload detection, which spans many rounds, attributes the loss to chance
+    /// rather than to congestion.
     pub(super) is_loss_random: bool,
     /// The time for which acknowledgments wait in this member's own socket.
     pub(super) socket_delay: Duration,
     had_long_queue: bool,
-    /// Whether the startup has ended because the path was full, and not only for a measurement.
+    /// Whether BBR left startup because the path was saturated, rather than just to remeasure the
+    /// round-trip time.
     has_filled_path: bool,
-    /// When the path was last the limit or congested, and when the last cycle began.
+    /// When the network path was last the bottleneck or congested. `cycle_start` is when the last
+    /// probing cycle began.
     limited: Instant,
     cycle_start: Instant,
 }
@@ -175,7 +187,8 @@ impl Bbr {
         self.loss_ppm.and_then(|ppm| u32::try_from(ppm).ok())
     }
 
-    /// Whether the estimate is the path's capacity, and not only what was offered to it.
+    /// Whether the path was recently the bottleneck, so that the bandwidth estimate reflects its
+    /// capacity rather than the offered load.
     pub(super) fn is_limiting(&self, now: Instant) -> bool {
         self.phase != Phase::Startup && now.since(self.limited) <= RESTART_AFTER
     }
@@ -189,7 +202,8 @@ impl Bbr {
         self.min_rtt.map(|_| self.smoothed_rtt)
     }
 
-    /// Whether the last answer has waited in a queue; `None` before the first one.
+    /// Whether the latest round-trip sample shows queueing delay, or `None` before the first
+    /// sample.
     pub(super) fn was_late(&self) -> Option<bool> {
         self.min_rtt.map(|min| self.latest_rtt > min + min / 8 + 2 * ROUND_MIN)
     }
@@ -223,8 +237,8 @@ impl Bbr {
         Some((self.bandwidth().saturating_mul(gain) / 100).max(floor).max(1))
     }
 
-    /// Skips the part of the startup below a rate that the receiver probably takes. Returns the
-    /// bytes by which the window grows.
+    /// Shortens startup by opening the congestion window for a `rate` that the receiver can
+    /// probably sustain. Returns the window's growth in bytes.
     pub(super) fn start_at(&mut self, rate: u64) -> u64 {
         if self.phase != Phase::Startup || !self.is_prompt(self.min_rtt()) {
             return 0;
@@ -253,8 +267,9 @@ impl Bbr {
         self.round.is_window_full = true;
     }
 
-    /// Takes a sample. If a host `is_busy`, the sample only shows what the path can carry at least:
-    /// what hosts can process is the matter of the publishers' pace.
+    /// Updates the estimates and the congestion window from an acknowledgment. If a host `is_busy`,
+    /// the sample is only a lower bound on capacity, since host overload is left to publisher flow
+    /// control.
     pub(super) fn on_sample(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
         // After a pause, a receiver answers all old requests at once. Their delay and loss come
         // from its socket, not from the link, so they must not lower the rate. Start a round that
@@ -298,8 +313,9 @@ impl Bbr {
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
     }
 
-    /// A further datagram for a full window that loses nothing. Beside paths that overestimate
-    /// their round trips, a small window would otherwise lose ever more of its share.
+    /// Returns one extra datagram of congestion window if the window is full and nothing is lost.
+    /// Otherwise a small window would keep losing bandwidth to paths that overestimate their
+    /// round-trip time.
     fn headroom(&self) -> u64 {
         let has_loss = self.round.has_loss || self.has_much_loss();
         if self.round.is_window_full && !has_loss { self.datagram } else { 0 }
@@ -436,7 +452,8 @@ impl Bbr {
         rtt < 2 * ACK_ALLOWANCE && !self.has_much_loss()
     }
 
-    /// Whether loss says nothing about capacity. A path that has been full must also have no queue.
+    /// Whether loss should be ignored as a congestion signal because it is random. After startup,
+    /// the path must also show no queueing delay.
     fn ignores_loss(&self) -> bool {
         let queue = self.smoothed_rtt.saturating_sub(self.min_rtt());
         // The test tolerates twice the loss on a short path, which would hide a policer.
@@ -444,8 +461,8 @@ impl Bbr {
         self.is_loss_random && (self.phase == Phase::Startup || is_clear)
     }
 
-    /// Whether only a policer could be full, and the overload test has found none. Such a path may
-    /// lose more than a probe makes up for.
+    /// Whether the round trip is too short to hide a queue, and overload detection has ruled out a
+    /// policer. Such a path may randomly lose more than a bandwidth probe compensates for.
     fn is_near_with_random_loss(&self) -> bool {
         self.is_loss_random && self.smoothed_rtt <= RTT_WITHOUT_QUEUE
     }
@@ -506,7 +523,7 @@ impl Bbr {
     }
 }
 
-/// The bytes that a rate brings in a time.
+/// Returns the bytes transferred in `time` at `rate` bytes per second.
 pub(super) fn bytes_in(time: Duration, rate: u64) -> u64 {
     u64::try_from(time.as_nanos() * u128::from(rate) / 1_000_000_000).unwrap_or(u64::MAX)
 }
@@ -517,7 +534,7 @@ pub(super) fn rate_of(bytes: u64, time: Duration) -> u64 {
     u64::try_from(u128::from(bytes) * 1_000_000_000 / nanos).unwrap_or(u64::MAX)
 }
 
-/// The time that a rate needs for so many bytes.
+/// Returns the time needed to transfer `bytes` at `rate` bytes per second.
 pub(super) fn time_for(bytes: u64, rate: u64) -> Duration {
     let nanos = (u128::from(bytes) * 1_000_000_000).div_ceil(rate.max(1).into());
     Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))

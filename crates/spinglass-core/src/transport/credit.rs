@@ -19,26 +19,30 @@ use super::spacer::NARROW_RATE;
 
 /// The rate at which a path regains its initial credit, in bytes per second.
 const TRICKLE_RATE: u64 = 512;
-/// The interval at which one of a member's paths in debt may send a datagram.
+/// The interval at which one datagram may be sent despite exhausted send credit, shared among all
+/// of a member's blocked paths.
 const PERSIST_INTERVAL: Duration = Duration::from_millis(300);
-/// The time constant with which spare credit and the common loss fade.
+/// The time constant with which surplus send credit and the loss statistics of all paths decay.
 const MEMORY: Duration = Duration::from_secs(2);
-/// The common loss is computed as if so many further bytes had arrived: a few say nothing.
+/// Bytes assumed delivered when computing the loss rate across all paths, so that a small sample
+/// cannot show a high loss.
 const PRIOR_BYTES: u64 = 8 << 10;
-/// The overdue bytes of one path that count as lost. They are few, since its member may be dead.
+/// The most bytes with overdue acknowledgments that one path adds to the overall loss rate. It is
+/// small, since the peer may be dead.
 const OVERDUE_BYTES_MAX: u64 = 1 << 10;
-/// All paths of a member together get the initial credit and the trickle of this many, but each at
-/// least this share, in per cent.
+/// A member's network paths divide among them the initial send credit and refill rate of this many
+/// paths. Each gets at least `SHARED_PERCENT_MIN` per cent of one path's.
 const SHARED_PATHS: u64 = 2;
 const SHARED_PERCENT_MIN: u64 = 6;
-/// Redundant gossip yields to a longer queue, before that overflows: the target of LEDBAT
-/// (RFC 6817). A quarter of the round trip is added for jitter.
+/// The queueing delay above which redundant gossip backs off, before the queue overflows: the
+/// target of LEDBAT (RFC 6817). A quarter of the round trip is added for jitter.
 const QUEUE_DELAY_MAX: Duration = Duration::from_millis(100);
 
-/// The kinds of traffic that have an account of their own on each path.
+/// The traffic classes that have separate send credit on each network path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// Data, requests for packets, and the table.
+    /// Traffic that must get through: application data, retransmission requests and membership
+    /// table gossip.
     Essential,
     /// Digests and announcements. Most of them report nothing new to receivers, so they yield
     /// first: a link that they fill would lose data, and need yet more of them.
@@ -63,25 +67,31 @@ impl Class {
     }
 }
 
-/// The credit of one path.
+/// The send credit of one network path: byte balances that sending uses up and acknowledged
+/// delivery replenishes.
 #[derive(Debug)]
 pub(super) struct Credit {
-    /// In bytes. A debt is at most one datagram, so that a path soon recovers.
+    /// The send credit of each traffic class, in bytes. It goes negative by at most one datagram,
+    /// so that a path soon recovers.
     essential: i64,
     redundant: i64,
-    /// The path's share of the time in debt, since it last sent despite that.
+    /// The time accrued towards `PERSIST_INTERVAL` since the path last sent without credit, scaled
+    /// down by the number of blocked paths.
     persisted: Duration,
-    /// Bytes of introductions: before the next datagram, and since the last acknowledgment.
+    /// Bytes of member records sent ahead of packets: those not yet charged, and those charged
+    /// since the last acknowledgment.
     introduced: (u64, u64),
     datagram: u64,
     min_rtt: Duration,
-    /// The redundant bytes of the last sample with a loss, and all of its bytes.
+    /// The bytes of redundant gossip, and the total bytes, covered by the last acknowledgment that
+    /// showed loss.
     last_loss: (u64, u64),
     /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
     pub(super) is_local: bool,
     /// Whether the path has received the credit for a first window of data.
     is_granted: bool,
-    /// Whether the next debt is forgiven: it has had ample credit since the last one.
+    /// Whether the path may send one more datagram when its credit next runs out, because it has
+    /// had ample credit since the last such exception.
     is_forgiven: bool,
 }
 
@@ -104,7 +114,8 @@ impl Credit {
         credit
     }
 
-    /// Starts anew. The loss of an outage says nothing about the path's capacity.
+    /// Resets the send credit to its initial value, since loss during an outage says nothing about
+    /// the path's capacity.
     pub(super) fn restart(&mut self, common: &CommonLoss) {
         let initial = |class: Class| common.shared(class.initial_credit()).cast_signed();
         (self.essential, self.redundant) = (initial(Class::Essential), initial(Class::Redundant));
@@ -123,7 +134,8 @@ impl Credit {
         *account = account.saturating_add(bytes).max(-debt_max);
     }
 
-    /// Bytes that may leave. If there are any, the last datagram may exceed them.
+    /// Returns the send credit of a traffic class, in bytes. While it is positive, a whole datagram
+    /// may be sent even if larger.
     pub(super) fn available(&self, class: Class) -> u64 {
         match class {
             _ if self.is_local => u64::MAX,
@@ -140,13 +152,14 @@ impl Credit {
         self.introduced.1 += introduced;
     }
 
-    /// Counts the records that precede a packet. They are paid for with it: else they could use up
-    /// its credit, and be due again before there is more.
+    /// Defers the charge for member records sent ahead of a packet until the packet is sent.
+    /// Otherwise they could use up its credit, and be due again before more accrues.
     pub(super) const fn on_introduction(&mut self, bytes: u64) {
         self.introduced.0 += bytes;
     }
 
-    /// The bytes of those records that precede the next packet.
+    /// Returns the bytes of member records sent ahead of the next packet that have not yet been
+    /// charged to the send credit.
     pub(super) const fn unpaid(&self) -> u64 {
         self.introduced.0
     }
@@ -155,7 +168,8 @@ impl Credit {
         self.is_granted
     }
 
-    /// Adds one in so many `parts` of BBR's first window, or less if the member has many paths.
+    /// Adds send credit equal to BBR's initial window divided by `parts`, or less if the member has
+    /// many paths.
     pub(super) fn grant_window(&mut self, parts: u64, common: &CommonLoss) {
         let parts = parts.max(common.paths / SHARED_PATHS);
         self.add(Class::Essential, (WINDOW_INITIAL * self.datagram / parts).cast_signed());
@@ -175,8 +189,9 @@ impl Credit {
         rtt.saturating_sub(self.min_rtt) > self.min_rtt / 4 + QUEUE_DELAY_MAX
     }
 
-    /// Takes an acknowledgment, whose loss the classes share by their bytes. Unless `is_exact`, it
-    /// includes the loss of the way back, and twice as much is tolerated.
+    /// Updates the send credit from an acknowledgment, dividing its loss among the traffic classes
+    /// by bytes sent. Unless `is_exact`, that includes return-path loss, so twice as much is
+    /// tolerated.
     pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
         let Sample { acknowledged, redundant, delivered, .. } = *sample;
         self.min_rtt = self.min_rtt.min(sample.rtt);
@@ -222,8 +237,9 @@ impl Credit {
         }
     }
 
-    /// Lets time pass for a path whose data waits for credit. As with TCP's persist timer, it sends
-    /// a datagram now and then at any debt, which lost urgent ones could otherwise renew for ever.
+    /// Advances the persist timer of a path blocked on send credit. As in TCP, it occasionally
+    /// allows one datagram, since lost urgent datagrams could otherwise keep the balance negative
+    /// forever.
     pub(super) fn persist(&mut self, time: Duration, common: &CommonLoss) {
         self.persisted += time / u32::try_from(common.starved.max(1)).unwrap_or(u32::MAX);
         if self.persisted >= PERSIST_INTERVAL {
@@ -231,8 +247,8 @@ impl Credit {
         }
     }
 
-    /// Lets time pass. Credit trickles in up to the initial one, and fades beyond that and the
-    /// data's `window`. Returns whether it is that of an unused path again.
+    /// Refills the send credit towards its initial value over the elapsed `time`, and decays any
+    /// surplus beyond that plus `window`. Returns whether it is back at an unused path's level.
     pub(super) fn on_round(&mut self, time: Duration, window: u64, common: &CommonLoss) -> bool {
         let mut has_rested = true;
         for (class, window) in [(Class::Essential, window), (Class::Redundant, 0)] {
@@ -259,7 +275,7 @@ pub(super) struct CommonLoss {
     delivered: u64,
     /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
     overdue: u64,
-    /// The number of those paths, as of the last round, and of all that were added since.
+    /// The number of non-local network paths as of the last round, plus those added since.
     paths: u64,
     /// The number of paths whose data waits for credit.
     starved: u64,
@@ -271,7 +287,8 @@ impl CommonLoss {
         self.delivered += sample.delivered;
     }
 
-    /// Lets time pass, and takes the `overdue` bytes of each path.
+    /// Decays the loss statistics by the elapsed `time`, and sums up each path's bytes whose
+    /// acknowledgments are `overdue`.
     pub(super) fn on_round(&mut self, time: Duration, overdue: impl Iterator<Item = u64>) {
         self.acknowledged -= faded(self.acknowledged, time);
         self.delivered -= faded(self.delivered, time);
@@ -287,7 +304,8 @@ impl CommonLoss {
         self.paths += 1;
     }
 
-    /// Whether there are many paths, and the narrowest link would carry all that they deliver.
+    /// Whether traffic is spread over many paths, yet is so light in total that a link of
+    /// `NARROW_RATE` could carry it.
     pub(super) fn is_thinly_spread(&self) -> bool {
         self.paths > SHARED_PATHS && self.delivered <= bytes_in(MEMORY, NARROW_RATE)
     }
@@ -303,25 +321,26 @@ impl CommonLoss {
         lost * 100 / (self.acknowledged + self.overdue + PRIOR_BYTES)
     }
 
-    /// Whether the common loss is more than data tolerates.
+    /// Whether the loss rate across all non-local paths exceeds the tolerance of essential traffic.
     pub(super) fn is_high(&self) -> bool {
         self.percent() > Class::Essential.tolerated_loss()
     }
 
-    /// Whether the common loss exceeds half of what redundant gossip tolerates. One full path among
-    /// several may then carry none.
+    /// Whether the loss rate across all paths exceeds half the tolerance of redundant gossip. One
+    /// saturated path among several may then carry no such gossip.
     pub(super) fn is_notable(&self) -> bool {
         self.percent() > Class::Redundant.tolerated_loss() / 2
     }
 
-    /// A path's part of the credit that needs no acknowledgment. Many paths share that of a few.
+    /// Returns one path's portion of `bytes` of send credit granted without acknowledgment. It
+    /// shrinks as the number of paths grows.
     fn shared(&self, bytes: u64) -> u64 {
         let share = bytes * SHARED_PATHS / self.paths.max(SHARED_PATHS);
         share.max(bytes * SHARED_PERCENT_MIN / 100)
     }
 }
 
-/// The part of some bytes that fades in this time.
+/// Returns how much of `bytes` decays in `time`, with the time constant `MEMORY`.
 pub(super) fn faded(bytes: u64, time: Duration) -> u64 {
     let [time, memory] = [time.min(MEMORY), MEMORY].map(|it| it.as_millis() as u64);
     bytes.saturating_mul(time).div_ceil(memory)

@@ -14,17 +14,19 @@ use crate::wire::frame::FRAME_HEADER_BYTES;
 /// Maximum number of waiting datagrams. Further ones are dropped.
 const DATAGRAMS_MAX: usize = 1024;
 
-/// The bytes that an encoded frame counts for, at its sender and at its receiver.
+/// Returns the bytes that congestion control charges for an encoded frame, equally at the sender
+/// and the receiver.
 pub(crate) const fn frame_cost(frame: &[u8]) -> u64 {
     cost(frame.len() - FRAME_HEADER_BYTES)
 }
 
-/// The kinds of direct datagrams. Each has its own room in the queue, so none starves another.
+/// The classes of unicast datagrams. Each has its own capacity in the send queue, so none starves
+/// another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Traffic {
     Signed,
     Unsigned,
-    /// Unsigned ones that wait before all others.
+    /// Unsigned unicast datagrams that are queued ahead of all others.
     Urgent,
 }
 
@@ -34,12 +36,12 @@ impl Traffic {
     }
 }
 
-/// Data for one member.
+/// An entry in the queue of unicast data that waits for one peer's congestion window.
 #[derive(Debug)]
 pub(crate) enum Unicast {
     /// The encoded frame of a direct datagram.
     Frame(Traffic, Vec<u8>),
-    /// The next pieces that the member has requested.
+    /// A placeholder for the next object chunks that the peer has requested.
     Pieces,
 }
 
@@ -82,7 +84,8 @@ pub(super) struct DirectQueue {
     /// The entries, the urgent ones first, and when each was added.
     entries: VecDeque<(Unicast, Instant)>,
     bytes: Sizes,
-    /// Bytes that may leave before it is a flow's turn again: as many as the last flow has sent.
+    /// Unicast bytes that may be sent before yielding to multicast again: as many as the last
+    /// multicast flow sent.
     turn: u64,
 }
 
@@ -108,12 +111,14 @@ impl DirectQueue {
         self.entries.iter().any(|(entry, _)| matches!(entry, Unicast::Pieces))
     }
 
-    /// Whether its first entry leaves before the next flow, which `is_urgent` or not.
+    /// Whether the next queued unicast entry should be sent before the next multicast flow.
+    /// `is_urgent` is that flow's priority.
     pub(super) fn precedes(&self, is_urgent: bool) -> bool {
         self.turn > 0 && !self.is_empty() || self.is_urgent() && !is_urgent
     }
 
-    /// Notes that a flow has sent so many bytes.
+    /// Lets the unicast queue send `bytes` next, to match the amount that a multicast flow has just
+    /// sent.
     pub(super) const fn begin_turn(&mut self, bytes: u64) {
         self.turn = bytes;
     }

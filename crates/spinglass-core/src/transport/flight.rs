@@ -16,20 +16,21 @@ use crate::time::Instant;
 
 /// Maximum number of unanswered requests. When full, the second oldest is forgotten.
 const REQUESTS_MAX: usize = LISTS_MAX + 64;
-/// Maximum number of overtaken requests whose late answers still count. When full, the oldest is
-/// forgotten.
+/// Maximum number of acknowledgment requests that are presumed lost but remembered in case their
+/// answer comes late. When full, the oldest is dropped.
 const OVERTAKEN_MAX: usize = 32;
 
 /// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
 const SAMPLE_TIME: Duration = Duration::from_millis(10);
-/// The shortest sampling time for the first bytes after a pause, which show only that the path may
-/// be fast.
+/// The minimum interval over which the delivery rate of the first burst after an idle period is
+/// measured. Such a burst only hints that the path is fast.
 const BURST_SAMPLE_TIME: Duration = Duration::from_millis(1);
 
-/// The result of one acknowledgment.
+/// The round-trip time, delivery rate and loss measured from one acknowledgment.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Sample {
-    /// The stream that the request has named, and when it was sent.
+    /// The stream named in the acknowledgment request, if any. `sent_at` is when that request was
+    /// sent.
     pub(super) stream: Option<StreamId>,
     pub(super) sent_at: Instant,
     pub(super) rtt: Duration,
@@ -39,25 +40,30 @@ pub(super) struct Sample {
     pub(super) acknowledged: u64,
     /// The acknowledged bytes that are of [`Class::Redundant`].
     pub(super) redundant: u64,
-    /// Bytes that have arrived since the last sample. Reordering can make them more than those.
+    /// Bytes that reached the receiver since the previous sample. Reordering can make this exceed
+    /// `acknowledged`.
     pub(super) delivered: u64,
-    /// Whether more may have arrived: the receiver counts only from the first request on.
+    /// Whether `delivered` may be too low, because the receiver starts counting only at the first
+    /// acknowledgment request.
     pub(super) is_uncertain: bool,
     /// Bytes that are now known to be lost.
     pub(super) lost: u64,
-    /// Earlier requests that have got no answer, less those whose answers have since come late.
+    /// The number of earlier acknowledgment requests that went unanswered, minus those that have
+    /// since been answered late.
     pub(super) unanswered: usize,
     pub(super) in_flight: u64,
-    /// Whether data has waited for the path during the whole sample.
+    /// Whether the network path, rather than the application, limited sending throughout this
+    /// sample.
     pub(super) is_path_limited: bool,
-    /// The time for which nothing was acknowledged while this request was open. Earlier ones do not
-    /// count: a receiver that was paused answers them, so they were lost, as behind a full queue.
+    /// How long no acknowledgment arrived while this request was outstanding. Earlier unanswered
+    /// requests are excluded: a paused receiver would have answered them, so they were lost.
     pub(super) stall: Duration,
     /// Whether the rate is that of the first bytes after a pause.
     pub(super) is_after_pause: bool,
 }
 
-/// The state at an acknowledgment.
+/// The total bytes delivered when an acknowledgment arrived, as a starting point for measuring the
+/// delivery rate.
 #[derive(Debug, Clone, Copy)]
 struct Delivery {
     bytes: u64,
@@ -70,7 +76,7 @@ struct Delivery {
 #[derive(Debug, Clone, Copy)]
 enum Base {
     Delivery(Delivery),
-    /// The end of a pause, and the bytes sent before it.
+    /// Measure from the end of an idle period. Holds that time and the total bytes sent before it.
     Pause(Instant, u64),
 }
 
@@ -79,7 +85,8 @@ struct Request {
     number: u64,
     stream: Option<StreamId>,
     at: Instant,
-    /// All bytes sent before the request, and the redundant ones.
+    /// The total bytes sent on the path before this acknowledgment request. `redundant` is the part
+    /// that was redundant gossip.
     sent: u64,
     redundant: u64,
     base: Base,
@@ -91,12 +98,13 @@ struct Request {
 #[derive(Debug)]
 struct Overtaken {
     numbers: VecDeque<u64>,
-    /// Late answers that have not been set against further such requests yet.
+    /// The number of late answers not yet deducted from later counts of unanswered requests.
     answered: usize,
 }
 
 impl Overtaken {
-    /// Returns how many of these requests count as unanswered.
+    /// Records acknowledgment requests that a later answer skipped. Returns how many count as lost
+    /// after deducting earlier late answers.
     fn add(&mut self, numbers: impl ExactSizeIterator<Item = u64>) -> usize {
         let (count, undone) = (numbers.len(), numbers.len().min(self.answered));
         self.numbers.extend(numbers);
@@ -114,27 +122,31 @@ impl Overtaken {
 
 #[derive(Debug)]
 pub(super) struct Flight {
-    /// Totals of bytes: sent, sent before the last request, and before the last answered one.
+    /// Running totals of bytes sent on the path: overall, up to the last acknowledgment request,
+    /// and up to the last answered request.
     sent: u64,
     requested: u64,
     acknowledged: u64,
     delivered: u64,
-    /// Totals of redundant bytes: sent, and sent before the last answered request.
+    /// Running totals of redundant gossip bytes sent: overall, and up to the last answered
+    /// acknowledgment request.
     redundant: (u64, u64),
-    /// Bytes that two acknowledgments in a row have missed.
+    /// Total bytes deemed lost because they were missing in two consecutive acknowledgments.
     lost: u64,
-    /// The receiver's last count.
+    /// The total of received bytes that the peer reported in its last acknowledgment.
     received: Option<u64>,
     acks: u8,
     base: Base,
-    /// A later acknowledgment, which becomes the base once it is old enough.
+    /// A newer acknowledgment that becomes the starting point of delivery rate samples once it is
+    /// `SAMPLE_TIME` old.
     next_base: Option<Delivery>,
     requests: VecDeque<Request>,
     overtaken: Overtaken,
     last_sent: Instant,
     last_request: Instant,
     last_ack: Instant,
-    /// When data last left without having waited.
+    /// When data was last sent without queueing, so that the application rather than the path
+    /// limited the rate.
     app_limited: Instant,
 }
 
@@ -174,13 +186,13 @@ impl Flight {
         self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
     }
 
-    /// Whether nothing is in flight apart from bytes of [`Class::Redundant`], whose acknowledgment
-    /// helps no data.
+    /// Whether only gossip of [`Class::Redundant`] is outstanding, so that no application data
+    /// depends on an acknowledgment.
     pub(super) const fn is_only_redundant(&self) -> bool {
         self.essential_bytes() == 0 && self.acknowledged <= self.delivered + self.lost
     }
 
-    /// Bytes that no request has followed yet.
+    /// Returns the bytes sent since the last acknowledgment request.
     pub(super) const fn unrequested(&self) -> u64 {
         self.sent - self.requested
     }
@@ -228,7 +240,8 @@ impl Flight {
         self.requests.iter().any(|request| request.number == number)
     }
 
-    /// Counts data. `is_app_limited`: it has not waited for the path.
+    /// Adds sent data to the bytes in flight. `is_app_limited` means that it did not have to wait
+    /// for the congestion window.
     pub(super) fn on_sent(
         &mut self,
         bytes: u64,
@@ -245,7 +258,8 @@ impl Flight {
         }
     }
 
-    /// Counts gossip. It says nothing about whether the path limits the data.
+    /// Adds sent gossip to the bytes in flight, without affecting whether the path counts as
+    /// application-limited.
     pub(super) fn on_gossip(&mut self, bytes: u64, class: Class) {
         self.sent += bytes;
         self.redundant.0 += if class == Class::Redundant { bytes } else { 0 };
@@ -269,8 +283,8 @@ impl Flight {
         (self.requested, self.last_request) = (sent, now);
     }
 
-    /// Takes the answer to a request. A released agent does not count what it has `received`: then
-    /// the bytes before unanswered requests count as lost.
+    /// Turns the acknowledgment of request `number` into a sample. Agents of older releases report
+    /// no `received` count, in which case bytes before unanswered requests count as lost.
     pub(super) fn on_ack(
         &mut self,
         number: u64,
@@ -334,7 +348,8 @@ impl Flight {
         })
     }
 
-    /// On a short path, the base lags behind, so that a sample spans [`SAMPLE_TIME`].
+    /// Moves the starting point of delivery rate samples forward. With short round trips it lags,
+    /// so that each sample spans [`SAMPLE_TIME`].
     fn advance_base(&mut self, latest: Delivery) {
         let is_long = latest.at.since(latest.sent_at) >= SAMPLE_TIME;
         match self.next_base {
@@ -350,7 +365,8 @@ impl Flight {
 mod tests {
     use super::*;
 
-    /// The unanswered requests in ten rounds of three, whose answers come in this order.
+    /// Sends ten batches of three acknowledgment requests, answers each batch in `order`, and
+    /// returns how many requests counted as lost.
     fn unanswered(order: &[u64]) -> usize {
         let (mut flight, now) = (Flight::new(Instant::START), Instant::START);
         let round = |first: u64| {

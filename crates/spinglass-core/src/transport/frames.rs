@@ -11,18 +11,22 @@ use core::ops::Range;
 use crate::id::StreamId;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Maximum number of runs in a request, and of packets in a run.
+/// Maximum number of packet ranges (runs) listed in one acknowledgment request. `RUN_PACKETS_MAX`
+/// limits each range's length.
 pub(super) const RUNS_MAX: usize = 16;
 pub(super) const RUN_PACKETS_MAX: u8 = 64;
 
-/// Asks for an [`Ack`]. It is longer than its answer if it names a stream.
+/// A frame that asks the peer for a congestion-control [`Ack`]. If it names a stream, it is larger
+/// than the reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct AckRequest {
-    /// A number that the receiver cannot guess.
+    /// An unpredictable request id, which the acknowledgment must echo.
     pub(crate) number: u64,
-    /// A stream that the sender forwards on this path.
+    /// A stream that the sender forwards to the receiver, with the queueing that its packets
+    /// currently experience.
     pub(crate) stream: Option<(StreamId, Delay)>,
-    /// Packets that the sender resends if they are missing. Only with a stream.
+    /// Packet ranges that the sender will retransmit if the receiver reports them missing. Encoded
+    /// only if `stream` is set.
     pub(crate) runs: Vec<Run>,
 }
 
@@ -53,12 +57,14 @@ impl Run {
     }
 }
 
-/// Whether a stream's packets wait for a full path on their way to the receiver.
+/// A forwarder's report on whether a stream's packets are queued at a congested path on their way
+/// to the receiver.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Delay {
-    /// Rounds for which the receiver should assume that; 0: they do not.
+    /// The number of gossip rounds for which the receiver should assume that the stream's packets
+    /// are queued upstream; 0 if they are not.
     pub(crate) rounds: u8,
-    /// Whether packets are dropped there.
+    /// Whether the congested path upstream is dropping packets of the stream.
     pub(crate) drops: bool,
     /// Whether some packets wait for so long that repairs overtake them.
     pub(crate) is_long: bool,
@@ -74,21 +80,27 @@ pub(crate) struct Ack {
     pub(crate) subtree: Subtree,
     /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
     pub(crate) is_busy: bool,
-    /// Whether the member wants runs in fragments.
+    /// Whether the acknowledging member asks to be sent batches of consecutive packets (runs) as
+    /// fragments.
     pub(crate) invites_fragments: bool,
-    /// Whether its own link is too narrow for the packets that it forwards.
+    /// Whether the acknowledging member's uplink lacks the bandwidth for the packets that it
+    /// forwards.
     pub(crate) is_uplink_full: bool,
-    /// The member needs no earlier packet of the stream that the request names.
+    /// The lowest sequence number that the acknowledging member still needs of the stream named in
+    /// the request.
     pub(crate) needed_from: u64,
-    /// A mask of the missing packets for each run of the request. Its lowest bit is the first.
+    /// One bitmask of missing packets for each range listed in the request. Bit 0 is the range's
+    /// first packet.
     pub(crate) missing: Vec<u64>,
 }
 
-/// An [`Ack`], or the answer of a released agent to the probe beside the request.
+/// A reply to an acknowledgment request: an [`Ack`] or, from an agent of an older release, the
+/// reply to the probe sent with the request.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Answer {
     pub(crate) number: u64,
-    /// The bytes received and the subtree, unless it is such an agent.
+    /// The peer's total of received bytes and its downstream subscriber counts. `None` from agents
+    /// of older releases, which report neither.
     pub(crate) counts: Option<(u64, Subtree)>,
     /// Whether datagrams wait in the sockets at either end.
     pub(crate) is_busy: bool,
@@ -98,17 +110,17 @@ pub(crate) struct Answer {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Subtree {
     pub(crate) subscribers: u32,
-    /// The subscribers that lie behind a full path.
+    /// The number of subscribers in this subtree that are behind a congested network path.
     pub(crate) blocked: u32,
 }
 
 impl Subtree {
-    /// The answer of a member that has no packet of the stream.
+    /// The sentinel subscriber count reported by a member that has no packet of the stream.
     pub(crate) const UNKNOWN: Self = Self { subscribers: u32::MAX, blocked: 0 };
 
-    /// The blocked subscribers, if the subtree has `most` members. Any excess is taken from them:
-    /// members whose views differ may count each other as children, and would otherwise pass the
-    /// same blocked subscriber around.
+    /// Returns the number of blocked subscribers, reduced by however much the reported subtree
+    /// exceeds `most` members. Members with different views may count each other as children, and
+    /// would otherwise report the same blocked subscriber in a loop.
     pub(super) const fn blocked_among(self, most: u32) -> u32 {
         self.blocked.saturating_sub(self.subscribers.saturating_sub(most))
     }
@@ -187,7 +199,8 @@ impl Ack {
     }
 }
 
-/// Reads a list with an item for each run. An empty one may be left out.
+/// Reads a count-prefixed list of at most `RUNS_MAX` items, one per packet range. End of input is
+/// read as an empty list.
 fn parse_list<'a, T>(
     reader: &mut Reader<'a>,
     parse: impl Fn(&mut Reader<'a>) -> Result<T, Malformed>,

@@ -12,12 +12,12 @@ use crate::wire::outbox::{Content, Envelope};
 
 /// Maximum number of messages of one class. Further ones are dropped.
 const MESSAGES_MAX: usize = 1024;
-/// For how long a message waits if it is repeated anyway, and if it is not: that must outlast the
-/// growth of a long path's credit.
+/// How long gossip may wait for send credit: `SHORT_WAIT` if it is repeated anyway, otherwise
+/// `LONG_WAIT`, which gives a high-latency path time to build up credit.
 const SHORT_WAIT: Duration = Duration::from_millis(100);
 const LONG_WAIT: Duration = Duration::from_secs(10);
 
-/// Messages, and the times at which they are dropped.
+/// Gossip messages that wait for one network path's send credit, each with its expiry time.
 #[derive(Debug, Default)]
 pub(super) struct GossipQueue {
     essential: VecDeque<(Envelope, Instant)>,

@@ -14,30 +14,40 @@ use super::flight::Sample;
 use super::spacer::NARROW_RATE;
 use crate::time::Instant;
 
-/// The loss above which the rate falls, in per cent. Radio links lose up to 20 at any rate.
+/// The loss, in per cent, above which the rate limit shared by lossy paths is lowered. Radio links
+/// lose up to 20 % regardless of load.
 const TARGET_LOSS: u64 = 30;
-/// The loss at which the limit begins. Those links seldom reach it by chance.
+/// The loss, in per cent, above which lossy paths get a shared rate limit. Radio links rarely reach
+/// it through random loss.
 const ONSET_LOSS: u64 = 35;
-/// A higher average is not kept: it would lower the rate long after the loss has ended.
+/// Cap on the moving average of loss. A higher value would keep lowering the send rate long after
+/// the loss has ended.
 const LOSS_MAX_PPM: i64 = 450_000;
-/// The additive part of an increase, in bytes per second. It evens the members' rates out.
+/// The additive term used when raising the shared rate limit, in bytes per second. It makes the
+/// members' rates converge.
 const INCREASE: u64 = 2_000;
-/// The lowest rates of all members together, and that of one in any group, in bytes per second.
+/// The floor of the rate limit on lossy paths, in bytes per second, summed over all members. Each
+/// member gets at least `RATE_MIN`.
 const GROUP_RATE_MIN: u64 = NARROW_RATE / 4 * 3;
 const RATE_MIN: u64 = 500;
-/// Above this rate, the windows have enough datagrams to control.
+/// The shared rate limit is lifted at this rate, in bytes per second, where per-path congestion
+/// windows have enough datagrams to work.
 const RATE_MAX: u64 = 2 * NARROW_RATE;
-/// The time constants with which the rate changes, and with which its loss is forgotten.
+/// The time constant with which the shared rate limit adapts. `MEMORY` is the one with which
+/// measured loss decays.
 const RESPONSE_TIME: Duration = Duration::from_secs(2);
 const MEMORY: Duration = Duration::from_secs(20);
-/// The time whose bytes may leave at once.
+/// The burst allowance of the shared rate limit: this much time's worth of bytes may be sent at
+/// once.
 const BURST_TIME: Duration = Duration::from_millis(100);
-/// The samples over which loss is averaged, and the bytes from which one has its full weight.
+/// The number of acknowledgments over which loss is averaged. One that covers fewer than
+/// `SAMPLE_BYTES` has less weight.
 const SAMPLES: u8 = 12;
 const SAMPLE_BYTES: i64 = 1 << 10;
-/// The unanswered requests that one acknowledgment can add.
+/// Maximum number of earlier unanswered requests that one acknowledgment adds to the loss average.
 const UNANSWERED_MAX: usize = 4;
-/// The loss that one counts for. It is less than a whole, since a request has two ways to be lost.
+/// The loss, in parts per million, that one unanswered request contributes. It is below 100 %,
+/// since either the request or its reply may have been lost.
 const UNANSWERED_PPM: i64 = 600_000;
 const MILLION: i64 = 1_000_000;
 
@@ -46,7 +56,8 @@ const MILLION: i64 = 1_000_000;
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Loss {
     bytes_ppm: i64,
-    /// Unanswered requests also show a full way back, which answers and repairs would fill further.
+    /// The average loss inferred from unanswered requests, in parts per million. It also reveals a
+    /// congested return path, which replies and repairs would load further.
     requests_ppm: i64,
     samples: u8,
 }
@@ -68,7 +79,8 @@ impl Loss {
             (UNANSWERED_PPM * i64::from(is_lost) - self.requests_ppm) / (3 * self.span());
     }
 
-    /// The first samples count for more.
+    /// Returns the length of the averaging window, in samples. It starts short, so that the first
+    /// samples weigh more.
     fn span(self) -> i64 {
         (2 + self.samples / 2).min(SAMPLES).into()
     }
@@ -77,7 +89,8 @@ impl Loss {
         u64::try_from(self.bytes_ppm.max(self.requests_ppm) / 10_000).unwrap_or(0)
     }
 
-    /// As many requests must be lost as bytes: a burst that its request overtakes only looks lost.
+    /// Whether the loss indicates an overloaded link. Acknowledgment requests must be lost too,
+    /// since data that its request overtakes only looks lost.
     fn shows_overload(self) -> bool {
         self.percent() > ONSET_LOSS
             && self.requests_ppm * 100 > UNANSWERED_PPM * ONSET_LOSS.cast_signed()
@@ -97,7 +110,8 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    /// The kind's index, and the number by which the rate is divided for it.
+    /// Returns this traffic kind's array index, and the divisor that derives its rate from the
+    /// shared rate limit.
     const fn part(self) -> (usize, u64) {
         match self {
             Self::Data => (0, 1),
@@ -110,11 +124,12 @@ impl Kind {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Macroflow {
     pub(super) loss: Loss,
-    /// Bytes per second, while there is a limit.
+    /// The rate limit shared by all lossy paths, in bytes per second, or `None` while there is
+    /// none.
     rate: Option<u64>,
     /// The bytes that were sent in about the last [`RESPONSE_TIME`].
     sent: u64,
-    /// The time up to which each kind has spent its rate.
+    /// For each traffic kind, the time until which earlier sends have used up its rate allowance.
     spent_until: [Instant; 3],
 }
 
@@ -127,7 +142,8 @@ impl Macroflow {
         self.rate = None;
     }
 
-    /// The time until which a kind must wait, if it must.
+    /// Returns when the shared rate limit next lets this kind of traffic be sent, or `None` if it
+    /// may be sent now.
     pub(super) fn closed_until(&self, kind: Kind, now: Instant) -> Option<Instant> {
         self.spent_until.get(kind.part().0).copied().filter(|it| self.is_limiting() && *it > now)
     }
@@ -142,7 +158,8 @@ impl Macroflow {
         }
     }
 
-    /// Lets time pass. It has so many `paths`, in a group of so many `members`.
+    /// Adapts the shared rate limit to the measured loss after `time` has elapsed. `paths` is the
+    /// number of paths that share it, and `members` the fleet's size.
     pub(super) fn on_round(&mut self, time: Duration, paths: usize, members: usize) {
         let [time, response, memory] =
             [time.min(RESPONSE_TIME / 4), RESPONSE_TIME, MEMORY].map(|it| it.as_millis() as u64);

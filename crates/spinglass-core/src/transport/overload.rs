@@ -19,19 +19,24 @@ use crate::time::Instant;
 const LOST: i64 = 69;
 const ARRIVED: i64 = -29;
 const UNANSWERED: i64 = 57;
-/// The evidence that shows an overload. A member has many paths, so one of them needs more.
+/// The cumulative log-likelihood ratio at which the member's link counts as overloaded. The
+/// threshold for a single path is higher, since there are many.
 const LINK_THRESHOLD: i64 = 400;
 const PATH_THRESHOLD: i64 = 1_200;
-/// A link counts as overloaded at first, since many members may start behind it together.
+/// The starting score of the link overload test. It is above the threshold, since many members may
+/// start behind one link together.
 const INITIAL_EVIDENCE: i64 = 700;
-/// The bound in either direction. It lets a test follow a change within some dozen datagrams.
+/// The maximum absolute score of an overload test, which lets the test react to a change within a
+/// few dozen datagrams.
 const EVIDENCE_MAX: i64 = 1_400;
-/// This many recently delivered bytes let the sum fall by one more below zero. Otherwise the false
-/// alarms per second would grow with the rate.
+/// The recently delivered bytes needed for each point that the overload score may fall below zero.
+/// Without this reserve, false alarms per second would grow with the rate.
 const BYTES_PER_RESERVE: u64 = 100;
-/// With this reserve, a path is healthy whatever the others lose.
+/// A path whose overload score is more than this far below zero counts as healthy, regardless of
+/// loss on other paths.
 const HEALTHY_RESERVE: i64 = 500;
-/// The datagrams that a path without overload may have in flight, beside what it has delivered.
+/// The number of datagrams that a path without overload may have in flight without send credit, in
+/// addition to its recently delivered bytes.
 const ADVANCE_DATAGRAMS: u64 = 8;
 const DATAGRAM_BYTES_INITIAL: u64 = 100;
 /// An answer that is late by this time, and an eighth of the round trip for jitter, shows a queue.
@@ -41,7 +46,8 @@ fn has_queued(sample: &Sample, min_rtt: Duration) -> bool {
     sample.rtt.saturating_sub(min_rtt) > min_rtt / 8 + QUEUE_DELAY_MIN
 }
 
-/// One test. It is positive from its threshold until its sum has returned to zero.
+/// A cumulative-sum (CUSUM) overload detector. It turns positive when its sum reaches `THRESHOLD`,
+/// and stays so until the sum returns to zero.
 #[derive(Debug, Clone, Copy, Default)]
 struct Cusum<const THRESHOLD: i64> {
     sum: i64,
@@ -51,7 +57,8 @@ struct Cusum<const THRESHOLD: i64> {
 }
 
 impl<const THRESHOLD: i64> Cusum<THRESHOLD> {
-    /// Returns whether this evidence has raised the sum to the threshold, or beyond it.
+    /// Adds `evidence` of overload to the cumulative sum. Returns whether the evidence was positive
+    /// and the sum is now at or above the threshold.
     fn add(&mut self, evidence: i64, delivered: u64) -> bool {
         self.delivered += delivered;
         let reserve = (self.delivered / BYTES_PER_RESERVE).cast_signed().min(EVIDENCE_MAX);
@@ -66,11 +73,11 @@ impl<const THRESHOLD: i64> Cusum<THRESHOLD> {
     }
 }
 
-/// The test of all paths of a member that are not local.
+/// Detects overload of a member's network link from the combined loss on all its non-local paths.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct LinkOverload {
     test: Cusum<LINK_THRESHOLD>,
-    /// Until when a loss behind a queue counts.
+    /// The time until which the link is remembered to have shown loss together with queueing delay.
     queue_until: Instant,
     /// Until when a confirmed overload counts. Sending less ends the loss, but leaves the link as
     /// narrow as it was.
@@ -89,7 +96,8 @@ impl LinkOverload {
         self.test.on_round(time);
     }
 
-    /// Notes that no path has a queue. A local network yields no other evidence.
+    /// Withdraws the evidence of link overload when no path shows queueing delay, which is the only
+    /// signal that a local network gives.
     pub(super) fn clear(&mut self) {
         self.test.add(-EVIDENCE_MAX, 0);
     }
@@ -108,16 +116,18 @@ impl LinkOverload {
     }
 }
 
-/// The test of one path.
+/// Detects whether the loss on one network path is caused by overload rather than chance.
 #[derive(Debug)]
 pub(super) struct PathOverload {
     test: Cusum<PATH_THRESHOLD>,
-    /// The mean size of its datagrams, weighted by their bytes as the loss is.
+    /// The mean size of the path's datagrams, weighted by size because loss is also measured in
+    /// bytes.
     datagram_bytes: u64,
-    /// The bytes of the last sample, if it has missed any. Only the next one shows whether those
-    /// were lost or overtaken.
+    /// The bytes covered by the last acknowledgment if some were missing, otherwise 0. Only the
+    /// next one shows whether they were lost or reordered.
     unsettled: u64,
-    /// The evidence that the link has got for them until then.
+    /// The overload evidence provisionally added to the link's score for the `unsettled` bytes,
+    /// withdrawn at the next acknowledgment.
     provisional: i64,
 }
 
@@ -131,14 +141,16 @@ impl PathOverload {
         }
     }
 
-    /// Counts bytes that have left in datagrams of the `largest` size at most.
+    /// Updates the mean datagram size after `bytes` were sent in datagrams of at most `largest`
+    /// bytes.
     pub(super) fn on_sent(&mut self, bytes: u64, largest: u64) {
         let size = bytes.min(largest);
         self.datagram_bytes =
             (self.datagram_bytes * (largest - size) + size * size).div_ceil(largest);
     }
 
-    /// Takes an acknowledgment, also for the `link` if the path crosses one.
+    /// Updates this path's overload score from an acknowledgment, and also that of the shared
+    /// `link` if the path crosses it.
     pub(super) fn on_ack(
         &mut self,
         sample: &Sample,
@@ -216,8 +228,8 @@ mod tests {
     const DATAGRAM: u64 = 1200;
     const MIN_RTT: Duration = Duration::from_millis(2);
 
-    /// For each round trip with four datagrams, whether an overload is likely afterwards. A phase
-    /// has its number of round trips, their milliseconds, and the per cent of data that is lost.
+    /// Simulates round trips of four datagrams, and returns after each whether link overload seems
+    /// likely. Each phase is (round trips, RTT in ms, loss in per cent).
     fn verdicts(phases: &[(usize, u64, u32)]) -> Vec<bool> {
         let (mut rng, mut now, mut received) = (Prng::new(1), Instant::START, 0);
         let (mut flight, mut path) = (Flight::new(now), PathOverload::new());

@@ -23,29 +23,34 @@ use crate::rng::mix;
 use crate::time::Instant;
 use crate::wire::outbox::{Content, Envelope, Post};
 
-/// Maximum number of records. When full, the one that was used least recently is forgotten.
+/// Maximum number of peers whose round-trip measurements are kept. When full, the least recently
+/// used is evicted.
 const RECORDS_MAX: usize = 256;
-/// The time after which an unused record is forgotten.
+/// The time after which the round-trip measurements of an unused network path are discarded.
 const RECORD_TTL: Duration = Duration::from_secs(600);
 /// Maximum number of unanswered probes that are timed. When full, the oldest is forgotten.
 const PROBES_MAX: usize = 64;
 /// The least time between two requested probes of one path.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
-/// The average time between two requested probes of any paths, over one [`REFRESH_INTERVAL`].
+/// The minimum spacing of on-demand round-trip probes across all paths, averaged over one
+/// [`REFRESH_INTERVAL`].
 const PROBE_SPACING: Duration = Duration::from_millis(50);
-/// Samples after which the first one's assumed variation has decayed to a quarter of a round trip.
+/// The number of samples after which a round-trip estimate is stable: its initially assumed
+/// variation has decayed to a quarter of a round trip.
 const SETTLED_SAMPLES: u8 = 8;
-/// A queue that delays answers by more than this is long. It counts for so long after a sample.
+/// The queueing delay above which a network path counts as having a long queue. A sample counts for
+/// `QUEUE_TTL`.
 const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
 /// If so many paths are measured and none has a queue, the unmeasured ones probably have none.
 const REPRESENTATIVE_PATHS: usize = 4;
-/// The probes over which their loss is averaged.
+/// The number of recent probes over which a path's probe loss rate is averaged.
 const LOSS_PROBES: u32 = 32;
 /// Round trips differ by this much because of the scheduler alone.
 const NOISE: Duration = Duration::from_millis(5);
 
-/// Boxed, since many members never use it.
+/// Round-trip estimates and congestion windows for the network paths to peers. Allocated on first
+/// use, since many members never need it.
 #[derive(Debug, Default)]
 pub(crate) struct PathTable(Option<Box<Paths>>);
 
@@ -53,9 +58,10 @@ pub(crate) struct PathTable(Option<Box<Paths>>);
 struct Paths {
     records: BTreeMap<SocketAddr, Record>,
     probes: VecDeque<Probe>,
-    /// Whether the probes of other protocols create records.
+    /// Whether this member uses any topic, in which case other protocols' probes also start
+    /// round-trip measurements of new paths.
     is_in_use: bool,
-    /// The time up to which the budget of requested probes is spent.
+    /// The time until which earlier on-demand probes have used up the probe rate limit.
     spent_until: Instant,
     /// Whether this member's own sockets overflow. Delay and loss are then not those of its paths.
     is_overloaded: bool,
@@ -76,7 +82,7 @@ struct Record {
     is_measured: bool,
     /// When the first sample was taken, until a later probe or request has confirmed it.
     unconfirmed_since: Option<Instant>,
-    /// A sample beyond the timeout, and when it was taken.
+    /// An unconfirmed round-trip sample that exceeded the path's timeout, and when it was taken.
     outlier: Option<(Duration, Instant)>,
     /// When the path last got a sample, or a requested probe was sent.
     used: Option<Instant>,
@@ -86,7 +92,8 @@ struct Record {
     probe_loss_ppm: u32,
 }
 
-/// The figures of the paths to a zone: see [`Node::zone_paths`](crate::Node::zone_paths).
+/// Round-trip time, loss and throughput of the network paths to a zone: see
+/// [`Node::zone_paths`](crate::Node::zone_paths).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PathStats {
@@ -97,9 +104,10 @@ pub struct PathStats {
     pub loss_ppm: u32,
     /// The highest delivery rate of late, in bytes per second, if data was sent in the last minute.
     pub delivery_rate: Option<u64>,
-    /// Whether the path has limited that rate lately. If not, it may carry more.
+    /// Whether the network path was recently the bottleneck. If not, its capacity may exceed
+    /// `delivery_rate`.
     pub is_limiting: bool,
-    /// Bytes that wait for the path.
+    /// The bytes queued until congestion control lets them be sent to the zone.
     pub queued_bytes: u64,
 }
 
@@ -138,21 +146,23 @@ impl PathTable {
         self.0.as_ref()?.records.get(&to)?.used
     }
 
-    /// The time that an answer probably takes, or else the [usual](Self::usual) one.
+    /// Returns the expected round-trip time to `to`, or the [usual](Self::usual) one across all
+    /// peers if that path is unmeasured.
     pub(crate) fn expected(&self, to: SocketAddr) -> Duration {
         self.rtt(to).map_or_else(|| self.usual(), |rtt| rtt.expected())
     }
 
-    /// The time to wait for a request that other members nearby can answer too: at most twice the
-    /// median, so that a slow member delays nobody. An overloaded member or link takes no further
-    /// request.
+    /// Returns how long to wait for `to` before asking another nearby member: at most twice the
+    /// median round trip, so that one slow member causes no delay. The cap is lifted while this
+    /// member or its link is overloaded.
     pub(crate) fn hedged(&self, to: SocketAddr, now: Instant) -> Duration {
         let paths =
             self.0.as_ref().filter(|it| !it.is_overloaded && !self.has_overloaded_link(now));
         self.expected(to).min(paths.and_then(|it| it.median).map_or(RTT_MAX, |median| 2 * median))
     }
 
-    /// Whether a path answers too soon for a queue to have caused its loss.
+    /// Whether the round trip to `to` is too short for queue overflow to explain any loss, and the
+    /// local link is not overloaded.
     pub(crate) fn has_no_queue(&self, to: SocketAddr, now: Instant) -> bool {
         self.rtt(to).is_some_and(|rtt| rtt.has_no_queue()) && !self.has_overloaded_link(now)
     }
@@ -171,8 +181,8 @@ impl PathTable {
         self.0.as_ref().map_or(Duration::ZERO, |paths| paths.longest)
     }
 
-    /// The figures of the paths to some addresses: those of the one that carries most, or else of
-    /// the one that was used last, and the sum of their queues.
+    /// Returns the statistics of the highest-bandwidth path to any of `addresses`, or else of the
+    /// most recently used one. Queued bytes are summed over all of them.
     pub(crate) fn stats(&self, addresses: &[SocketAddr], now: Instant) -> PathStats {
         let record = |to| self.0.as_ref()?.records.get(to).filter(|record| record.rtt.is_some());
         let windows = || addresses.iter().filter_map(|to| Some((to, self.windows()?.get(*to)?)));
@@ -206,7 +216,8 @@ impl PathTable {
         windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
     }
 
-    /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
+    /// Returns how many more bytes of unicast datagrams a path accepts now from a connection that
+    /// has `in_flight` bytes outstanding.
     pub(crate) fn direct_room(
         &self,
         to: (SocketAddr, Traffic),
@@ -220,25 +231,27 @@ impl PathTable {
         }
     }
 
-    /// Whether a path crosses a link that its members overload.
+    /// Whether the network path to `to` crosses a link that the members' combined traffic
+    /// overloads.
     pub(crate) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
         self.windows().is_some_and(|windows| windows.is_overloaded(to, now))
     }
 
-    /// Whether a path is known to be local.
+    /// Whether `to` has answered within `RTT_LOCAL`, and so counts as being on the local network.
     pub(crate) fn is_local(&self, to: SocketAddr) -> bool {
         self.rtt(to).is_some_and(|rtt| rtt.is_local())
     }
 
-    /// Whether a path is known to be local. If it is, its window learns that too.
+    /// Returns whether the round trip to `to` is that of a local network, and if so marks its
+    /// congestion window as local.
     pub(crate) fn find_local(&mut self, to: SocketAddr) -> bool {
         let is_local = self.is_local(to);
         self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
         is_local
     }
 
-    /// Returns a message of gossip unless it must wait for its path's credit. It need not on a
-    /// local path, or if this member takes part in no topic, or does not keep up with them.
+    /// Returns the gossip message if it may be sent now, and otherwise queues it for send credit.
+    /// No credit is needed on a local path, or if this member uses no topic or is overloaded.
     pub(crate) fn admit_gossip(
         &mut self,
         path @ (to, _): (SocketAddr, Class),
@@ -253,7 +266,8 @@ impl PathTable {
         self.open_windows(datagram_bytes).admit_gossip(path, envelope, now)
     }
 
-    /// Takes an acknowledgment.
+    /// Updates the congestion window and round-trip estimate of the path to `from` with an
+    /// acknowledgment.
     pub(crate) fn on_ack(&mut self, from: SocketAddr, answer: Answer, now: Instant) {
         self.find_local(from);
         let Some(paths) = &mut self.0 else { return };
@@ -263,7 +277,8 @@ impl PathTable {
         }
     }
 
-    /// Begins a round. `is_in_use`: whether this member takes part in any topic.
+    /// Expires old probes and measurements, and recomputes the round-trip statistics, once per
+    /// gossip round. `is_in_use` means that this member uses some topic.
     pub(crate) fn on_round(
         &mut self,
         is_in_use: bool,
@@ -301,7 +316,8 @@ impl PathTable {
             confirmed.filter_map(|it| Some(it.rtt?.expected())).max().unwrap_or_default();
     }
 
-    /// Probes a path, unless that was done just now.
+    /// Sends a round-trip probe to `to`, unless that path was measured or probed recently, or the
+    /// probe rate limit is reached.
     pub(crate) fn refresh(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
         let spacing = if self.is_overloaded(to, now) { REFRESH_INTERVAL } else { PROBE_SPACING };
         let paths = self.0.get_or_insert_default();
@@ -322,7 +338,7 @@ impl PathTable {
         }
     }
 
-    /// Notes that a probe of any protocol leaves.
+    /// Records when a probe of any protocol was sent, so that its reply yields a round-trip sample.
     pub(crate) fn on_probe_sent(&mut self, to: SocketAddr, number: u64, now: Instant) {
         let paths = self.0.as_mut().filter(|it| it.is_in_use || it.records.contains_key(&to));
         let Some(paths) = paths else { return };
@@ -337,7 +353,8 @@ impl PathTable {
         paths.probes.push_back(Probe { number, to, sent: now });
     }
 
-    /// Takes the answer to a probe.
+    /// Updates a path's round-trip estimate from a probe reply, and probes again if the estimate
+    /// needs confirming.
     pub(crate) fn on_answer(
         &mut self,
         from: SocketAddr,
@@ -364,8 +381,8 @@ impl PathTable {
         }
     }
 
-    /// Takes a repair that has come after a request. It may have been pushed before the request
-    /// arrived, so only a probe can show that a long path has become much shorter.
+    /// Uses a requested retransmission as a round-trip sample. A much shorter sample triggers a
+    /// probe instead, since the packet may have been sent before the request arrived.
     pub(crate) fn on_repair(
         &mut self,
         from: SocketAddr,
@@ -406,7 +423,8 @@ impl Record {
         self.probe_loss_ppm = (self.probe_loss_ppm * (LOSS_PROBES - 1) + sample) / LOSS_PROBES;
     }
 
-    /// Whether a sample shows that all earlier ones were delayed, or that the route has changed.
+    /// Whether a round-trip sample is less than half the known minimum, which means that all
+    /// earlier ones were delayed or that the route has changed.
     fn is_much_shorter(&self, sample: Duration) -> bool {
         self.rtt.is_some_and(|rtt| sample * 2 + NOISE < rtt.min())
     }
@@ -457,7 +475,8 @@ mod tests {
             Self { table: PathTable::default(), outbox: Outbox::default(), now: Instant::START }
         }
 
-        /// A repair that has taken this long. Returns the expected round trip.
+        /// Simulates a retransmission that arrives `took` after its request, and returns the
+        /// updated round-trip estimate.
         fn repair(&mut self, port: u16, took: Duration) -> Duration {
             let requested = self.now;
             self.now = requested + took;

@@ -15,12 +15,14 @@ use crate::multicast::{ENVELOPE_BYTES, Held};
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort, Role};
 
-/// Maximum bytes and flows of one path. Further data is dropped.
+/// Maximum bytes queued for one network path; `FLOWS_MAX` limits the number of flows. Further data
+/// is dropped.
 const BYTES_MAX: u64 = 8 << 20;
 const FLOWS_MAX: usize = 1024;
-/// Maximum bytes of a burst that waits whole.
+/// The size, in bytes, of the largest burst that is queued in full without dropping packets.
 pub(super) const BURST_BYTES_MAX: u64 = BYTES_MAX / 2;
-/// How often a packet is resent. Then it is left to gossip, since its receiver may be rejecting it.
+/// Maximum number of times that a forwarded packet is resent. After that it is left to gossip
+/// repair, since the receiver may be rejecting it.
 const RESENDS_MAX: u8 = 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,10 +32,12 @@ enum Lane {
     Repair,
 }
 
-/// The packets of a stream that wait for the same reason.
+/// Identifies a flow in a path's send queue: one stream's packets of one kind (forwarded, resent or
+/// repair).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FlowId {
-    /// Messages for all subscribers are urgent, and sort first.
+    /// Whether the flow has normal priority. `false` for messages addressed to all subscribers,
+    /// which are urgent and sort first.
     is_usual: bool,
     lane: Lane,
     pub(crate) stream: StreamId,
@@ -74,19 +78,21 @@ impl Queued {
     }
 }
 
-/// The bytes that a packet counts for, at its sender and at its receiver.
+/// Returns the bytes that congestion control charges for a packet, including its envelope. Sender
+/// and receiver use the same figure.
 pub(crate) const fn cost(packet_bytes: usize) -> u64 {
     (packet_bytes + ENVELOPE_BYTES) as u64
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Flow {
-    /// In the order of their numbers.
+    /// The flow's queued packets, sorted by sequence number.
     pub(crate) packets: VecDeque<Queued>,
-    /// The port at which the destination wants them, if not the usual one.
+    /// The destination port for this flow's packets, if the receiver asked for one other than its
+    /// usual port.
     pub(crate) port: Option<ReplyPort>,
     bytes: u64,
-    /// Since when the flow has been too long.
+    /// When the flow's backlog began to exceed its limit, or `None` if it is within the limit.
     long_since: Option<Instant>,
     /// The most bytes that the flow has had.
     peak: u64,
@@ -99,12 +105,13 @@ impl Flow {
         self.bytes
     }
 
-    /// The receiver's role for the first packet.
+    /// Returns the forwarding role that the flow's first queued packet assigns to its receiver.
     pub(super) fn role(&self) -> Role {
         self.packets.front().map(|queued| queued.role).unwrap_or_default()
     }
 
-    /// The first packets with that role, up to the one that reaches so many bytes.
+    /// Iterates over the leading packets that share the first packet's forwarding role, until their
+    /// total size reaches `bytes`.
     pub(crate) fn first(&self, bytes: u64) -> impl Iterator<Item = &Queued> + Clone {
         let (mut total, role) = (0, self.role());
         self.packets.iter().take_while(move |queued| {
@@ -122,14 +129,17 @@ impl Flow {
     }
 }
 
-/// The bounds of a path's flows.
+/// The backlog size and grace periods beyond which a flow in a path's send queue starts to drop
+/// packets.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limit {
-    /// A flow is too long if it has more than its share of these bytes.
+    /// The backlog allowed for the whole path, in bytes. A flow is over the limit if it holds more
+    /// than an equal share.
     pub(super) bytes: u64,
     /// For how long a flow may exceed the limit.
     pub(super) grace: Duration,
-    /// For how much longer it may grow, unless it has lost packets before.
+    /// The time beyond `grace` for which a burst may keep growing a flow's backlog, unless the flow
+    /// has dropped packets before.
     pub(super) burst_time: Duration,
 }
 
@@ -137,7 +147,7 @@ pub(super) struct Limit {
 pub(super) struct FairQueue {
     flows: BTreeMap<FlowId, Flow>,
     bytes: u64,
-    /// The stream whose turn was last, by `is_usual` and lane.
+    /// The round-robin position: the stream served last for each priority and kind of packet.
     last: BTreeMap<(bool, Lane), StreamId>,
     was_repair: bool,
     /// New flows whose first turn comes before the others, as in FQ-CoDel (RFC 8290).
@@ -161,7 +171,8 @@ impl FairQueue {
         self.flows.get(id)
     }
 
-    /// The bytes that leave until a flow is empty, if all others stay busy.
+    /// Estimates how many bytes the path must send before this flow is drained, if all other flows
+    /// stay busy.
     pub(super) fn backlog(&self, id: &FlowId) -> u64 {
         let shared = self.flow(id).map_or(0, |flow| flow.bytes * self.flows.len() as u64);
         shared.min(self.bytes)
@@ -171,7 +182,7 @@ impl FairQueue {
         self.flow(id).is_some_and(|flow| flow.is_dropping)
     }
 
-    /// Gives the next turn to a flow that is about to be added.
+    /// Lets a new flow, which is about to be added, send once ahead of the round-robin order.
     pub(super) fn expedite(&mut self, id: FlowId) {
         if id.is_usual && !self.flows.contains_key(&id) {
             self.expedited.retain(|it| self.flows.contains_key(it));
@@ -179,7 +190,8 @@ impl FairQueue {
         }
     }
 
-    /// Adds a packet, unless it waits already. Returns how many are dropped.
+    /// Queues a packet unless it is already queued. Returns the number of packets dropped because
+    /// of queue limits.
     pub(super) fn push(
         &mut self,
         id: FlowId,
@@ -232,7 +244,8 @@ impl FairQueue {
         dropped
     }
 
-    /// Adds a forwarded packet that its receiver misses. Returns `false` if it is dropped.
+    /// Queues a forwarded packet again after its receiver reported it missing. Returns `false` if
+    /// it is dropped instead.
     pub(super) fn resend(&mut self, stream: StreamId, packet: Queued, now: Instant) -> bool {
         let id = FlowId::new(stream, PacketKind::Spread).resent();
         let packet = Queued { since: now, resends: packet.resends + 1, ..packet };
@@ -241,7 +254,8 @@ impl FairQueue {
         packet.resends <= RESENDS_MAX && self.push(id, None, packet, unlimited) == 0
     }
 
-    /// The flow whose turn it is.
+    /// Returns the flow that should send next: urgent flows first, then expedited ones, then the
+    /// rest in round-robin order.
     pub(super) fn next(&self) -> Option<FlowId> {
         let is_usual = self.flows.keys().next()?.is_usual;
         let lanes = match self.was_repair {
@@ -285,7 +299,8 @@ impl FairQueue {
         }
     }
 
-    /// Removes a flow's first packets, which ends its turn.
+    /// Dequeues a flow's first `count` packets, passing each to `sent`, and advances the
+    /// round-robin position.
     pub(super) fn pop(&mut self, id: FlowId, count: usize, sent: impl FnMut(Queued)) {
         if count == 0 || !self.flows.contains_key(&id) {
             return;

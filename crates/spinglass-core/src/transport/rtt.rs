@@ -26,7 +26,8 @@ pub struct Rtt {
 }
 
 impl Rtt {
-    /// The estimate that follows from an earlier one, if there is any, and another sample.
+    /// Returns the `earlier` round-trip estimate updated with `sample`, or a new estimate if there
+    /// is none.
     #[must_use]
     pub fn with_sample(earlier: Option<Self>, sample: Duration) -> Self {
         let Some(mut rtt) = earlier else { return Self::new(sample) };
@@ -62,7 +63,7 @@ impl Rtt {
         self.expected() <= RTT_WITHOUT_QUEUE
     }
 
-    /// The last sample.
+    /// Returns the most recently measured round-trip time.
     #[must_use]
     pub fn latest(&self) -> Duration {
         Duration::from_micros(self.latest.into())
@@ -90,8 +91,8 @@ impl Rtt {
         (Duration::from_micros(self.variation.into()) * 4).max(GRANULARITY)
     }
 
-    /// The time that the next answer probably takes. A shorter sample counts at once: a member that
-    /// has slept is no farther away than before.
+    /// Returns the likely next round-trip time: the lower of the latest and the smoothed one, so
+    /// that a peer's past pause does not inflate it.
     pub(crate) fn expected(&self) -> Duration {
         Duration::from_micros(self.latest.min(self.smoothed).into())
     }

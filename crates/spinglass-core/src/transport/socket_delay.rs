@@ -12,7 +12,7 @@ use crate::time::Instant;
 pub(super) struct SocketDelay {
     /// When the latest answered request of any path was sent.
     answered: Instant,
-    /// Since when the socket has not been empty.
+    /// When the receive socket last became non-empty, or `None` if it has been drained.
     pub(super) busy_since: Option<Instant>,
 }
 

@@ -14,19 +14,22 @@ use crate::time::Instant;
 
 /// The rate of the narrowest link in the operating range, in bytes per second.
 pub(super) const NARROW_RATE: u64 = 32_000;
-/// The datagrams leave faster if the last one would otherwise wait for longer than this.
+/// The longest delay that spacing may add to a datagram. The send rate is raised as needed to stay
+/// within it.
 const DELAY_MAX: Duration = Duration::from_millis(150);
 /// Bytes of IP and UDP headers.
 const HEADER_BYTES: u64 = 28;
 
-/// Sealed datagrams that wait. It limits no rate, and drops nothing.
+/// A queue that spreads a burst of encrypted datagrams over time, so that a narrow link does not
+/// lose them. It neither caps throughput nor drops anything.
 #[derive(Debug, Default)]
 pub(crate) struct Spacer {
     datagrams: VecDeque<(SocketAddr, Vec<u8>)>,
     bytes: u64,
-    /// The highest rate that any of them has needed.
+    /// The current drain rate, in bytes per second: the highest needed so far to send every queued
+    /// datagram within `DELAY_MAX`.
     rate: u64,
-    /// When the next one may leave.
+    /// The earliest time at which the next queued datagram may be sent.
     free_at: Instant,
 }
 

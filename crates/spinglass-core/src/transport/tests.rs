@@ -16,7 +16,7 @@ use crate::wire::outbox::{Content, Envelope, PacketRequest, Route};
 
 const DATAGRAM: usize = 1200;
 const GOSSIP_BYTES: u64 = 200;
-/// The length of a round, and of a round trip.
+/// The duration of both a gossip round and a network round trip in these tests.
 const ROUND: Duration = Duration::from_millis(100);
 
 fn address(port: u16) -> SocketAddr {
@@ -37,7 +37,8 @@ fn request(packets: u64) -> Content {
     Content::Solicit(Box::new(PacketRequest { solicit, is_for_holes: true }))
 }
 
-/// A member that sends gossip, and the receivers of that.
+/// A test fixture that simulates one member's congestion windows and the peers that acknowledge its
+/// gossip.
 struct Member {
     windows: Windows,
     now: Instant,
@@ -53,8 +54,8 @@ impl Member {
         Self { windows, now, rng, received: BTreeMap::new(), answers: Vec::new() }
     }
 
-    /// Runs a round in which each path is offered so many datagrams, and returns how many leave.
-    /// `loss_ppm` returns their loss.
+    /// Simulates one round that offers `datagrams` to each of `paths`, and returns how many are
+    /// sent. `loss_ppm` maps that count to a loss rate.
     fn round(
         &mut self,
         (paths, datagrams): (u16, usize),
@@ -92,7 +93,8 @@ impl Member {
         count
     }
 
-    /// The datagrams that leave in a round, on average, after ten seconds.
+    /// Simulates `load`, and returns the mean number of datagrams sent per round after a ten-second
+    /// warm-up.
     fn rate(load: (u16, usize), class: Class, loss_ppm: impl Fn(usize) -> u32) -> f64 {
         let mut member = Self::new();
         let counts: Vec<usize> = (0..400).map(|_| member.round(load, class, &loss_ppm)).collect();
@@ -261,7 +263,8 @@ fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
     assert!(windows.burst_bytes(to, StreamId::default()) >= Some(12 * DATAGRAM as u64));
 }
 
-/// Takes the answer to a request, after a round trip. Returns the path's credit.
+/// Simulates an acknowledgment request that is answered after `rtt`. Returns the path's essential
+/// and redundant send credit.
 fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) -> [u64; 2] {
     let (to, counts) = (address(1), Some((received, Subtree::default())));
     let number = windows.on_request(to, false, *now).number;

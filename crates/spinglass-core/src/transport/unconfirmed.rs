@@ -12,21 +12,24 @@ use super::queue::Queued;
 use crate::id::StreamId;
 use crate::time::Instant;
 
-/// Maximum number of packets that no request lists. When full, the oldest is left to gossip.
+/// Maximum number of sent packets waiting to be listed in an acknowledgment request. When full, the
+/// oldest is left to gossip repair.
 const UNLISTED_MAX: usize = 1024;
-/// Maximum number of unanswered lists. Further requests have none.
+/// Maximum number of outstanding acknowledgment requests that list packets. Further requests list
+/// none.
 pub(super) const LISTS_MAX: usize = 512;
-/// Bytes of a request's datagram beside its list, at most.
+/// Upper bound on the size of an acknowledgment request's datagram, in bytes, excluding its list of
+/// packet ranges.
 const REQUEST_BYTES: u64 = 384;
 
 #[derive(Debug)]
 pub(super) struct Unconfirmed {
-    /// The runs that fit a request.
+    /// The number of packet ranges that fit in one acknowledgment request.
     runs_max: usize,
     unlisted: VecDeque<(StreamId, Queued)>,
-    /// The runs that those need, at most.
+    /// An upper bound on the number of ranges needed to list the `unlisted` packets.
     unlisted_runs: usize,
-    /// By the number of their request, the oldest first.
+    /// The id and listed packets of each outstanding acknowledgment request, oldest first.
     lists: VecDeque<(u64, Vec<Listed>)>,
 }
 
@@ -51,7 +54,8 @@ impl Unconfirmed {
         !self.unlisted.is_empty() && self.lists.len() < LISTS_MAX
     }
 
-    /// Whether further packets might not fit the next request.
+    /// Whether so many sent packets await listing that more might not fit in the next
+    /// acknowledgment request.
     pub(super) fn fill_request(&self) -> bool {
         self.has_unlisted()
             && (self.unlisted_runs >= self.runs_max || self.unlisted.len() >= UNLISTED_MAX / 4)
@@ -61,7 +65,7 @@ impl Unconfirmed {
         self.lists.iter().flat_map(|(_, list)| list).map(|listed| listed.run)
     }
 
-    /// The stream of each packet.
+    /// Yields the stream id of each unconfirmed packet, once per packet.
     pub(super) fn streams(&self) -> impl Iterator<Item = StreamId> {
         let listed = self.listed().flat_map(|run| run.sequences().map(move |_| run.stream));
         self.unlisted.iter().map(|(stream, _)| *stream).chain(listed)
@@ -72,7 +76,8 @@ impl Unconfirmed {
             || self.listed().any(|run| run.sequences().contains(&sequence) && run.stream == stream)
     }
 
-    /// Adds a packet that has just left.
+    /// Retains a packet that was just sent, so that it can be resent if the receiver reports it
+    /// missing.
     pub(super) fn push(&mut self, stream: StreamId, packet: Queued) {
         if self.unlisted.len() >= UNLISTED_MAX {
             self.unlisted.pop_front();
@@ -82,8 +87,9 @@ impl Unconfirmed {
         self.unlisted.push_back((stream, packet));
     }
 
-    /// Lists the oldest unlisted packets for a request. It may overtake those that have left after
-    /// `settled`, so they wait for the next one if that has room (RFC 8985).
+    /// Assigns the oldest unlisted packets to acknowledgment request `number`, and returns their
+    /// ranges. Packets sent after `settled` could be overtaken, so they wait for the next request
+    /// if it has room (RFC 8985).
     pub(super) fn list(&mut self, number: u64, settled: Instant) -> Vec<Run> {
         if !self.has_unlisted() {
             return Vec::new();
@@ -111,8 +117,8 @@ impl Unconfirmed {
         runs
     }
 
-    /// Takes the answer to a request, with a mask for each of its runs. Returns the missing
-    /// packets.
+    /// Releases the packets listed in acknowledgment request `number`, and returns those that the
+    /// `missing` bitmasks, one per range, report as lost.
     pub(super) fn on_ack(&mut self, number: u64, missing: &[u64]) -> Vec<(StreamId, Queued)> {
         let position = self.lists.iter().position(|(it, _)| *it == number);
         let (_, list) = position.and_then(|it| self.lists.remove(it)).unwrap_or_default();
@@ -123,7 +129,8 @@ impl Unconfirmed {
         missing.collect()
     }
 
-    /// Has the packets of the oldest requests listed again, as far as those are no longer open.
+    /// Requeues the packets of the oldest acknowledgment requests that are no longer outstanding,
+    /// so that a new request lists them.
     pub(super) fn relist(&mut self, is_open: impl Fn(u64) -> bool) {
         while self.lists.front().is_some_and(|(number, _)| !is_open(*number))
             && let Some((_, list)) = self.lists.pop_front()
@@ -134,7 +141,7 @@ impl Unconfirmed {
         }
     }
 
-    /// Forgets the packets that have left before a time.
+    /// Stops retaining the unconfirmed packets that were sent before `oldest`.
     pub(super) fn expire(&mut self, oldest: Instant) {
         self.unlisted.retain(|(_, packet)| packet.since >= oldest);
         self.unlisted_runs = self.unlisted_runs.min(self.unlisted.len());

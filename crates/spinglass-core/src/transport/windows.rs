@@ -30,47 +30,52 @@ use crate::wire::outbox::Envelope;
 const PATHS_MAX: usize = 256;
 /// Maximum bytes in the queues of all paths. Further packets are dropped, unless they are urgent.
 const QUEUED_BYTES_MAX: u64 = 64 << 20;
-/// Late answers on this many paths, and on a quarter of those that have answered within this time,
-/// show a queue that all paths share.
+/// Queueing delay counts as shared by all paths if at least this many paths show it, and a quarter
+/// of those acknowledged within `RECENT_ANSWER`.
 const LATE_PATHS_MIN: usize = 3;
 const RECENT_ANSWER: Duration = Duration::from_millis(200);
-/// Gossip announces packets within this time, also if they still wait for a path.
+/// The time in a send queue that counts as long: by then gossip has announced a packet, even though
+/// it is still queued.
 const LONG_WAIT: Duration = Duration::from_millis(250);
-/// The bytes that a request without data counts for, with its answer.
+/// The bytes charged to the shared rate limit for a standalone acknowledgment request and its
+/// reply.
 const REQUEST_BYTES: u64 = 200;
 
 #[derive(Debug)]
 pub(crate) struct Windows {
     datagram: u64,
     windows: BTreeMap<SocketAddr, Box<Window>>,
-    /// The paths that are not clear.
+    /// The peers whose paths need polling, because of queued or unconfirmed data, or blocked
+    /// subscribers.
     busy: BTreeSet<SocketAddr>,
     common: CommonLoss,
     pub(crate) spacer: Spacer,
     socket_delay: SocketDelay,
     narrow_until: Instant,
-    /// The paths of the macroflow whose data and gossip have left last.
+    /// The round-robin positions under the shared rate limit: the peers that were last sent data
+    /// and gossip, respectively.
     turns: [Option<SocketAddr>; 2],
     last_round: Option<Instant>,
     /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
     received: BTreeMap<MemberId, (u64, Instant)>,
     requests: u64,
-    /// Bytes in all queues, at most.
+    /// An upper bound on the total bytes queued for all paths.
     queued: u64,
-    /// Packets that were dropped from the queues, and all that was not added to them.
+    /// The number of packets and datagrams evicted from or refused by the send queues since
+    /// `take_dropped` was last called.
     dropped: u64,
 }
 
-/// Work on a path that is due.
+/// The next action that congestion control requires, and the peer that it concerns.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Due {
     /// Send about this many bytes of a flow.
     Send(SocketAddr, FlowId, u64),
-    /// Send the first direct datagram.
+    /// Send the first unicast datagram queued for this peer.
     SendDirect(SocketAddr),
     /// Ask for an acknowledgment.
     Request(SocketAddr),
-    /// Nothing, until this time if there is one.
+    /// Nothing is due now. Poll again at the given time, if any.
     Wait(Option<Instant>),
 }
 
@@ -90,7 +95,8 @@ pub(crate) struct Request {
     pub(crate) number: u64,
     pub(crate) stream: Option<StreamId>,
     pub(crate) runs: Vec<Run>,
-    /// Whether the receiver may be a released agent, which answers only a probe.
+    /// Whether a probe must be sent too, because the receiver may run an older release that does
+    /// not answer acknowledgment requests.
     pub(crate) needs_probe: bool,
 }
 
@@ -117,7 +123,8 @@ impl Windows {
         self.windows.get(&to).map(AsRef::as_ref)
     }
 
-    /// Creates a path's window if necessary. Returns the common loss with it.
+    /// Returns the congestion window for `to`, creating it if necessary, together with the loss
+    /// state that all paths share.
     fn path(&mut self, to: SocketAddr, now: Instant) -> (&mut Window, &CommonLoss) {
         if self.windows.len() >= PATHS_MAX && !self.windows.contains_key(&to) {
             let rank = |to: &SocketAddr, it: &Window| {
@@ -142,8 +149,8 @@ impl Windows {
         window
     }
 
-    /// Gives a path the credit for a first window of data, or a share of it if others are busy.
-    /// Repairs do without: many members may send them towards one link.
+    /// Grants a path send credit for an initial window of data, or a fraction of it if other paths
+    /// are using theirs. Repairs get no grant, since many members may send them towards one link.
     pub(crate) fn grant_window(&mut self, to: SocketAddr, now: Instant) {
         if self.get(to).is_none_or(|window| !window.credit.is_granted()) {
             let others = self.windows.values().filter(|window| window.uses_grant()).count();
@@ -152,7 +159,8 @@ impl Windows {
         }
     }
 
-    /// Notes that new packets come for a path.
+    /// Records that new packets are to be forwarded to `to`, and checks whether that receiver has
+    /// fallen behind.
     pub(crate) fn note_lag(&mut self, to: SocketAddr, now: Instant) {
         let socket_delay = self.socket_delay.at_most(now);
         self.windows.entry(to).and_modify(|window| window.note_lag(socket_delay, now));
@@ -163,7 +171,8 @@ impl Windows {
         self.windows.entry(to).and_modify(|window| window.credit.is_local = true);
     }
 
-    /// Drops what has waited for too long. Returns whether any state is left.
+    /// Updates the shared loss state and expires stale queue entries and paths, once per gossip
+    /// round. Returns whether any state remains.
     pub(super) fn on_round(&mut self, members: usize, now: Instant) -> bool {
         let time = now.since(self.last_round.replace(now).unwrap_or(now));
         let remote = self.windows.values().filter(|it| it.shares_link(now));
@@ -198,13 +207,14 @@ impl Windows {
         !self.windows.is_empty() || !self.received.is_empty() || self.spacer.due().is_some()
     }
 
-    /// Notes that this member does not keep up. Acknowledgments then time out in its own sockets,
-    /// which says nothing about a link.
+    /// Resets the shared rate limit while this member is overloaded, because acknowledgments then
+    /// time out in its own sockets rather than on a link.
     pub(super) fn on_overload(&mut self) {
         self.common.macroflow = Macroflow::default();
     }
 
-    /// Notes that several paths are measured, and that none has a queue.
+    /// Clears the evidence of link overload and lifts the shared rate limit, after several paths
+    /// were measured and none showed queueing delay.
     pub(super) fn on_no_queues(&mut self) {
         self.common.overload.clear();
         self.common.macroflow.end_limit();
@@ -222,7 +232,8 @@ impl Windows {
 
     // --- sending
 
-    /// Returns a message of gossip if its path has credit. Otherwise it waits.
+    /// Returns the gossip message if its path has the credit to send it now. Otherwise queues it
+    /// and returns `None`.
     pub(super) fn admit_gossip(
         &mut self,
         (to, class): (SocketAddr, Class),
@@ -240,7 +251,7 @@ impl Windows {
         None
     }
 
-    /// The next waiting message whose path has credit again.
+    /// Dequeues the next gossip message whose path has regained send credit.
     pub(crate) fn pop_gossip(&mut self, now: Instant) -> Option<Envelope> {
         let is_open =
             |class| self.common.macroflow.closed_until(Kind::Gossip(class), now).is_none();
@@ -252,7 +263,8 @@ impl Windows {
         })
     }
 
-    /// Counts bytes for the macroflow, if their path belongs to it.
+    /// Charges sent bytes to the rate limit shared by lossy paths (the macroflow), if the path to
+    /// `to` is one of them.
     fn count(&mut self, to: SocketAddr, kind: Kind, bytes: u64, now: Instant) {
         if self.get(to).is_some_and(Window::is_in_macroflow) {
             self.common.macroflow.on_sent(kind, bytes, now);
@@ -262,8 +274,8 @@ impl Windows {
         }
     }
 
-    /// Whether a path's probes are to be sparse: it waits for the macroflow, and that is not only
-    /// because members have failed.
+    /// Whether the path to `to` is under the shared rate limit because of real loss, not just
+    /// failed peers. It should then be probed less often.
     pub(super) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| self.is_limited(window))
             && self.windows.values().any(|window| window.answers_with_loss(now))
@@ -273,13 +285,14 @@ impl Windows {
         self.common.macroflow.is_limiting() && window.is_in_macroflow()
     }
 
-    /// Drops the table's waiting gossip. It must not add to the bytes of the table's next round.
+    /// Drops queued membership table gossip, so that it does not add to the traffic of the table's
+    /// next round.
     pub(crate) fn drop_table_gossip(&mut self) {
         self.windows.values_mut().for_each(|window| window.gossip.drop_table());
     }
 
-    /// Counts gossip, if its path has a window. Returns whether a request for an acknowledgment
-    /// must go with it.
+    /// Charges sent gossip to the path's congestion state, if it has any. Returns whether to attach
+    /// an acknowledgment request.
     pub(crate) fn on_gossip(
         &mut self,
         (to, class): (SocketAddr, Class),
@@ -290,7 +303,8 @@ impl Windows {
         self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(class, bytes, now))
     }
 
-    /// Bytes of direct datagrams that a path takes now from a connection with so many `in_flight`.
+    /// Returns how many more bytes of unicast datagrams a path accepts now from a connection that
+    /// has `in_flight` bytes outstanding.
     pub(super) fn direct_room(
         &self,
         (to, traffic): (SocketAddr, Traffic),
@@ -310,7 +324,8 @@ impl Windows {
         self.get(to).is_none_or(Window::is_new)
     }
 
-    /// Whether a datagram may leave at once, after `bytes_before` that go with it.
+    /// Whether a datagram may be sent to `to` without queueing, given `bytes_before` ahead of it in
+    /// the same batch.
     pub(crate) fn admits(&mut self, to: SocketAddr, bytes_before: u64, now: Instant) -> bool {
         let is_limiting = self.common.macroflow.is_limiting();
         let window = self.window(to, now);
@@ -318,12 +333,14 @@ impl Windows {
             && window.allowance(now) > bytes_before
     }
 
-    /// Bytes that may leave now. The last datagram may exceed them.
+    /// Returns how many bytes congestion control allows to be sent to `to` now. The last datagram
+    /// may exceed this.
     pub(crate) fn allowance(&mut self, to: SocketAddr, now: Instant) -> u64 {
         self.window(to, now).allowance(now)
     }
 
-    /// Counts data. Returns whether a request for an acknowledgment must follow it.
+    /// Charges data sent to `to` to that path's congestion state. Returns whether an acknowledgment
+    /// request must follow.
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
         let introduced = self.get(to).map_or(0, |window| window.credit.unpaid());
         self.count(to, Kind::Data, sent.bytes + introduced, now);
@@ -333,12 +350,14 @@ impl Windows {
         is_due
     }
 
-    /// Counts the records that precede data.
+    /// Records `bytes` of member records sent ahead of data, to be charged to the path's send
+    /// credit with that data.
     pub(crate) fn on_introduction(&mut self, to: SocketAddr, bytes: u64) {
         self.windows.entry(to).and_modify(|window| window.credit.on_introduction(bytes));
     }
 
-    /// Lets packets wait for a path.
+    /// Queues a flow's packets until congestion control lets them be sent to `to`. Packets beyond
+    /// the queue limits are dropped.
     pub(crate) fn enqueue(
         &mut self,
         (to, port): (SocketAddr, Option<ReplyPort>),
@@ -357,19 +376,21 @@ impl Windows {
         self.busy.insert(to);
     }
 
-    /// Lets data for one member wait for its path.
+    /// Queues unicast data until congestion control lets it be sent to `to`, or drops it if the
+    /// queue is full.
     pub(crate) fn enqueue_direct(&mut self, to: SocketAddr, entry: Unicast, now: Instant) {
         let is_added = self.window(to, now).directs.push(entry, now);
         self.dropped += u64::from(!is_added);
         self.busy.insert(to);
     }
 
-    /// Whether pieces of objects wait for their turn on a path.
+    /// Whether object chunks are queued for sending to `to`.
     pub(crate) fn has_pieces(&self, to: SocketAddr) -> bool {
         self.get(to).is_some_and(|window| window.directs.has_pieces())
     }
 
-    /// Whether a request is open whose answer would still yield a round trip.
+    /// Whether an acknowledgment request to `to` is outstanding, and recent enough for its reply to
+    /// give a round-trip sample.
     pub(crate) fn is_measuring(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.is_measuring(now))
     }
@@ -378,8 +399,9 @@ impl Windows {
         self.get(to).is_some_and(Window::awaits_ack)
     }
 
-    /// Whether data for a path may meet a queue: it has not answered yet, or its last answer was
-    /// late, or those of many other paths were. A new path mistakes their queue for distance.
+    /// Whether data sent to `to` may hit a network queue: the path is unmeasured, its last
+    /// acknowledgment was delayed, or those of many other paths were. A new path would mistake that
+    /// delay for distance.
     pub(crate) fn meets_queue(&self, to: SocketAddr, now: Instant) -> bool {
         let recent = self.windows.values().filter(|it| now.since(it.last_ack()) < RECENT_ANSWER);
         let answers = recent.filter_map(|window| window.controller().was_late());
@@ -396,7 +418,8 @@ impl Windows {
         self.get(to)?.queue.flow(flow)
     }
 
-    /// The paths that may now be sent the same packets as this one, itself included.
+    /// Returns `to` and the other peers that are ready for exactly the same next packets, so that
+    /// one send can serve them all.
     pub(crate) fn in_step_with(
         &self,
         (to, flow, bytes): (SocketAddr, FlowId, u64),
@@ -428,7 +451,8 @@ impl Windows {
         self.queued = self.queued.saturating_sub(bytes);
     }
 
-    /// Keeps forwarded packets that have left without waiting, to resend them if necessary.
+    /// Retains packets that were forwarded to `to` without queueing, so that they can be resent if
+    /// lost.
     pub(crate) fn keep(
         &mut self,
         to: SocketAddr,
@@ -446,7 +470,8 @@ impl Windows {
         self.windows.entry(to).and_modify(|window| window.queue.skip(stream, until));
     }
 
-    /// Resends the packets that the answer to a request misses.
+    /// Requeues the packets that `to` reported missing in its reply to acknowledgment request
+    /// `number`.
     pub(crate) fn resend(&mut self, to: SocketAddr, number: u64, missing: &[u64], now: Instant) {
         let Some(window) = self.windows.get_mut(&to) else { return };
         self.dropped += window.resend(number, missing, now);
@@ -501,22 +526,26 @@ impl Windows {
         Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
     }
 
-    /// Notes whether the answer to a request invites fragments.
+    /// Records whether `from`, in its reply to acknowledgment request `number`, asked for packet
+    /// batches to be sent as fragments.
     pub(crate) fn on_invitation(&mut self, from: SocketAddr, number: u64, is_invited: bool) {
         self.windows.entry(from).and_modify(|window| window.on_invitation(number, is_invited));
     }
 
-    /// Whether a path is so clean that runs may go in fragments, and its receiver invites them.
+    /// Whether packet batches may be sent to `to` as fragments, without per-packet proofs: the
+    /// receiver asked for them, and the path has had no recent loss.
     pub(crate) fn takes_fragments(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.takes_fragments(now))
     }
 
-    /// The stream that an open request names.
+    /// Returns the stream that the outstanding acknowledgment request `number` asked `to` about, if
+    /// any.
     pub(crate) fn named_stream(&self, to: SocketAddr, number: u64) -> Option<StreamId> {
         self.get(to)?.flight.named_stream(number)
     }
 
-    /// Takes an acknowledgment. Returns when its request was sent.
+    /// Updates the congestion window for `from` with an acknowledgment. Returns when the matching
+    /// request was sent, or `None` if there is none.
     pub(super) fn on_ack(
         &mut self,
         from: SocketAddr,
@@ -539,12 +568,13 @@ impl Windows {
 
     // --- backpressure
 
-    /// Whether nothing waits for any path, here or further on.
+    /// Whether no path has queued data or blocked downstream subscribers.
     pub(crate) fn are_clear(&self) -> bool {
         self.busy.is_empty()
     }
 
-    /// Whether the paths that are not local lose so much that announcements may be held back.
+    /// Whether the loss on non-local paths is high enough that congestion control may be
+    /// withholding packet announcements.
     pub(crate) fn lose_much(&self) -> bool {
         self.common.is_notable()
     }
@@ -576,7 +606,8 @@ impl Windows {
         self.get(to).is_some_and(|it| !it.credit.is_local && it.is_congested(now))
     }
 
-    /// Whether a request would otherwise follow in a datagram of its own.
+    /// Whether an acknowledgment request to `to` is due, and would need its own datagram unless
+    /// attached to outgoing data.
     pub(crate) fn wants_request(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.wants_request(now))
     }
@@ -594,7 +625,8 @@ impl Windows {
         Some(self.get(to)?.burst_bytes(stream))
     }
 
-    /// The subscribers that get a stream through a child, which can have no more than `most`.
+    /// Estimates how many subscribers, at most `most`, get a stream through `child` in the
+    /// multicast tree, and how many of them are blocked.
     pub(crate) fn subtree(
         &self,
         child: SocketAddr,
@@ -610,7 +642,8 @@ impl Windows {
         self.get(to).is_some_and(|window| window.is_full(stream, now))
     }
 
-    /// Whether a forwarder keeps up only because it has an assistant.
+    /// Whether the forwarder `to` keeps up only because another member has taken over part of its
+    /// forwarding.
     pub(crate) fn would_lag(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.would_lag(now))
     }
@@ -620,7 +653,8 @@ impl Windows {
         self.get(to).is_some_and(|window| window.is_behind(now))
     }
 
-    /// Whether a queue stands at a path's receiver.
+    /// Whether `to` has a standing backlog of received data, as shown by acknowledgments later than
+    /// the round trip explains.
     pub(crate) fn lags(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|window| window.lags(now))
     }
@@ -639,13 +673,13 @@ impl Windows {
         flows.filter_map(|(_, flow)| flow.packets.front()).any(|it| now.since(it.since) > LONG_WAIT)
     }
 
-    /// The flows that wait for any path.
+    /// Iterates over all flows with queued packets, each with its destination and id.
     pub(crate) fn flows(&self) -> impl Iterator<Item = (SocketAddr, FlowId, &Flow)> {
         let windows = self.busy.iter().filter_map(|to| Some((*to, self.get(*to)?)));
         windows.flat_map(|(to, window)| window.queue.flows().map(move |(id, flow)| (to, *id, flow)))
     }
 
-    /// The stream of each packet that is resent if it is lost.
+    /// Yields the stream id of each sent packet that is retained for possible resending.
     pub(crate) fn unconfirmed_streams(&self) -> impl Iterator<Item = StreamId> {
         let unconfirmed = |to: &SocketAddr| self.get(*to)?.unconfirmed(self.last_round?);
         self.busy.iter().filter_map(unconfirmed).flat_map(|it| it.streams())
@@ -653,12 +687,13 @@ impl Windows {
 
     // --- receiving
 
-    /// Notes that a member has sent something.
+    /// Records that traffic arrived from `from`, which postpones declaring an outage on its path.
     pub(crate) fn on_activity(&mut self, from: SocketAddr, now: Instant) {
         self.windows.get_mut(&from).into_iter().for_each(|window| window.on_activity(now));
     }
 
-    /// Counts data of a member, if it asks for acknowledgments.
+    /// Adds `bytes` to the total received from a member, which is tracked only for members that
+    /// request acknowledgments.
     pub(crate) fn on_received(&mut self, from: MemberId, bytes: u64) {
         self.received.entry(from).and_modify(|(total, _)| *total += bytes);
     }
@@ -677,7 +712,7 @@ impl Windows {
     }
 }
 
-/// All paths, beginning after the one whose turn was last.
+/// Iterates over `paths` in round-robin order, starting after `last`.
 fn in_turn(
     paths: &BTreeSet<SocketAddr>,
     last: Option<SocketAddr>,
@@ -698,7 +733,8 @@ mod tests {
         Instant::START + Duration::from_millis(ms)
     }
 
-    /// Sends a request, and takes an answer. A blind receiver answers with a wrong number.
+    /// Simulates an acknowledgment request and its reply at the given milliseconds. If `is_blind`,
+    /// the reply carries the wrong request id.
     fn exchange(windows: &mut Windows, port: u16, [sent, answered]: [u64; 2], is_blind: bool) {
         windows.allowance(address(port), at(sent));
         let number =

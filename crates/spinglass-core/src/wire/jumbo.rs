@@ -16,18 +16,22 @@ use super::{Malformed, Put as _, Reader};
 
 /// Packets in a jumbo datagram.
 pub(crate) const JUMBO_PACKETS: usize = 7;
-/// Bytes of the largest jumbo datagram, and of a probe: the packets of seven datagrams of 1,200.
+/// Size in bytes of the largest jumbo datagram, which holds the payload of seven 1,200-byte
+/// datagrams. MTU probes have the same size.
 pub const JUMBO_DATAGRAM_BYTES: usize = OVERHEAD_BYTES + JUMBO_PACKETS * (1200 - OVERHEAD_BYTES);
 const PADDING_BYTES: usize =
     JUMBO_DATAGRAM_BYTES - OVERHEAD_BYTES - FRAME_HEADER_BYTES - size_of::<u32>();
 
-/// Rounds from a probe for which its acknowledgment holds.
+/// The number of rounds after an acknowledged MTU probe during which jumbo datagrams may be sent to
+/// that peer.
 const LEASE_ROUNDS: u32 = 3;
 /// Packets to a destination between two probes at least, so that probes add under 3 %.
 const PACKETS_PER_PROBE: u64 = 256;
-/// Each unanswered probe doubles the interval, up to 2^8 rounds.
+/// Maximum number of times that unanswered MTU probes double the probe interval, which caps it at
+/// 2^8 rounds.
 const DOUBLINGS_MAX: u32 = 8;
-/// Destinations that are tracked. Further ones get ordinary datagrams.
+/// Maximum number of destinations whose support for jumbo datagrams is tracked. Further ones get
+/// ordinary datagrams.
 const PATHS_MAX: usize = 256;
 
 /// A probe or its acknowledgment, with the round in which the probe was sent.
@@ -38,7 +42,7 @@ pub(crate) enum MtuFrame {
 }
 
 impl MtuFrame {
-    /// Reads the body of a frame that has one of the two types.
+    /// Parses the body of an MTU probe or of its acknowledgment, depending on `kind`.
     pub(crate) fn parse(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
         let mut body = Reader::new(body);
         let (message, padding) = match kind {
@@ -61,7 +65,7 @@ impl MtuFrame {
     }
 }
 
-/// The destinations of fast streams.
+/// Tracks, through MTU probes, which destinations of high-rate streams can receive jumbo datagrams.
 #[derive(Debug, Default)]
 pub(crate) struct JumboPaths {
     paths: BTreeMap<SocketAddr, Path>,
@@ -106,7 +110,8 @@ impl JumboPaths {
         }
     }
 
-    /// Renews a lease, if `probed` is the round of the last probe.
+    /// Allows jumbo datagrams to `from` for `LEASE_ROUNDS` after round `probed`, if it acknowledges
+    /// the latest MTU probe.
     pub(crate) fn on_ack(&mut self, from: SocketAddr, probed: u32) {
         if let Some(path) = self.paths.get_mut(&from).filter(|path| path.probed == probed) {
             (path.lease_end, path.unanswered) = (probed.saturating_add(LEASE_ROUNDS), 0);

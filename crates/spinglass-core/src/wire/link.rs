@@ -38,11 +38,12 @@ pub use window::{Large, Window};
 
 /// The wire version that this build speaks.
 pub const VERSION: u8 = 1;
-/// Bytes of the short header.
+/// Size in bytes of the short datagram header, which identifies the sender by an 8-byte hash.
 pub const SHORT_HEADER_BYTES: usize = 16;
-/// Bytes of the long header.
+/// Size in bytes of the long datagram header, which has the fields that an unfamiliar receiver
+/// needs to derive the key.
 pub const LONG_HEADER_BYTES: usize = 44;
-/// The longest clear header.
+/// Maximum size of a datagram's unencrypted header, in bytes.
 pub const HEADER_BYTES_MAX: usize = LONG_HEADER_BYTES;
 /// Bytes that a short header and the tag add to a datagram's frames.
 pub const OVERHEAD_BYTES: usize = SHORT_HEADER_BYTES + TAG_BYTES;
@@ -54,34 +55,39 @@ const LONG: u8 = 0x80;
 const SMALL_DATAGRAMS_MAX: u64 = 1 << 28;
 const LARGE_DATAGRAMS_MAX: u64 = 1 << 23;
 const SMALL_BYTES_MAX: usize = 1 << 11;
-/// Resolution of the time at which a boot was last seen, in datagrams sent.
+/// The granularity of peers' last-seen times, which are measured by the number of datagrams that
+/// this member has sent.
 const HEARD_DATAGRAMS: u64 = 1 << 8;
-/// Maximum number of boots remembered. When full, the one seen least recently is forgotten.
+/// Maximum number of peer process starts (boots) whose key and replay window are kept. When full,
+/// the least recently seen is evicted.
 const BOOTS_MAX: usize = 65_536;
 
-/// The count at which a key is renewed: half of its limit, since it is checked only once a round.
+/// Returns the datagram count at which the encryption key is renewed: half the AES-GCM limit for
+/// this size, since the count is checked only once per round.
 const fn renewal_threshold(datagram_bytes: usize) -> u64 {
     let is_small = datagram_bytes <= SMALL_BYTES_MAX;
     (if is_small { SMALL_DATAGRAMS_MAX } else { LARGE_DATAGRAMS_MAX }) / 2
 }
 
-/// A boot's short name on the wire.
+/// An 8-byte hash that identifies one process start (boot) of a member in short datagram headers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BootName(pub [u8; 8]);
 
-/// Everything that a boot's sealing key is derived from, besides the epoch's key.
+/// Identifies one process start (boot) of a member. Its datagram encryption key is derived from
+/// these fields and the group key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Boot {
-    /// The member.
+    /// The id of the member that encrypts datagrams with the derived key.
     pub sender: MemberId,
-    /// The boot's salt.
+    /// A random value chosen at each process start, so that encryption keys never repeat across
+    /// restarts.
     pub salt: Salt,
-    /// How often the member has moved to a new key.
+    /// The number of times that this process has renewed its datagram encryption key.
     pub generation: u32,
 }
 
 impl Boot {
-    /// The boot's short name.
+    /// Computes the 8-byte hash that identifies this process start in short datagram headers.
     pub fn name(&self, crypto: &mut dyn Crypto) -> BootName {
         // On the stack, since a flooded member does this for each datagram.
         let (mut input, generation) = ([0; 36], self.generation.to_le_bytes());
@@ -92,23 +98,24 @@ impl Boot {
     }
 }
 
-/// A datagram's clear header.
+/// A datagram's unencrypted header, which identifies the key and counter needed to decrypt it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
-    /// The epoch the datagram is sealed under.
+    /// The generation (epoch) of the group key under which the datagram is encrypted.
     pub epoch: Epoch,
-    /// The boot that sealed the datagram.
+    /// Identifies the sender's process start (boot), whose key encrypted the datagram.
     pub boot: HeaderBoot,
-    /// The datagram's number within its boot; 48 bits.
+    /// The sender's 48-bit datagram counter, used as the nonce and for replay protection.
     pub counter: u64,
 }
 
-/// How a header names the boot.
+/// The short or long form in which a datagram header identifies the sender's process start (boot).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HeaderBoot {
-    /// The boot's short name.
+    /// An 8-byte hash, which suffices for receivers that already know the sender.
     Short(BootName),
-    /// The full description of the boot.
+    /// The sender's id, salt and key generation, from which a receiver that does not know it can
+    /// derive its key.
     Long(Boot),
 }
 
@@ -140,7 +147,7 @@ impl Header {
         Ok(Self { epoch, boot, counter: u64::from_le_bytes([a, b, c, d, e, f, 0, 0]) })
     }
 
-    /// Appends the header.
+    /// Appends the datagram header's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         match self.boot {
             HeaderBoot::Short(name) => {
@@ -159,29 +166,30 @@ impl Header {
     }
 }
 
-/// The sealer of an opened datagram.
+/// The sender of a successfully decrypted datagram, either known or still to be verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sealer {
-    /// A boot whose member is known.
+    /// The sender is a member whose signed record has already been verified.
     Known(MemberId),
-    /// A boot that holds the group's key and claims to be this one; its record must be among the
-    /// frames.
+    /// The sender holds the group key, but its claimed identity is unverified. The datagram must
+    /// contain its signed member record.
     Claimed(Boot),
 }
 
-/// An opened datagram: its sealer, and the position of its frames.
+/// The result of decrypting a datagram in place: its sender, and the byte range of its frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opened {
-    /// The boot that sealed the datagram.
+    /// The known or claimed sender that encrypted the datagram.
     pub sealer: Sealer,
     /// The position of the frames in the datagram.
     pub frames: core::ops::Range<usize>,
-    /// The datagram's epoch, boot and counter, for [`Link::admit`] once a claimed boot's record is
-    /// verified.
+    /// The datagram's key epoch, sender hash and counter, which [`Link::admit`] records once the
+    /// sender's member record is verified.
     pub(crate) mark: (Epoch, BootName, u64),
 }
 
-/// The state of the link: this boot's counter, and the boots it has met.
+/// Encrypts and decrypts a member's datagrams. Holds its own key and counter, and each known peer's
+/// key and replay window.
 #[derive(Debug)]
 pub struct Link {
     epoch: Epoch,
@@ -189,9 +197,9 @@ pub struct Link {
     name: BootName,
     key: LinkKey,
     counter: u64,
-    /// The known boots, unsorted.
+    /// The decryption key and replay window of each known peer process start (boot), unsorted.
     met: Pieces<Met>,
-    /// The boots' positions in that list, by the front of their names.
+    /// An index into `met`, keyed by the first four bytes of each `BootName`.
     positions: Index,
     follower: Follower,
     /// The last datagram that was refused because its key is missing or does not fit.
@@ -202,20 +210,22 @@ pub struct Link {
 #[derive(Debug)]
 struct Met {
     name: BootName,
-    /// `None`: the key was forgotten, and only the counters are remembered.
+    /// The peer's verified member record, or `None` if its key was discarded and only the replay
+    /// window remains.
     record: Option<Arc<MemberRecord>>,
-    /// Valid only with a record.
+    /// The key that decrypts this peer's datagrams, valid only while `record` is `Some`.
     key: LinkKey,
-    /// The key's epoch: that of the last datagram received.
+    /// The group key generation from which `key` was derived: that of the peer's last datagram.
     epoch: Epoch,
-    /// This member's own counter when the boot was last seen, in units of [`HEARD_DATAGRAMS`],
-    /// big-endian.
+    /// When the peer was last seen, for eviction: this member's own send counter in units of
+    /// [`HEARD_DATAGRAMS`], big-endian.
     heard: [u8; 3],
     window: Window,
 }
 
 impl Link {
-    /// The link of a new boot. `None` if there is no key for the epoch.
+    /// Creates the datagram encryption state for a newly started process. Returns `None` if the
+    /// group key of `epoch` is unknown.
     pub fn new(epoch: Epoch, boot: Boot, crypto: &mut dyn Crypto) -> Option<Self> {
         let key = crypto.link_key(epoch, &boot.sender, &boot.salt, boot.generation)?;
         let name = boot.name(crypto);
@@ -233,19 +243,22 @@ impl Link {
         })
     }
 
-    /// This boot.
+    /// Returns the member id, salt and generation from which this process's encryption key is
+    /// derived.
     #[must_use]
     pub const fn boot(&self) -> Boot {
         self.boot
     }
 
-    /// The epoch sealed under.
+    /// Returns the generation (epoch) of the group key under which outgoing datagrams are
+    /// encrypted.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// Whether [`renew`](Self::renew) is due, for datagrams of any size.
+    /// Whether the current key has encrypted so many datagrams, assuming the largest size, that
+    /// [`renew`](Self::renew) is due.
     #[must_use]
     pub const fn is_spent(&self) -> bool {
         self.is_spent_at(usize::MAX)
@@ -256,7 +269,8 @@ impl Link {
         self.counter >= renewal_threshold(datagram_bytes)
     }
 
-    /// Moves to the boot's next key. The member's record changes with it.
+    /// Derives this process's next encryption key, and resets the datagram counter. The member's
+    /// signed record must change with it.
     pub fn renew(&mut self, crypto: &mut dyn Crypto) {
         let boot = Boot { generation: self.boot.generation.saturating_add(1), ..self.boot };
         let Some(key) = crypto.link_key(self.epoch, &boot.sender, &boot.salt, boot.generation)
@@ -268,8 +282,8 @@ impl Link {
         (self.boot, self.key, self.counter) = (boot, key, 0);
     }
 
-    /// Seals under the key of another epoch from now on; the counter goes on, so that receivers
-    /// need one window. Returns whether there is such a key; if not, nothing changes.
+    /// Switches encryption to the group key of `epoch`, keeping the counter so that receivers need
+    /// only one replay window. Returns `false`, changing nothing, if that key is unknown.
     pub fn switch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) -> bool {
         let Boot { sender, salt, generation } = self.boot;
         let Some(key) = crypto.link_key(epoch, &sender, &salt, generation) else { return false };
@@ -278,8 +292,8 @@ impl Link {
         true
     }
 
-    /// Changes the key in a group without directives: to the key that others use or, for a lone
-    /// member, to the next key that it has. Returns whether it did.
+    /// Follows a manual key rotation: switches to the group key that peers use or, if alone, tries
+    /// the next configured key. Returns whether the key changed.
     pub(crate) fn follow(
         &mut self,
         round: u32,
@@ -293,7 +307,8 @@ impl Link {
         moved.is_some_and(|epoch| self.switch(epoch, crypto))
     }
 
-    /// Notes that a datagram from this address was refused.
+    /// Attributes the last undecryptable datagram to the address `from`, so that persistent key
+    /// mismatches can be reported.
     pub(crate) fn note_refused(&mut self, from: SocketAddr, round: u32) {
         if let Some(refused) = self.refused.take() {
             self.strangers.note(refused, from, round);
@@ -305,7 +320,8 @@ impl Link {
         self.strangers.persistent(round)
     }
 
-    /// Forgets all keys of an expired epoch, but not the counters.
+    /// Discards the peers' keys derived from an expired generation of the group key, but keeps
+    /// their replay windows.
     pub fn forget_epoch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) {
         let is_its = |met: &&mut Met| met.record.is_some() && met.epoch == epoch;
         for met in self.met.iter_mut().filter(is_its) {
@@ -319,7 +335,8 @@ impl Link {
         self.begin_with(self.key, self.epoch, long, buffer)
     }
 
-    /// Starts a jumbo datagram, which wears the key as much as several small ones.
+    /// Starts a jumbo datagram, counting it as several small ones against the encryption key's
+    /// usage limit.
     pub(crate) fn begin_jumbo(&mut self, buffer: &mut Vec<u8>) -> Begun {
         self.counter += (JUMBO_DATAGRAM_BYTES / SMALL_BYTES_MAX) as u64;
         self.begin(false, buffer)
@@ -368,7 +385,8 @@ impl Link {
         }
     }
 
-    /// Opens a datagram in place. `find` looks up the record of a boot that this link has not met.
+    /// Authenticates and decrypts a datagram in place. `find` looks up the member record of a
+    /// sender whose key is not cached.
     ///
     /// # Errors
     /// The reason for refusing it; nothing changed.
@@ -443,7 +461,8 @@ impl Link {
         })
     }
 
-    /// Remembers a claimed boot, whose record has been verified, and the datagram that brought it.
+    /// Caches the key of a new sender once its member record is verified, and marks the `opened`
+    /// datagram as seen for replay protection.
     pub fn admit(&mut self, opened: &Opened, record: &Arc<MemberRecord>, crypto: &mut dyn Crypto) {
         let (epoch, name, counter) = opened.mark;
         let known = self.position_of(name);
@@ -460,7 +479,8 @@ impl Link {
         }
     }
 
-    /// Forgets the keys of a member's boots, but not the counters.
+    /// Discards the cached decryption keys for all of a member's process starts, but keeps their
+    /// replay windows.
     pub fn forget(&mut self, sender: MemberId, crypto: &mut dyn Crypto) {
         let is_its =
             |met: &&mut Met| met.record.as_ref().is_some_and(|record| record.id() == sender);
@@ -470,7 +490,8 @@ impl Link {
         }
     }
 
-    /// Adds a boot, restores its forgotten key, or moves it to another epoch.
+    /// Stores or replaces the member record and decryption key of a peer's process start (boot),
+    /// and marks `counter` as seen.
     fn meet(
         &mut self,
         (name, epoch): (BootName, Epoch),
@@ -506,8 +527,9 @@ impl Link {
         self.positions.positions(front(name)).find(is_it)
     }
 
-    /// Adds a boot. If there are already [`BOOTS_MAX`], far more than any group has, it replaces
-    /// the one seen least recently, of which only the replay window is lost.
+    /// Adds an entry for a peer's process start, and returns its index. At [`BOOTS_MAX`] entries,
+    /// far more than any fleet has, it replaces the least recently seen, which loses only a replay
+    /// window.
     fn add(&mut self, boot: Met) -> usize {
         let heard = |(_, met): &(usize, &Met)| (met.heard, met.name);
         let oldest = if self.met.len() >= BOOTS_MAX {
@@ -533,7 +555,8 @@ fn front(name: BootName) -> u32 {
     u32::from_le_bytes([a, b, c, d])
 }
 
-/// A datagram that was begun: its position in the buffer, its counter and its key.
+/// A datagram whose header is written but which is not yet encrypted: its position in the buffer,
+/// its counter and its key.
 #[derive(Debug, Clone, Copy)]
 pub struct Begun {
     start: usize,

@@ -39,14 +39,14 @@ pub(crate) const fn are_disjoint(mut ones: &[u8], others: &[u8]) -> bool {
     true
 }
 
-/// Reads from the front of some bytes.
+/// A cursor that decodes little-endian wire values from a byte slice, with bounds checks.
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a> {
     rest: &'a [u8],
 }
 
 impl<'a> Reader<'a> {
-    /// Reads `bytes`.
+    /// Creates a reader positioned at the start of `bytes`.
     #[must_use]
     pub const fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
@@ -64,7 +64,7 @@ impl<'a> Reader<'a> {
         self.rest
     }
 
-    /// The next `length` bytes.
+    /// Consumes and returns the next `length` bytes.
     ///
     /// # Errors
     /// There are fewer; nothing was read.
@@ -74,7 +74,7 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// The next bytes behind their length, a `u16`.
+    /// Reads a byte string prefixed with its length as a `u16`.
     ///
     /// # Errors
     /// There are fewer.
@@ -83,7 +83,7 @@ impl<'a> Reader<'a> {
         self.bytes(length.into())
     }
 
-    /// The next `N` bytes.
+    /// Consumes the next `N` bytes, and returns them as an array.
     ///
     /// # Errors
     /// There are fewer; nothing was read.
@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
         Ok(*taken)
     }
 
-    /// One byte.
+    /// Consumes and returns the next byte.
     ///
     /// # Errors
     /// There are no bytes left.
@@ -101,7 +101,7 @@ impl<'a> Reader<'a> {
         self.array::<1>().map(|[byte]| byte)
     }
 
-    /// Two bytes.
+    /// Reads a little-endian `u16`.
     ///
     /// # Errors
     /// There are fewer.
@@ -109,7 +109,7 @@ impl<'a> Reader<'a> {
         self.array().map(u16::from_le_bytes)
     }
 
-    /// Four bytes.
+    /// Reads a little-endian `u32`.
     ///
     /// # Errors
     /// There are fewer.
@@ -117,7 +117,7 @@ impl<'a> Reader<'a> {
         self.array().map(u32::from_le_bytes)
     }
 
-    /// Eight bytes.
+    /// Reads a little-endian `u64`.
     ///
     /// # Errors
     /// There are fewer.
@@ -125,7 +125,8 @@ impl<'a> Reader<'a> {
         self.array().map(u64::from_le_bytes)
     }
 
-    /// A number of 1 to 10 bytes, 7 bits each, lowest first (LEB128), in its shortest form.
+    /// Reads an unsigned LEB128 integer (1 to 10 bytes of 7 bits each, lowest first), which must be
+    /// in its shortest form.
     ///
     /// # Errors
     /// It does not end, does not fit 64 bits, or has a shorter form.
@@ -145,7 +146,7 @@ impl<'a> Reader<'a> {
         Err(Malformed)
     }
 
-    /// A socket address: 4 or 6, then the IP address's bytes, then the port.
+    /// Reads a socket address, encoded as the IP version (4 or 6), the IP address and the port.
     ///
     /// # Errors
     /// It is malformed.
@@ -158,7 +159,7 @@ impl<'a> Reader<'a> {
         Ok(SocketAddr::new(ip, self.u16()?))
     }
 
-    /// Text of at most `limit` bytes behind its length in one byte.
+    /// Reads a UTF-8 string of at most `limit` bytes with a one-byte length prefix.
     ///
     /// # Errors
     /// It is longer, cut off, or not UTF-8.
@@ -173,36 +174,36 @@ impl<'a> Reader<'a> {
 
 /// Appends values to bytes. The counterpart of [`Reader`].
 pub trait Put {
-    /// Bytes, unchanged.
+    /// Appends raw bytes, without a length prefix.
     fn put(&mut self, bytes: &[u8]);
 
-    /// One byte.
+    /// Appends a single byte.
     fn put_u8(&mut self, value: u8) {
         self.put(&[value]);
     }
 
-    /// Two bytes.
+    /// Appends a `u16` in little-endian order.
     fn put_u16(&mut self, value: u16) {
         self.put(&value.to_le_bytes());
     }
 
-    /// At most 65,535 bytes behind their length, a `u16`.
+    /// Appends up to 65,535 bytes, prefixed with their length as a `u16`.
     fn put_sized(&mut self, bytes: &[u8]) {
         self.put_u16(u16::try_from(bytes.len()).unwrap_or(u16::MAX));
         self.put(bytes);
     }
 
-    /// Four bytes.
+    /// Appends a `u32` in little-endian order.
     fn put_u32(&mut self, value: u32) {
         self.put(&value.to_le_bytes());
     }
 
-    /// Eight bytes.
+    /// Appends a `u64` in little-endian order.
     fn put_u64(&mut self, value: u64) {
         self.put(&value.to_le_bytes());
     }
 
-    /// A number in its shortest LEB128 form.
+    /// Appends an unsigned integer in its shortest LEB128 form.
     fn put_varint(&mut self, mut value: u64) {
         while value >= 0x80 {
             self.put_u8((value & 0x7f) as u8 | 0x80);
@@ -211,7 +212,7 @@ pub trait Put {
         self.put_u8((value & 0x7f) as u8);
     }
 
-    /// A socket address.
+    /// Appends a socket address as the IP version (4 or 6), the IP address and the port.
     fn put_address(&mut self, address: SocketAddr) {
         match address.ip() {
             IpAddr::V4(ip) => {
@@ -226,7 +227,8 @@ pub trait Put {
         self.put_u16(address.port());
     }
 
-    /// Text behind its length in one byte; cut at 255 bytes, which no text here exceeds.
+    /// Appends a string with a one-byte length prefix. It is truncated at 255 bytes, which no
+    /// string in the protocol exceeds.
     fn put_text(&mut self, text: &str) {
         let length = u8::try_from(text.len()).unwrap_or(u8::MAX);
         self.put_u8(length);

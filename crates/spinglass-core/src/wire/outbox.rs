@@ -30,22 +30,23 @@ const CONTROL_MAX: usize = 4096;
 /// Maximum number of waiting runs of packets. When full, the oldest repair is dropped: it will be
 /// requested again.
 const PACKETS_MAX: usize = 16_384;
-/// Bytes set aside for a message's frames: most are shorter.
+/// The initial buffer capacity for a control message's encoded frames, in bytes. Most messages are
+/// shorter.
 const FRAMES_BYTES: usize = 96;
 
-/// A waiting control message.
+/// A control message queued for sending, with its destination.
 #[derive(Debug)]
 pub(crate) struct Envelope {
     pub(crate) route: Route,
     pub(crate) content: Content,
 }
 
-/// How a control message travels.
+/// The destination address, port and encryption key epoch of a control message.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Route {
     /// Destination; `None` is the IP multicast group.
     pub(crate) to: Option<SocketAddr>,
-    /// The port at which the destination wants it, if not that of its address.
+    /// The reply port that the destination asked for, which overrides the port in `to`.
     pub(crate) port: Option<ReplyPort>,
     /// The epoch under whose key it is sealed, if not the current one: the destination may lack
     /// newer keys.
@@ -53,12 +54,13 @@ pub(crate) struct Route {
 }
 
 impl Route {
-    /// The usual way to a member.
+    /// Creates a route to `address` that uses its normal port and the current group key.
     pub(crate) const fn to(address: SocketAddr) -> Self {
         Self { to: Some(address), port: None, epoch: None }
     }
 
-    /// A datagram of this length that travels this way.
+    /// Builds the instruction for the host to send a datagram of length `bytes` to this route's
+    /// destination.
     pub(crate) fn transmit(&self, bytes: usize) -> Transmit {
         let to = self.to.map_or(Destinations::Multicast, |mut to| {
             self.port.iter().for_each(|port| to.set_port(port.port.get()));
@@ -68,73 +70,82 @@ impl Route {
     }
 }
 
-/// A request for packets, with what decides how it waits for its path.
+/// A queued retransmission request, with a flag that determines how long it may wait for send
+/// credit.
 #[derive(Debug)]
 pub(crate) struct PacketRequest {
     pub(crate) solicit: Solicit,
-    /// Whether later packets prove that these exist. Then it is repeated until they are given up.
+    /// Whether the requested packets are known to exist because later ones arrived. Such a request
+    /// is repeated until they are declared lost.
     pub(crate) is_for_holes: bool,
 }
 
 /// The content of a control message.
 #[derive(Debug)]
 pub(crate) enum Content {
-    /// Encoded frames. `asks`: they want an answer, so the port for answers goes with them.
+    /// Frames that are already encoded. If `asks` is set, they expect a reply, so the reply port is
+    /// sent with them.
     Frames { bytes: Vec<u8>, asks: bool },
-    /// This member exists.
+    /// A discovery announcement that makes this member known to its receivers.
     Announce,
-    /// A digest of everything active.
+    /// A gossip digest that lists the packets held of all active streams.
     Digest,
     /// A digest of one stream that went quiet.
     Tail(StreamId),
-    /// A digest of those of these quiet streams that the destination subscribes to.
+    /// Announces the newest packets of the listed idle streams, limited to those to which the
+    /// destination subscribes.
     Tails(Box<[StreamId]>),
-    /// A request for packets.
+    /// A request to retransmit missing packets.
     Solicit(Box<PacketRequest>),
-    /// As many of these records as fit.
+    /// Signed member records, of which as many are sent as fit in a datagram.
     Records(Vec<Arc<MemberRecord>>),
-    /// A digest of the table.
+    /// Hashes of the local membership table, computed when the datagram is sent.
     TableDigest,
-    /// Rows, in as many datagrams as they take.
+    /// Membership table rows, split over as many datagrams as needed.
     Rows(Vec<Arc<TableRow>>),
-    /// The question whether the destination is alive. It is timed.
+    /// A liveness probe with this id. Its send time is recorded to measure the round trip.
     Probe(u64),
-    /// The answer to a probe, with the time.
+    /// The reply to the probe with this id, sent with this host's wall-clock time.
     Answer(u64),
-    /// The question how much data has arrived. It is timed, too.
+    /// A request to acknowledge the bytes received so far. Its send time is recorded to measure the
+    /// round trip.
     AckRequest,
     /// A member's certificates, and its record if there is room.
     Certificate(MemberId),
-    /// A datagram that is not sealed: to a stranger, or as one.
+    /// An unencrypted datagram of the join handshake, to or from a member that lacks the group key.
     Strange(Box<Strange>),
-    /// The record of the destination's own later incarnation.
+    /// Informs the destination that a member record with its own id and a higher incarnation
+    /// exists.
     LaterIncarnation(Arc<MemberRecord>),
-    /// A path question, or its answer.
+    /// A connectivity check on how a member can be reached, or the reply to one.
     Path(path::Intent),
-    /// Halves of proofs; `introduced`: this member has just sent its record to the destination.
+    /// Signed statements that are evidence of equivocation. `introduced` means that this member's
+    /// record was just sent to the destination.
     Exhibits { exhibits: Vec<Exhibit>, introduced: bool },
     /// A probe for jumbo datagrams, or its acknowledgment.
     Mtu(MtuFrame),
-    /// A message about an object.
+    /// A search for an object, a reply to such a search, or a request for an object's chunks.
     Object(object::Intent),
-    /// The port for answers alone.
+    /// A message that only announces the port at which this member wants replies.
     ReplyPort,
 }
 
 impl Content {
-    /// Frames that are final.
+    /// Encodes `frames` now, rather than at send time. `asks` means that they expect a reply.
     pub(crate) fn of(frames: &[Frame<'_>], asks: bool) -> Self {
         let mut bytes = Vec::with_capacity(FRAMES_BYTES);
         frames.iter().for_each(|frame| frame.encode(&mut bytes));
         Self::Frames { bytes, asks }
     }
 
-    /// Halves of proofs.
+    /// Creates a message with evidence of equivocation, for a destination that has not yet been
+    /// sent this member's record.
     pub(crate) const fn exhibits(exhibits: Vec<Exhibit>) -> Self {
         Self::Exhibits { exhibits, introduced: false }
     }
 
-    /// The credit that it needs of its path, if it is gossip. See also [`Frame::is_gossip`].
+    /// Returns the traffic class whose send credit this message uses, or `None` if it is not
+    /// gossip. See also [`Frame::is_gossip`].
     pub(crate) const fn gossip_class(&self) -> Option<Class> {
         match self {
             Self::Digest | Self::Tail(_) | Self::Tails(_) => Some(Class::Redundant),
@@ -168,18 +179,23 @@ impl Content {
     }
 }
 
-/// How a run of packets is sent; its destinations are determined when it is.
+/// The delivery method for a range of queued packets. The actual destinations are resolved at send
+/// time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Way {
     /// To the group, by IP multicast.
     Multicast,
-    /// Down the sender's tree. `zones_only`: IP multicast serves the regions.
+    /// Forward along the publisher's multicast tree. With `zones_only`, forward only between zones,
+    /// since IP multicast covers each region.
     Tree { zones_only: bool },
-    /// Down the sender's tree, and to this member's siblings in place of their parent.
+    /// Forward to this member's children in the multicast tree, and to its siblings in place of
+    /// their parent.
     Substitute,
-    /// Down the sender's tree, and to this member's later siblings.
+    /// Forward to this member's children in the multicast tree, and to its later siblings to
+    /// relieve their parent.
     Assistant,
-    /// To the top of the region's tree, whose head has missed them.
+    /// Send to the top of the region's multicast tree, because the member at its root missed these
+    /// packets.
     Crown,
     /// To one member, as a repair.
     Repair(SocketAddr),
@@ -187,18 +203,19 @@ pub(crate) enum Way {
     RepairMulticast,
 }
 
-/// A run of packets to send.
+/// A range of consecutive packets of one stream that is queued for sending.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Run {
     pub(crate) stream: StreamId,
     pub(crate) way: Way,
     pub(crate) from: u64,
     pub(crate) until: u64,
-    /// The port at which its one destination wants it, if not the usual one.
+    /// The reply port that the receiver of a unicast repair asked for, if it differs from its
+    /// normal port.
     pub(crate) port: Option<ReplyPort>,
 }
 
-/// The waiting messages and packets.
+/// A node's queues of outgoing control messages and data packets.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     control: VecDeque<Envelope>,
@@ -206,12 +223,13 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
-    /// The outbox for messages that answer a member's frame, or that answer nothing.
+    /// Borrows the outbox for handling one input. Messages to `asker`, the member that sent the
+    /// input, go to its reply port.
     pub(crate) const fn post<'a>(&'a mut self, asker: Option<&'a Peer>) -> Post<'a> {
         Post { outbox: self, asker }
     }
 
-    /// Adds a control message.
+    /// Queues a control message, dropping the oldest one if the queue is full.
     pub(crate) fn add(&mut self, route: Route, content: Content) {
         if self.control.len() >= CONTROL_MAX {
             self.control.pop_front();
@@ -263,14 +281,16 @@ impl Outbox {
         self.runs.front().copied()
     }
 
-    /// Whether so many runs in a row are repairs of one stream for one member.
+    /// Whether the first `runs` queued packet ranges are all retransmissions of one stream to one
+    /// member.
     pub(crate) fn begins_with_repairs(&self, runs: usize) -> bool {
         let Some(first @ Run { way: Way::Repair(_), .. }) = self.runs.front() else { return false };
         let is_alike = |run: &&Run| (run.stream, run.way) == (first.stream, first.way);
         self.runs.iter().take(runs).take_while(is_alike).count() == runs
     }
 
-    /// Notes that the first run was sent up to this packet, or that no member takes it so far.
+    /// Marks the first queued range's packets below `until` as sent or unwanted, and removes the
+    /// range once it is empty.
     pub(crate) fn sent(&mut self, until: u64) {
         if let Some(run) = self.runs.front_mut() {
             run.from = until;
@@ -291,8 +311,8 @@ impl Outbox {
     }
 }
 
-/// The outbox while one input is handled. Messages to the member whose frame it is are answers, and
-/// go to the port that the member named.
+/// A handle for queueing messages while one input is handled. Messages to the input's sender are
+/// replies, and go to the reply port that it named.
 #[derive(Debug)]
 pub(crate) struct Post<'a> {
     outbox: &'a mut Outbox,
@@ -319,19 +339,21 @@ impl Post<'_> {
         self.later(to, Content::of(frames, true));
     }
 
-    /// Sends something that is written at the last moment. `to`: `None` is the IP multicast group.
+    /// Queues a control message that is encoded only when it is sent. If `to` is `None`, it goes to
+    /// the IP multicast group.
     pub(crate) fn later(&mut self, to: impl Into<Option<SocketAddr>>, content: Content) {
         let to = to.into();
         let port = to.and_then(|to| self.reply_port(to));
         self.outbox.add(Route { to, port, epoch: None }, content);
     }
 
-    /// Sends a control message another way.
+    /// Queues a control message with an explicit route, without applying the requester's reply
+    /// port.
     pub(crate) fn add(&mut self, route: Route, content: Content) {
         self.outbox.add(route, content);
     }
 
-    /// Sends packets.
+    /// Queues the packets `from..until` of a stream, to be delivered by the method `way`.
     pub(crate) fn packets(&mut self, stream: StreamId, way: Way, from: u64, until: u64) {
         let port = if let Way::Repair(to) = way { self.reply_port(to) } else { None };
         self.outbox.packets(Run { stream, way, from, until, port });

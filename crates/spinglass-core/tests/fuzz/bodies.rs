@@ -23,7 +23,7 @@ pub use super::member::member;
 
 use super::member::Gullible;
 
-/// A datagram's clear header.
+/// Fuzz target: a datagram header that parses must re-encode to the same bytes.
 pub fn header(bytes: &[u8]) {
     let Ok((header, length)) = Header::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -31,7 +31,8 @@ pub fn header(bytes: &[u8]) {
     assert_eq!(again, bytes[..length]);
 }
 
-/// An opened datagram's frames.
+/// Fuzz target: each known frame in a decrypted datagram must re-encode to the bytes that it was
+/// parsed from.
 pub fn frames(bytes: &[u8]) {
     let mut reader = Reader::new(bytes);
     loop {
@@ -44,7 +45,8 @@ pub fn frames(bytes: &[u8]) {
     }
 }
 
-/// A packet with its proof.
+/// Fuzz target: a multicast packet that parses must have a header that re-encodes identically, and
+/// non-empty content.
 pub fn packet(bytes: &[u8]) {
     let Ok(packet) = PacketRef::parse(bytes) else { return };
     assert_eq!(packet.bytes, bytes);
@@ -55,7 +57,8 @@ pub fn packet(bytes: &[u8]) {
     assert!(header.len() < packet.content_end(), "no packet is empty");
 }
 
-/// A digest.
+/// Fuzz target: a gossip digest that parses must re-encode to the same bytes, and have well-ordered
+/// packet ranges.
 pub fn digest(bytes: &[u8]) {
     let Ok(digest) = Digest::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -67,7 +70,8 @@ pub fn digest(bytes: &[u8]) {
     }
 }
 
-/// A solicitation.
+/// Fuzz target: a retransmission request that parses must re-encode to the same bytes, and have
+/// well-ordered packet ranges.
 pub fn solicit(bytes: &[u8]) {
     let Ok(solicit) = Solicit::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -86,7 +90,7 @@ fn check_ranges(high: u64, ranges: &[std::ops::Range<u64>]) {
     }
 }
 
-/// A member's record.
+/// Fuzz target: a signed member record that parses must re-encode to the same bytes.
 pub fn record(bytes: &[u8]) {
     let mut reader = Reader::new(bytes);
     let Ok(record) = UnverifiedRecord::parse(&mut reader) else { return };
@@ -95,7 +99,7 @@ pub fn record(bytes: &[u8]) {
     assert_eq!(again, bytes[..bytes.len() - reader.rest().len()]);
 }
 
-/// A row of the table.
+/// Fuzz target: a membership table row that parses must re-encode to the same bytes.
 pub fn row(bytes: &[u8]) {
     let Ok(row) = UnverifiedRow::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -103,7 +107,7 @@ pub fn row(bytes: &[u8]) {
     assert_eq!(again, bytes);
 }
 
-/// A datagram from a stranger, or to one.
+/// Fuzz target: a join handshake datagram that parses must re-encode to the same bytes.
 pub fn strange(bytes: &[u8]) {
     let Ok(message) = Strange::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -111,7 +115,8 @@ pub fn strange(bytes: &[u8]) {
     assert_eq!(again, bytes);
 }
 
-/// A message about a query: the frame's type, then its body.
+/// Fuzz target: a query message (frame type, then body) that parses must re-encode to the same
+/// body.
 pub fn question(bytes: &[u8]) {
     let Some((kind, body)) = bytes.split_first() else { return };
     let Ok(message) = Message::parse(*kind, body) else { return };
@@ -120,7 +125,8 @@ pub fn question(bytes: &[u8]) {
     assert_eq!(again, body);
 }
 
-/// An answer, put together from its pieces.
+/// Fuzz target: a reassembled query response that parses must re-encode to the same bytes, and have
+/// consistent zone counts.
 pub fn report(bytes: &[u8]) {
     let Ok(report) = Report::parse(bytes) else { return };
     let mut again = Vec::new();
@@ -129,7 +135,8 @@ pub fn report(bytes: &[u8]) {
     assert!(report.reach.answered + report.reach.silent() == report.reach.asked);
 }
 
-/// Messages about objects, an object's name as text, and the bytes as an object.
+/// Fuzz target: object messages and names must round-trip, and every chunk of the input, taken as
+/// an object, must pass its Merkle proof.
 pub fn object(bytes: &[u8]) {
     if let Ok(ask) = Ask::parse(bytes) {
         let mut again = Vec::new();
@@ -163,7 +170,7 @@ pub fn object(bytes: &[u8]) {
     }
 }
 
-/// The basic values of all encodings.
+/// Fuzz target: varints, socket addresses and strings that parse must re-encode to the same bytes.
 pub fn values(bytes: &[u8]) {
     let again = |put: &dyn Fn(&mut Vec<u8>), reader: &Reader<'_>| {
         let mut again = Vec::new();
@@ -184,8 +191,8 @@ pub fn values(bytes: &[u8]) {
     }
 }
 
-/// Packets' contents put together to messages: `first u16 | length u8 | content`, one after the
-/// other; a length of 255 stands for a lost packet.
+/// Fuzz target: messages reassembled from packets must survive reframing. The input is a sequence
+/// of `first u16 | length u8 | content`, where length 255 means a lost packet.
 pub fn messages(bytes: &[u8]) {
     let mut reader = Reader::new(bytes);
     let (mut assembler, mut given, mut got) = (Assembler::at_start(), 0, Vec::new());
@@ -222,7 +229,7 @@ pub fn messages(bytes: &[u8]) {
     assert_eq!(again, got);
 }
 
-/// A recording's entries, one after the other.
+/// Fuzz target: each entry decoded from a node's recording must re-encode to the same bytes.
 pub fn recording(mut bytes: &[u8]) {
     while let Ok((entry, length)) = Entry::decode(bytes) {
         let (taken, rest) = bytes.split_at(length);
@@ -235,7 +242,8 @@ pub fn recording(mut bytes: &[u8]) {
     }
 }
 
-/// A chain of certificates, and the bytes as a name.
+/// Fuzz target: input that parses as a certificate chain, SPIFFE ID or scope must re-encode to the
+/// same bytes.
 pub fn identity(bytes: &[u8]) {
     if let Ok(chain) = Chain::parse(bytes) {
         let mut again = Vec::new();
@@ -251,7 +259,8 @@ pub fn identity(bytes: &[u8]) {
     }
 }
 
-/// A policy, and the bytes as an action and as a pattern of one.
+/// Fuzz target: access policies and action patterns must round-trip, and an action must match the
+/// pattern with the same text.
 pub fn policy(bytes: &[u8]) {
     let me = SpiffeId::parse("spiffe://example.org/usa/ithaca/n1").expect("the name is valid");
     if let Ok(policy) = Policy::parse(bytes) {

@@ -21,7 +21,8 @@ const LIVES: usize = 3000;
 
 type Body = fn(&[u8]);
 
-/// Every target that lives in this crate, with its body.
+/// Each fuzz target of this crate: its name, its function, and the number of mutations to try per
+/// seed file.
 const TARGETS: [(&str, Body, usize); 17] = [
     ("header", bodies::header, MUTATIONS),
     ("frames", bodies::frames, MUTATIONS),

@@ -19,21 +19,26 @@ use spinglass_core::{
 
 /// Maximum number of operations carried out per input: more would only be slow.
 const OPERATIONS_MAX: usize = 256;
-/// Operations up to this one let that many milliseconds pass; the others follow.
+/// Fuzz opcodes up to this value advance the clock by that many milliseconds. Higher values are
+/// other operations.
 pub const PASS_MAX: u8 = 0xef;
-/// Frames from the peer come in: `length u16 | frames`.
+/// The fuzz opcode that delivers frames from the peer. It is followed by `length u16 | frames`.
 pub const FRAMES: u8 = 0xf0;
-/// The member publishes this many bytes: `length u16`.
+/// The fuzz opcode that makes the member publish a message. It is followed by the payload's length
+/// as a `u16`.
 pub const PUBLISH: u8 = 0xf1;
-/// The member subscribes to the peer's topic, from what is buffered.
+/// The fuzz opcode that subscribes the member to the peer's topic, starting from the buffered
+/// messages.
 pub const SUBSCRIBE: u8 = 0xf2;
-/// The member leaves the group.
+/// The fuzz opcode that makes the member leave the fleet.
 pub const LEAVE: u8 = 0xf3;
 
-/// The application makes any call: `length u16 | type and body of the call's entry`.
+/// The fuzz opcode for an arbitrary API call. It is followed by a `u16` length and the call's type
+/// and body, encoded as in a recording.
 pub const CALL: u8 = 0xf4;
 
-/// Accepts everything: every seal opens, every signature is good.
+/// A `Crypto` stub that accepts every datagram and signature, so that fuzz input reaches the code
+/// behind those checks.
 #[derive(Clone, Copy)]
 pub struct Gullible(pub u8);
 
@@ -70,7 +75,7 @@ impl Crypto for Gullible {
     }
 }
 
-/// Checks outputs, then drops them.
+/// A test host that checks and discards outgoing datagrams, and counts delivered messages.
 #[derive(Default)]
 struct Nowhere {
     messages: usize,
@@ -95,19 +100,20 @@ fn peer_address() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 2], 2))
 }
 
-/// The boot of the peer that the hostile frames come from.
+/// Returns the member id, salt and key generation of the peer that sends the fuzzed frames.
 pub fn peer_boot() -> Boot {
     let id = Gullible(2).hash(Domain::Member, &[2; 32]);
     Boot { sender: MemberId::from_hash(id), salt: Salt([2; 16]), generation: 0 }
 }
 
-/// The peer's record.
+/// Returns the signed member record of the peer that sends the fuzzed frames.
 pub fn peer_record() -> MemberRecord {
     let (boot, region) = (peer_boot(), ZonePath::root());
     MemberRecord::sign(&boot, Incarnation(1), peer_address(), (region, None), &mut Gullible(2))
 }
 
-/// One run of a member that knows one peer.
+/// The state of one fuzz run: the member under test, its hostile peer's link, and the simulated
+/// time.
 struct Run {
     driver: Driver,
     host: Nowhere,

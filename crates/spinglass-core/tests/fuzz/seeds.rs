@@ -46,7 +46,7 @@ use spinglass_summary::{Name, RowBuilder, Time, Value};
 
 use super::member::{CALL, FRAMES, Gullible, LEAVE, PUBLISH, SUBSCRIBE, peer_boot, peer_record};
 
-/// A seed: its target, its name, its bytes.
+/// A fuzz corpus entry: the fuzz target's name, the entry's name, and the input bytes.
 pub(crate) type Seed = (&'static str, &'static str, Vec<u8>);
 
 fn bytes(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
@@ -60,7 +60,7 @@ fn stream() -> StreamId {
     StreamId { topic, sender: peer_boot().sender, incarnation: Incarnation(1) }
 }
 
-/// A message of this length; an empty one has headers.
+/// Builds a sample message with `length` payload bytes. An empty message gets a header instead.
 fn draft(length: usize) -> Draft {
     let draft = Draft::from(vec![b'm'; length]);
     if length > 0 { draft } else { draft.header("price", 12.5).expect("the name is valid") }
@@ -111,7 +111,7 @@ fn a_record(address: &str, region: &str) -> MemberRecord {
     MemberRecord::sign(&peer_boot(), Incarnation(3), address, (region, None), &mut Gullible(2))
 }
 
-/// A row of any kind, with a value of every kind.
+/// Encodes a sample table row of the given `kind`, with one attribute of every value type.
 fn a_row(kind: u8, zone: &str, incarnation: u64) -> Vec<u8> {
     let name = |name| Name::new(name).expect("the name is valid");
     let mut attributes = RowBuilder::default();
@@ -175,7 +175,7 @@ fn detector_frames(buffer: &mut Vec<u8>) {
     frame::put_path_answer(&PathAnswer { number: 7, is_try: true, address: passed }, buffer);
 }
 
-/// A report of every kind, by the name of its seed.
+/// Returns one sample query response of each kind, with its name in the fuzz corpus.
 fn reports() -> Vec<(&'static str, Report)> {
     let reach = Reach { age_ms: 1500, asked: 3, answered: 2, ruled_out: 300, is_cut: true };
     let name = Name::new("load").expect("the name is valid");
@@ -192,7 +192,7 @@ fn reports() -> Vec<(&'static str, Report)> {
     ]
 }
 
-/// A message of every kind about queries, by the name of its seed.
+/// Returns one sample of each query protocol message, with its name in the fuzz corpus.
 fn about_questions() -> Vec<(&'static str, About)> {
     let zone = ZonePath::parse("/usa").expect("the zone path parses");
     let ask = |number, sql: Option<&str>| {
@@ -220,7 +220,7 @@ fn about_bytes(message: &About) -> Vec<u8> {
     [&head[..1], body].concat()
 }
 
-/// An object of three pieces.
+/// Builds a sample object of three chunks, and returns its name, content and Merkle tree.
 fn an_object() -> (ObjectName, Vec<u8>, Tree) {
     let content: Vec<u8> = (0..2 * PIECE_BYTES + 100).map(|at| at as u8).collect();
     let tree = Tree::of(&content, &mut Gullible(1));
@@ -229,7 +229,7 @@ fn an_object() -> (ObjectName, Vec<u8>, Tree) {
     (name, content, tree)
 }
 
-/// The body of its last piece.
+/// Encodes the frame body that carries the last chunk of the sample object from `an_object`.
 fn a_piece() -> Vec<u8> {
     let (name, content, tree) = an_object();
     bytes(|buffer| {
@@ -253,7 +253,7 @@ fn object_frames(buffer: &mut Vec<u8>) {
     frame::put_piece(buffer, |buffer| buffer.put(&a_piece()));
 }
 
-/// Halves of proofs, and lists of members with proofs.
+/// Appends sample frames with evidence of equivocation, and with lists of proven equivocators.
 fn proof_frames(buffer: &mut Vec<u8>) {
     for packet in burst() {
         frame::put_exhibit(buffer, |buffer| buffer.put(&packet));
@@ -322,7 +322,7 @@ fn a_life() -> Vec<u8> {
     })
 }
 
-/// Entries about the table, objects, orders and questions.
+/// Returns sample recording entries for table updates, objects, directives and queries.
 fn table_entries() -> Vec<Entry<'static>> {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     vec![
@@ -518,7 +518,7 @@ fn a_welcome() -> Welcome {
     Welcome { nonce, rank, sealed, chain, signature }
 }
 
-/// Every seed.
+/// Generates the seed inputs of all fuzz targets.
 pub(crate) fn seeds() -> Vec<Seed> {
     let header = |boot| Header { epoch: Epoch(1), boot, counter: 258 };
     let packets = burst();

@@ -36,7 +36,7 @@ impl Stream {
         self.sent.push(payload);
     }
 
-    /// Publishes so many messages of 1 KB every 20 ms.
+    /// Publishes `times` bursts, 20 ms apart, each of `messages` 1 KB messages.
     pub(super) fn bursts(&mut self, times: usize, messages: usize) {
         for _ in 0..times {
             (0..messages).for_each(|_| self.publish(1024));
@@ -119,7 +119,8 @@ fn messages_that_span_the_packets_of_a_run_are_not_copied() {
     assert_eq!(distances.collect::<Vec<_>>(), [1026; 39]);
 }
 
-/// A relay has the link's key, so it can seal what it has changed.
+/// A forwarding member holds the group key and can re-encrypt a tampered packet, so the publisher's
+/// signature must catch the change.
 #[test]
 fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
     for batch in [1, 3, 64] {
@@ -200,7 +201,8 @@ fn jumbo_datagrams_follow_the_path_mtu_and_starve_no_receiver() {
     }
 }
 
-/// Otherwise the new stream would lose its young packets, and its receivers report an overload.
+/// Unless the old stream gives up buffer space, the new one would lose its recent packets, and its
+/// receivers would report overload.
 #[test]
 fn a_stream_that_has_filled_the_buffers_makes_room_for_a_new_one() {
     let mut config = Config { fixed_pace: true, ..Config::lan() };

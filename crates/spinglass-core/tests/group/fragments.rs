@@ -7,7 +7,7 @@ use super::*;
 
 const ACK: u8 = 53;
 const FRAGMENT: u8 = 57;
-/// The size of a message that makes a run of 11 packets.
+/// The message size, in bytes, that fills a batch of 11 packets.
 const RUN_BYTES: usize = 10_500;
 
 fn has_frame(datagram: &[u8], kind: u8) -> bool {
@@ -15,7 +15,8 @@ fn has_frame(datagram: &[u8], kind: u8) -> bool {
 }
 
 impl Stream {
-    /// A stream whose paths have delivered enough to count as clean.
+    /// Creates a test stream whose paths have delivered enough data without loss to switch to
+    /// fragments.
     fn clean(count: usize, batch: usize) -> Self {
         let mut stream = Self::new(count, batch);
         // Members take turns at forwarding unless all subscribe.
@@ -26,7 +27,8 @@ impl Stream {
         stream
     }
 
-    /// Sends a run. Returns the positions of its fragments among the datagrams in flight.
+    /// Publishes one message that fills a batch of packets. Returns the indices of its fragments
+    /// among the datagrams in flight.
     fn send_run(&mut self) -> Vec<usize> {
         self.publish(RUN_BYTES);
         self.group.drain(0);
@@ -90,7 +92,8 @@ fn fragments_may_arrive_in_any_order() {
     }
 }
 
-/// The other members have only seen fragments, and rebuild the proofs for their repairs.
+/// The other receivers got only fragments, so they must rebuild each packet's authenticity proof in
+/// order to retransmit it.
 #[test]
 fn a_lost_fragment_is_repaired_by_other_receivers() {
     let mut stream = Stream::clean(4, 64);
@@ -117,7 +120,8 @@ fn a_loss_brings_the_proofs_back_until_the_path_is_clean_again() {
     }
 }
 
-/// A forwarder has the link's key, so it can seal what it has changed.
+/// A forwarding member holds the group key and can re-encrypt a tampered fragment, so the
+/// publisher's signature must catch the change.
 #[test]
 fn a_run_with_a_changed_byte_is_refused_and_ends_the_invitation() {
     // The last fragment has content, a packet's fields, the sender, the incarnation, the first

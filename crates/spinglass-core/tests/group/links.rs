@@ -48,7 +48,8 @@ fn the_only_receiver_of_a_very_fast_stream_recovers_from_an_outage() {
     eager.assert_complete();
 }
 
-/// The link carries so many Mbit/s, in bursts of 50 ms.
+/// Asserts that no message is lost when the publisher's uplink is limited to `mbits` Mbit/s, with a
+/// 50 ms burst allowance.
 fn slow_link(members: usize, mbits: usize) {
     for phase_ms in [0, 30, 70] {
         let mut eager = Eager::new(members, phase_ms);
@@ -73,7 +74,8 @@ fn a_slow_link_to_three_receivers_loses_nothing() {
     slow_link(4, 20);
 }
 
-/// Each receiver's link carries so many Mbit/s, in bursts of 50 ms.
+/// Asserts that no message is lost when each receiver's downlink is limited to `mbits` Mbit/s, with
+/// a 50 ms burst allowance.
 fn slow_downlinks(members: usize, mbits: usize) {
     let mut eager = Eager::new(members, 3000);
     for _ in 0..12_000 {
@@ -97,7 +99,8 @@ fn a_slow_link_from_the_root_of_a_tree_loses_nothing() {
     slow_link(12, 20);
 }
 
-/// The sender's messages may be for queue groups, or for its own subscriptions.
+/// The publish rate must grow even without remote subscribers, since the messages may be for queue
+/// groups or local subscriptions.
 #[test]
 fn a_sender_without_subscribers_does_not_stay_at_the_initial_rate() {
     let mut eager = Eager::new(3, 0);

@@ -4,7 +4,7 @@ use super::*;
 
 /// Bytes that an idle link passes at once.
 const BURST_BYTES: usize = 32 << 10;
-/// Ethernet, IP and UDP headers.
+/// The combined size of a datagram's Ethernet, IP and UDP headers, in bytes.
 const HEADER_BYTES: usize = 42;
 
 /// A token bucket with a queue.
@@ -29,7 +29,8 @@ impl Queue {
         }
     }
 
-    /// The datagrams that pass in a millisecond.
+    /// Advances the simulated link by one millisecond, and yields the datagrams that leave its
+    /// queue.
     pub(super) fn step(&mut self) -> impl Iterator<Item = (SocketAddr, Vec<u8>)> {
         self.tokens = BURST_BYTES.min(self.tokens + self.bytes_per_ms);
         std::iter::from_fn(|| {
@@ -48,12 +49,13 @@ struct Case {
     mbits: usize,
     queue_ms: usize,
     message_bytes: usize,
-    /// Messages of all senders together.
+    /// The total number of messages to publish, divided evenly among the senders.
     messages: usize,
 }
 
 impl Case {
-    /// Returns the per cent of the link that the messages have used, or `None` after a gap.
+    /// Runs the scenario, and returns the link utilization in per cent, or `None` if any receiver
+    /// lost messages.
     fn run(self, phase_ms: u64) -> Option<usize> {
         let members = self.senders + self.receivers;
         let mut group = Group { batch: 256, ..Group::new(members, &Config::lan(), 0) };

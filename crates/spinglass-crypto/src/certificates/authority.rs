@@ -40,12 +40,12 @@ const CLIENT_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.
 /// all.
 const LABEL_BYTES_MAX: usize = 40;
 
-/// The validity of a new certificate.
+/// The issue time and duration that determine a new certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lifetime {
     /// The time of issue, in seconds since 1970.
     pub now: u64,
-    /// The duration; the end of the issuer's certificate limits it.
+    /// How long the certificate is valid, in seconds. It never outlasts the issuer's certificate.
     pub seconds: u64,
 }
 
@@ -54,7 +54,7 @@ pub struct Lifetime {
 pub struct Authority {
     key: SigningKey,
     certificate: Certificate,
-    /// The certifiers between this authority and the root.
+    /// The intermediate CA certificates between this authority and the root.
     above: Vec<Certificate>,
 }
 
@@ -82,7 +82,7 @@ struct Subject<'a> {
 }
 
 impl Authority {
-    /// A new root for a trust domain.
+    /// Creates a root certificate authority for a trust domain, with a self-signed certificate.
     ///
     /// # Errors
     /// The lifetime is empty, or can't be encoded.
@@ -148,7 +148,7 @@ impl Authority {
         sign(&subject, &self.key, Some(&self.certificate), lifetime)
     }
 
-    /// Issues the certificate of a zone's certifier.
+    /// Issues an intermediate CA certificate that is restricted to the zone of `scope`.
     ///
     /// # Errors
     /// The zone lies outside the authority's own, or the lifetime is empty.
@@ -191,7 +191,8 @@ impl Authority {
         chain.map(Certificate::pem).collect()
     }
 
-    /// A new list of revocations: the entries of `before`, and these serial numbers.
+    /// Signs a new certificate revocation list with the entries of `before` plus the given serial
+    /// numbers.
     ///
     /// # Errors
     /// Another authority signed `before`, or the list is full.

@@ -33,7 +33,7 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// Reads a certificate.
+    /// Parses a DER-encoded X.509 certificate, without verifying its signature.
     ///
     /// # Errors
     /// The bytes are no certificate, or its key or its signature is not Ed25519.
@@ -102,13 +102,13 @@ impl Certificate {
         self.inner.tbs_certificate().issuer().to_string()
     }
 
-    /// The start of its validity, in seconds since 1970.
+    /// Returns the start of the certificate's validity, in Unix seconds.
     #[must_use]
     pub fn not_before(&self) -> u64 {
         self.inner.tbs_certificate().validity().not_before.to_unix_duration().as_secs()
     }
 
-    /// The end of its validity, in seconds since 1970, inclusive.
+    /// Returns the inclusive end of the certificate's validity, in Unix seconds.
     #[must_use]
     pub fn not_after(&self) -> u64 {
         self.inner.tbs_certificate().validity().not_after.to_unix_duration().as_secs()
@@ -133,14 +133,15 @@ impl Certificate {
         self.is_certifier
     }
 
-    /// Whether the certificate belongs to a certifier, and has the same name as subject and issuer.
+    /// Whether this is a root CA certificate: a CA certificate whose subject and issuer names are
+    /// equal.
     #[must_use]
     pub fn is_root(&self) -> bool {
         let content = self.inner.tbs_certificate();
         self.is_certifier && content.subject() == content.issuer()
     }
 
-    /// The URIs among its alternative names.
+    /// Returns the URIs among the certificate's subject alternative names.
     #[must_use]
     pub fn uris(&self) -> &[String] {
         &self.uris
@@ -163,7 +164,8 @@ impl Certificate {
         }
     }
 
-    /// The zone whose members it may certify. `None`: the zone of its issuer.
+    /// Returns the zone for which this CA certificate may issue, or `None` if it inherits its
+    /// issuer's zone.
     ///
     /// # Errors
     /// It is not a CA certificate, or has several names or a malformed one.
@@ -192,7 +194,7 @@ fn ed25519_key(key: &SubjectPublicKeyInfo<Any, BitString>) -> Result<PublicKey, 
     bytes.map(PublicKey).ok_or(Refusal::NotEd25519)
 }
 
-/// Bytes in PEM, lines of 64 characters.
+/// Encodes DER bytes as a PEM block with the given label, in lines of 64 characters.
 pub(crate) fn pem(label: &str, der: &[u8]) -> String {
     der::pem::encode_string(label, LineEnding::LF, der).expect("the label is legal, the size small")
 }
@@ -228,7 +230,7 @@ pub fn parse_chain(text: &[u8], path: &Path) -> Result<Vec<Certificate>, Certifi
     Ok(certificates)
 }
 
-/// Certificates as an unverified chain for the core.
+/// Converts parsed certificates into the unverified `Chain` that the protocol core uses.
 ///
 /// # Errors
 /// There is no certificate, or there are more than a chain may have.

@@ -38,33 +38,33 @@ pub enum CertificateError {
     /// A file can't be read.
     #[error("cannot read {path}")]
     Io {
-        /// The file.
+        /// The path of the file that could not be read.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error that the operating system returned.
         source: std::io::Error,
     },
-    /// A file lacks the expected object.
+    /// A file contains no PEM block of the expected type.
     #[error("{path} holds no {what} in PEM: it should begin with {begin}")]
     Nothing {
-        /// The file.
+        /// The path of the file that lacks the expected PEM block.
         path: PathBuf,
-        /// The expected object.
+        /// The type of content that was expected, such as "certificate" or "public key".
         what: &'static str,
-        /// The first line of such an object.
+        /// The `-----BEGIN` line with which the expected PEM block starts.
         begin: &'static str,
     },
     /// A certificate in a file is refused.
     #[error("{path}: {refusal}")]
     Refused {
-        /// The file.
+        /// The path of the file that contains the rejected certificate.
         path: PathBuf,
-        /// The reason.
+        /// The reason why the certificate was rejected.
         refusal: Refusal,
     },
     /// A file holds more certificates than a chain may have.
     #[error("{0} holds too much: a chain has at most 5 certificates and 8192 bytes")]
     TooLong(PathBuf),
-    /// The bytes are no list of revocations.
+    /// The input is not a supported X.509 certificate revocation list, or is too large.
     #[error(
         "invalid revocation list: use an X.509 v2 CRL of at most {REVOCATIONS_BYTES_MAX} bytes, \
          with a CRL number and a next update (for openssl: `ca -gencrl -crlexts`)"
@@ -73,12 +73,12 @@ pub enum CertificateError {
     /// A file holds a malformed list of revocations.
     #[error("{path}: {source}")]
     InFile {
-        /// The file.
+        /// The path of the file that contains the malformed revocation list.
         path: PathBuf,
-        /// The error.
+        /// The error from parsing the revocation list.
         source: Box<Self>,
     },
-    /// A trust anchor may not issue.
+    /// The certificate given as a trust anchor is not permitted to issue certificates.
     #[error("invalid trust anchor {0}: it needs CA:TRUE, and keyCertSign if it has usages")]
     NotARoot(String),
     /// There is no trust anchor.
@@ -90,15 +90,16 @@ pub enum CertificateError {
     /// The key does not belong to the certificate.
     #[error("the key does not belong to the certificate: they are of different pairs")]
     OtherKey,
-    /// The authority's own certificate is a member's.
+    /// The would-be issuer has a member certificate rather than a CA certificate, so it cannot
+    /// issue.
     #[error("a member's certificate issues nothing: use a root's or a zone certifier's")]
     NotAnAuthority,
     /// The name lies outside the authority's zone.
     #[error("{name} lies outside {scope}, the zone of this authority")]
     OutsideScope {
-        /// The requested name.
+        /// The SPIFFE ID or scope for which a certificate was requested.
         name: String,
-        /// The authority's zone.
+        /// The trust domain and zone to which the certificate authority is restricted.
         scope: Scope,
     },
     /// The authority's certificate has expired, or the lifetime is zero.

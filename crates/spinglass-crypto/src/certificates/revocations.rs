@@ -13,7 +13,8 @@ use x509_cert::crl::CertificateList;
 use super::certificate::pem;
 use super::{Certificate, CertificateError, read_file};
 
-/// The largest list, in bytes: room for more than a thousand revocations.
+/// Maximum size of a certificate revocation list, in bytes: enough for more than a thousand
+/// revocations.
 pub const REVOCATIONS_BYTES_MAX: usize = 65_536;
 
 /// An authority's list of revoked certificates. Parsing does not verify its signature.
@@ -32,7 +33,7 @@ struct Signed<'a> {
 }
 
 impl Revocations {
-    /// Reads a list.
+    /// Parses a DER-encoded certificate revocation list, without verifying its signature.
     ///
     /// # Errors
     /// The bytes are no list, are too many, or hold an unsupported kind of list.
@@ -46,7 +47,7 @@ impl Revocations {
         Ok(Self { der, list, inner })
     }
 
-    /// Reads a list in PEM; errors name it by `path`.
+    /// Parses a PEM-encoded certificate revocation list. `path` is used only in error messages.
     ///
     /// # Errors
     /// The text holds no list, or a malformed one.
@@ -58,13 +59,13 @@ impl Revocations {
             .map_err(|source| CertificateError::InFile { path: path.into(), source: source.into() })
     }
 
-    /// The list in DER.
+    /// Returns the certificate revocation list in DER encoding.
     #[must_use]
     pub fn der(&self) -> &[u8] {
         &self.der
     }
 
-    /// The list in PEM.
+    /// Returns the certificate revocation list in PEM encoding.
     #[must_use]
     pub fn pem(&self) -> String {
         pem("X509 CRL", &self.der)
@@ -128,7 +129,7 @@ pub(super) fn assemble(content: &[u8], algorithm: &[u8], signature: &[u8]) -> de
     .to_der()
 }
 
-/// Reads a file with a list in PEM.
+/// Loads a certificate revocation list from a PEM file.
 ///
 /// # Errors
 /// The file can't be read, or holds no valid list.

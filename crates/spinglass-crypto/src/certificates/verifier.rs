@@ -36,8 +36,8 @@ pub struct Verifier {
     revocations: Vec<Revocations>,
 }
 
-/// The result for a valid path: the last certifier's scope, and the time in which all certificates
-/// are valid.
+/// The result of validating a certificate path: the scope of its lowest CA, and the period in which
+/// all its certificates are valid.
 struct Found {
     scope: Scope,
     not_before: u64,
@@ -47,10 +47,10 @@ struct Found {
 impl Verifier {
     /// The most trust anchors: enough for a root, its successor, and a few more.
     pub const ANCHORS_MAX: usize = 8;
-    /// The most lists of revocations.
+    /// Maximum number of certificate revocation lists that a verifier holds.
     pub const REVOCATIONS_MAX: usize = 64;
 
-    /// Trusts these roots for this domain.
+    /// Creates a verifier that trusts the root certificates `anchors` for `domain`.
     ///
     /// # Errors
     /// `anchors` is empty or has more than [`ANCHORS_MAX`](Self::ANCHORS_MAX) elements, or one of
@@ -136,7 +136,7 @@ impl Verifier {
             && self.verify_chain(chain, wall_s) == Err(Refusal::Revoked)
     }
 
-    /// The trust domain.
+    /// Returns the trust domain whose members' certificates this verifier accepts.
     #[must_use]
     pub const fn domain(&self) -> &TrustDomain {
         &self.domain
@@ -178,7 +178,8 @@ impl Verifier {
         Ok(found)
     }
 
-    /// The lists that an anchor or a certificate of this chain has signed.
+    /// Returns the revocation lists that were signed by a trust anchor or by a certificate in
+    /// `chain`.
     fn genuine_revocations(&self, chain: &[Certificate]) -> Vec<&CertRevocationList<'static>> {
         let is_genuine = |list: &&Revocations| {
             self.anchors.iter().chain(chain).any(|certificate| list.is_signed_by(certificate))
@@ -253,7 +254,7 @@ impl VerifyChain for Verifier {
     }
 }
 
-/// Translates the library's error.
+/// Maps a `webpki` error to the corresponding reason for rejecting a certificate chain.
 fn refusal(error: webpki::Error) -> Refusal {
     use webpki::Error;
     match error {

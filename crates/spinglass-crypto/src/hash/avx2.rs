@@ -144,7 +144,7 @@ fn words(blocks: &[&Block; 8]) -> [__m256i; 16] {
     from_fn(|word| quarters[word / 4][word % 4])
 }
 
-/// A quarter of a block.
+/// Loads the 16-byte quarter of a BLAKE3 block with index `quarter` into a vector register.
 #[target_feature(enable = "avx2")]
 #[expect(unsafe_code, reason = "the standard library has no other way from bytes to a vector")]
 #[inline]

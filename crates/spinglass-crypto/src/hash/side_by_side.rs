@@ -18,7 +18,7 @@ use spinglass_core::crypto::Hash;
 
 use super::{BLOCK_BYTES, END, LANE_BYTES, lanes};
 
-/// One block of a message.
+/// One 64-byte input block of the BLAKE3 compression function.
 pub(super) type Block = [u8; BLOCK_BYTES];
 
 /// Blocks in one of BLAKE3's chunks.
@@ -34,10 +34,10 @@ const KEYED_HASH: u32 = 16;
 /// Hashes messages under a key, given as eight words, and appends the hashes in order.
 type Kernel = fn(&[u32; 8], &[&[u8]], &mut Vec<Hash>);
 
-/// The kernels that hash messages side by side on this processor.
+/// The SIMD kernels that hash several messages in parallel on this processor, one message per lane.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SideBySide {
-    /// The most messages per call.
+    /// The number of SIMD lanes, which is the most messages that one call can hash.
     pub(super) lanes: usize,
     kernel: Kernel,
     /// The kernel for calls that fill at most half of the lanes.
@@ -75,7 +75,8 @@ impl SideBySide {
     }
 }
 
-/// The portable kernel.
+/// Hashes up to `LANES` messages in parallel with portable code that the compiler vectorizes, and
+/// appends the results to `hashes`.
 #[inline(always)]
 pub(super) fn hash<const LANES: usize>(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     let Some(run) = Run::<LANES>::new(messages) else { return };
@@ -131,7 +132,8 @@ pub(super) struct Run<'a, const LANES: usize> {
 // The functions are inlined, so that they are compiled for the same vectors as the kernel that
 // calls them.
 impl<'a, const LANES: usize> Run<'a, LANES> {
-    /// `None` if there are no messages.
+    /// Assigns each message to a SIMD lane, and pads its last block. Returns `None` if there are no
+    /// messages.
     #[inline(always)]
     pub(super) fn new(messages: &[&'a [u8]]) -> Option<Self> {
         let last = messages.last()?;

@@ -10,12 +10,13 @@ use spinglass_core::wire::Reader;
 use spinglass_core::{Instant, MemberId, Pattern};
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
-/// The keys of the node with this number.
+/// Returns a cryptography provider with the shared test group key, and a signing key derived from
+/// `number`.
 pub fn crypto(number: u8) -> RealCrypto {
     RealCrypto::new(SigningKey::from_seed([number; 32]), GroupKeys::from_key([7; 32]))
 }
 
-/// The node whose tag is 0.
+/// Creates the ad hoc node under test, number 0, with the given dissemination strategy.
 pub fn node(spread: Spread) -> Node {
     let config = Config { spread, ..Config::default() };
     Node::new(Instant::START, config, Box::new(crypto(0)), Boot([0; 12])).expect("valid settings")
@@ -32,7 +33,8 @@ pub fn sealed(counter: u8, frames: &[u8]) -> Vec<u8> {
     [header, frames, tag.into()].concat()
 }
 
-/// Frames encode back to their bytes, and no node panics, spins or sends too much for them.
+/// Fuzz target: ad hoc frames must round-trip, and must not make a node panic, loop forever or send
+/// oversized datagrams.
 pub fn adhoc(bytes: &[u8]) {
     let (mut reader, mut again) = (Reader::new(bytes), Vec::new());
     while let Ok(frame) = Frame::parse(&mut reader) {

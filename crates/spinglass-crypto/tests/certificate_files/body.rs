@@ -7,10 +7,10 @@ use std::sync::LazyLock;
 use spinglass_core::identity::{Certified, TrustDomain};
 use spinglass_crypto::certificates::{Certificate, Revocations, Verifier, chain_of, parse_chain};
 
-/// A time at which the corpus is valid, in seconds since 1970.
+/// A Unix time, in seconds, at which the certificates in the fuzz corpus are valid.
 pub const NOW: u64 = 1_800_000_000;
 
-/// Trusts the root of the corpus.
+/// A chain verifier that trusts the root certificate of the fuzz corpus.
 static VERIFIER: LazyLock<Verifier> = LazyLock::new(|| {
     let root = include_bytes!("../../../../fuzz/corpus/certificates/seed-root.der").to_vec();
     let root = Certificate::parse(root).expect("a valid root");
@@ -18,7 +18,8 @@ static VERIFIER: LazyLock<Verifier> = LazyLock::new(|| {
     Verifier::new(domain, vec![root]).expect("the root is accepted")
 });
 
-/// Reads bytes as a certificate, as a list, and as a file of certificates.
+/// Fuzz target: parses the input as a certificate, a revocation list and a PEM chain, and checks
+/// whatever parses for consistency.
 pub fn certificates(bytes: &[u8]) {
     if let Ok(certificate) = Certificate::parse(bytes.to_vec()) {
         assert_eq!(certificate.der(), bytes);

@@ -18,7 +18,8 @@ fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus/certificates")
 }
 
-/// Writes the corpus. Serial numbers are random, so that each run writes other bytes.
+/// Regenerates the certificate fuzz corpus if `SPINGLASS_BLESS` is set. Serial numbers are random,
+/// so the bytes differ on each run.
 #[test]
 fn the_certificate_fuzz_corpus_exists_or_is_regenerated() {
     if std::env::var_os("SPINGLASS_BLESS").is_none() {

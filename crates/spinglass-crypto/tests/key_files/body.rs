@@ -5,7 +5,7 @@ use std::path::Path;
 
 use spinglass_crypto::{GroupKeys, SigningKey};
 
-/// Reads bytes as both kinds of key file.
+/// Fuzz target: input that parses as an identity file or a group key file must round-trip.
 pub fn key_files(bytes: &[u8]) {
     let Ok(text) = str::from_utf8(bytes) else { return };
     let path = Path::new("a key file");

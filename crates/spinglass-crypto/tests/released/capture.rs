@@ -4,15 +4,15 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use super::released;
 
-/// Bytes of the file's header.
+/// The size of a pcap file's global header, in bytes.
 const FILE_HEADER: usize = 24;
-/// Bytes of the header of each packet: two for the time, and two lengths.
+/// The size of a pcap packet header, in bytes: two timestamp fields and two length fields.
 const PACKET_HEADER: usize = 16;
 /// Bytes of the headers of IPv4, without options, and UDP.
 const IP_HEADER: usize = 20;
 const UDP_HEADER: usize = 8;
 
-/// A datagram.
+/// A UDP datagram read from a pcap file, with its timestamp and addresses.
 pub(super) struct Captured {
     /// The datagram's arrival time, in microseconds since the Unix epoch.
     pub(super) at_us: u64,
@@ -21,7 +21,7 @@ pub(super) struct Captured {
     pub(super) bytes: Vec<u8>,
 }
 
-/// Reads a capture of the release.
+/// Reads the datagrams from a pcap file that was recorded with agents of the earlier release.
 pub(super) fn read(name: &str) -> Vec<Captured> {
     let file = std::fs::read(released(name)).unwrap();
     let mut datagrams = Vec::new();

@@ -11,21 +11,22 @@ use spinglass_core::wire::Reader;
 
 use super::{capture, member};
 
-/// The first byte of a datagram with a long header, a short one, and none.
+/// The version bytes of a datagram with a long header, one with a short header, and an unencrypted
+/// join handshake datagram.
 const LONG: u8 = 0x81;
 const SHORT: u8 = 0x01;
 const STRANGE: u8 = 0x41;
 /// The port of the certified member that begins without the group's key.
 const NEWCOMER: u16 = 7730;
 
-/// The contents of a capture.
+/// The frame types and datagram counts found in one packet capture.
 #[derive(Default)]
 struct Found {
-    /// The types of its frames.
+    /// The type codes of all frames found in the capture.
     kinds: BTreeSet<u8>,
-    /// The kinds of unsealed datagrams, by which strangers get the link key.
+    /// The message types of the unencrypted join handshake datagrams found in the capture.
     strange: BTreeSet<u8>,
-    /// Datagrams under a later key than the group's first one.
+    /// The number of datagrams encrypted under a rotated group key, which the test cannot decrypt.
     later: usize,
     /// Datagrams of a member that has not got the group's key yet.
     foreign: usize,
@@ -99,8 +100,8 @@ fn read_frames(mut frames: &[u8], kinds: &mut BTreeSet<u8>) {
     assert!(frames.is_empty());
 }
 
-/// Members under a group key: packets, digests, repairs, records, tables, probes, questions,
-/// objects.
+/// The capture from agents that share only a group key covers packets, digests, repairs, member
+/// records, table gossip, probes, queries and objects.
 #[test]
 fn datagrams_under_a_group_key_are_understood() {
     let found = open_all("plain.pcap");
@@ -110,7 +111,8 @@ fn datagrams_under_a_group_key_are_understood() {
     assert!(common.iter().all(|kind| found.kinds.contains(kind)), "{:?}", found.kinds);
 }
 
-/// Members with certificates: also chains, changes of the key, and members that lack it.
+/// The capture from agents with certificates also covers certificate chains, key rotation and the
+/// join handshake.
 #[test]
 fn datagrams_of_certified_members_are_understood() {
     let found = open_all("certified.pcap");

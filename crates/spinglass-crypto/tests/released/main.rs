@@ -34,7 +34,8 @@ fn private<T>(name: &str, load: impl FnOnce(&Path) -> T) -> T {
     loaded
 }
 
-/// The cryptography of a member of the released group.
+/// Loads the signing key of the member `name`, and the group key, from the earlier release's test
+/// fixtures.
 fn member(name: &str) -> RealCrypto {
     let group = private("stored/group.key", |path| GroupKeys::load(path).unwrap());
     let key = format!("stored/{name}.key");

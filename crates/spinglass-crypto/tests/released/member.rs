@@ -15,10 +15,11 @@ use spinglass_crypto::certificates::{Verifier, chain_of, load_chain};
 
 use super::{capture, member, released};
 
-/// The member whose datagrams today's member reads.
+/// The address of the captured agent whose incoming datagrams are replayed to a member of the
+/// current build.
 const HEARD: &str = "127.0.0.1:7720";
 
-/// Drops what the member sends, since nobody is there, and keeps what it delivers.
+/// A test host that discards outgoing datagrams and collects the delivered events.
 #[derive(Default)]
 struct Outside(Vec<Event>);
 
@@ -34,7 +35,8 @@ impl Host for Outside {
     }
 }
 
-/// Replays to a new member the datagrams that a released member received, at the same times.
+/// Replays to a current-build member the datagrams that an agent of the earlier release received,
+/// with their original timing.
 fn hear(name: &str, config: Config, crypto: RealCrypto) -> (Driver, Vec<Event>) {
     let heard: SocketAddr = HEARD.parse().unwrap();
     let mut datagrams = capture::read(name);

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use super::released;
 
-/// The vectors of a document, by name, in hexadecimal.
+/// Extracts the wire-format test vectors from a Markdown document, as hexadecimal strings keyed by
+/// name.
 fn vectors(text: &str) -> BTreeMap<&str, String> {
     let blocks = text.split("```vector ").skip(1).filter_map(|block| block.split("```").next());
     let parts = blocks.filter_map(|block| block.split_once('\n'));

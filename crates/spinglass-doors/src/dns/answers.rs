@@ -13,17 +13,18 @@ use spinglass::Instance;
 use super::names::label;
 use super::query::{Code, OPT_BYTES, Query, UDP_BYTES_MAX};
 
-/// Bytes of an answer by UDP to a client that names no limit.
+/// Maximum size, in bytes, of a DNS response over UDP to a client that advertises no EDNS buffer
+/// size.
 const PLAIN_BYTES_MAX: usize = 512;
-/// The most addresses of an answer.
+/// Maximum number of address records in the answer section of one DNS response.
 const ADDRESSES_MAX: usize = 8;
 
-/// The records under a name.
+/// The result of looking up a DNS name: the data for its records, or the reason why there are none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Found {
-    /// The domain itself.
+    /// The name is the apex of the served DNS domain, which has only SOA and NS records.
     Domain,
-    /// Instances that clients may use.
+    /// The name denotes a service, and these are its instances that clients may use.
     Instances(Vec<Arc<Instance>>),
     /// The addresses of a machine.
     Addresses(Vec<IpAddr>),
@@ -46,16 +47,17 @@ impl Found {
     }
 }
 
-/// A question, and what its answer needs.
+/// A parsed DNS query, with the header and question data needed to build its response.
 #[derive(Debug)]
 pub(super) struct Request<'a> {
     query: Query<'a>,
     packet: Packet<'a>,
-    /// The name's labels in small letters.
+    /// The labels of the queried DNS name, in lowercase.
     pub(super) labels: Vec<String>,
 }
 
-/// An answer that does not depend on the services, or none at all.
+/// The reaction to an invalid or unsupported DNS query: an immediate error response, or no
+/// response.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
     Answer(Code, Vec<u8>),
@@ -63,7 +65,7 @@ pub(super) enum Refusal {
 }
 
 impl<'a> Request<'a> {
-    /// Reads a request. `spare` has room for a copy of its question.
+    /// Parses a DNS query. `spare` is scratch space for a normalized copy of its question.
     pub(super) fn read(bytes: &'a [u8], spare: &'a mut Vec<u8>) -> Result<Self, Refusal> {
         let query = Query::read(bytes).ok_or(Refusal::Silence)?;
         let refusal = |code| Refusal::Answer(code, query.error(code));
@@ -82,7 +84,8 @@ impl<'a> Request<'a> {
         Ok(Self { labels: labels.collect(), query, packet })
     }
 
-    /// Writes the answer, as long as `most` or the client allows.
+    /// Encodes the DNS response, limited to `most` bytes or, if that is `None`, to the client's UDP
+    /// size limit.
     pub(super) fn answer(&self, found: &Found, domain: &str, most: Option<usize>) -> Vec<u8> {
         let (edns, code) = (self.query.edns, found.code());
         let ([question], Code::NoError | Code::NxDomain) = (&*self.packet.questions, code) else {
@@ -176,7 +179,8 @@ fn fill<'a>(answer: &mut Packet<'a>, question: &Question<'a>, found: &'a Found, 
     }
 }
 
-/// The name and the address of a machine.
+/// Returns the synthetic host name that an SRV record uses for `address`, and the matching A or
+/// AAAA record data.
 fn place<'a>(address: SocketAddr, domain: &str) -> (Name<'a>, RData<'a>) {
     let data = match address.ip() {
         IpAddr::V4(address) => RData::A(A { address: address.into() }),
@@ -185,7 +189,8 @@ fn place<'a>(address: SocketAddr, domain: &str) -> (Name<'a>, RData<'a>) {
     (Name::new_unchecked(&format!("{}.addr.{domain}", label(address.ip()))).into_owned(), data)
 }
 
-/// The domain's own record. Nothing may be kept: an instance may come at any time.
+/// Builds the domain's SOA record. Its negative-caching TTL is zero, since a service instance may
+/// appear at any time.
 fn authority(domain: &str) -> SOA<'_> {
     SOA {
         mname: Name::new_unchecked(domain),

@@ -9,10 +9,11 @@ use std::time::{Duration, Instant};
 pub use ipnet::IpNet;
 
 const WINDOW: Duration = Duration::from_secs(1);
-/// All clients together get this many times the rate of one.
+/// The DNS rate limit for all remote clients combined, as a multiple of the per-client limit.
 const TOTAL_FACTOR: u64 = 50;
 
-/// The clients that are served beside those on loopback. By default there are none.
+/// The allowlist and rate limiter for DNS clients outside loopback. By default, no such client is
+/// served.
 #[derive(Debug, Clone, Default)]
 pub struct Clients {
     networks: Vec<IpNet>,
@@ -24,7 +25,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// The clients in these networks, each with at most `rate` answers a second by UDP.
+    /// Allows DNS clients from `networks`, and limits each to `rate` UDP responses per second.
     #[must_use]
     pub fn new(networks: Vec<IpNet>, rate: NonZeroU32) -> Self {
         Self { networks, rate: rate.get().into(), ..Self::default() }
@@ -35,7 +36,8 @@ impl Clients {
         client.is_loopback() || self.networks.iter().any(|network| network.contains(&client))
     }
 
-    /// Whether to answer a datagram. It is counted if so.
+    /// Whether a UDP query from `client` is allowed and within the rate limits. An admitted query
+    /// counts against them.
     pub(super) fn admits(&mut self, client: IpAddr, now: impl FnOnce() -> Instant) -> bool {
         if client.to_canonical().is_loopback() {
             return true;

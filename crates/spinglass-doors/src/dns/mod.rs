@@ -32,26 +32,28 @@ use crate::listener::accept;
 
 /// The maximum size of a DNS request.
 const REQUEST_BYTES_MAX: usize = 4096;
-/// Questions that wait for other agents at a time; more get SERVFAIL.
+/// Maximum number of UDP queries that may wait concurrently for data from other agents. Further
+/// ones get SERVFAIL.
 const SLOW_MAX: usize = 64;
-/// TCP clients at a time, and how long one may say nothing.
+/// Maximum number of concurrent DNS connections over TCP. `IDLE_MAX` is their idle timeout.
 const CLIENTS_MAX: usize = 64;
 const IDLE_MAX: Duration = Duration::from_secs(10);
-/// The pause after the socket failed.
+/// The delay before receiving again after an error on the DNS server's UDP socket.
 const AGAIN: Duration = Duration::from_millis(100);
 
-/// Settings of the server.
+/// The configuration and shared state of an agent's DNS server for service discovery.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// The domain, such as `spinglass`.
+    /// The DNS domain under which service names are served, such as `spinglass`.
     pub domain: String,
-    /// The numbers of answers.
+    /// The counters in which the DNS server records its responses, by response code.
     pub counts: Counts,
-    /// The assignments of partitioned services.
+    /// The source of partition assignments, used to resolve a service partition's DNS name to its
+    /// owner.
     pub partitions: Partitions,
 }
 
-/// The numbers of answers since the start.
+/// Shared counters of the DNS responses sent since startup, by response code.
 #[derive(Debug, Clone, Default)]
 pub struct Counts(Arc<[AtomicU64; 8]>);
 
@@ -67,7 +69,8 @@ impl Counts {
         ("dropped", None),
     ];
 
-    /// Each response code with its number. `dropped` counts queries that [`Clients`] kept out.
+    /// Iterates over each DNS response code's name and count. `dropped` counts the queries that
+    /// [`Clients`] rejected.
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, u64)> {
         Self::CODES
             .into_iter()
@@ -88,7 +91,7 @@ struct Resolver {
     services: Services,
     seen: watch::Receiver<Arc<Catalogue>>,
     settings: Settings,
-    /// The domain's labels.
+    /// The labels of the served DNS domain, in lowercase.
     domain: Vec<String>,
     random: AtomicU64,
 }
@@ -197,7 +200,7 @@ impl Resolver {
         }
     }
 
-    /// Answers one TCP client's requests, each behind its length.
+    /// Answers the length-prefixed DNS queries on one TCP connection, until it closes or idles out.
     async fn serve_connection(self: Arc<Self>, mut stream: TcpStream) {
         let _ = stream.set_nodelay(true);
         while let Ok(Ok(request)) = timeout(IDLE_MAX, next(&mut stream)).await {
@@ -221,7 +224,8 @@ impl Resolver {
         request
     }
 
-    /// Answers a request, and asks other agents for that if need be. `None`: it gets no answer.
+    /// Resolves a DNS query, asking other agents if necessary. Returns the encoded response, or
+    /// `None` if the query must be ignored.
     async fn answer(&self, bytes: &[u8], most: Option<usize>) -> Option<Vec<u8>> {
         let mut spare = Vec::new();
         let request = match self.read(bytes, &mut spare) {

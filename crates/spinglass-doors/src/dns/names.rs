@@ -12,12 +12,12 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use spinglass::ZonePath;
 
-/// The meaning of a name.
+/// The lookup that a DNS name within the served domain stands for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Asked {
-    /// The domain itself.
+    /// The apex of the served DNS domain, without further labels.
     Domain,
-    /// A service's instances.
+    /// A lookup of a service's instances, such as `web.service`.
     Service {
         name: String,
         /// Selects only instances with this tag.
@@ -36,7 +36,8 @@ pub(super) enum Asked {
     Nothing,
 }
 
-/// Reads a name without its domain, the outermost label last.
+/// Parses the labels of a DNS name, left to right and without the served domain's suffix, into the
+/// lookup that they stand for.
 pub(super) fn asked(labels: &[&str]) -> Asked {
     let is_kind = |label: &&str| matches!(*label, "service" | "node" | "addr");
     // Before `dc`, the zone's labels may be any words. Else those of a tag or a name may.
@@ -78,7 +79,7 @@ fn of_service(labels: &[&str], zone: Option<ZonePath>) -> Asked {
     Asked::Service { name: name.into(), tag: tag.map(Into::into), zone }
 }
 
-/// The label that encodes an address.
+/// Encodes an IP address as a hexadecimal DNS label, such as `0a000004`.
 pub(super) fn label(address: IpAddr) -> String {
     match address {
         IpAddr::V4(address) => format!("{:08x}", u32::from(address)),

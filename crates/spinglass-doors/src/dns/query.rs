@@ -4,7 +4,7 @@
 //! wrong byte.
 
 pub(super) const HEADER_BYTES: usize = 12;
-/// The most bytes of any answer by UDP: more may not cross the network in one piece.
+/// Maximum size of a DNS response over UDP, in bytes. Larger ones risk IP fragmentation.
 pub(super) const UDP_BYTES_MAX: u16 = 1232;
 pub(super) const RESPONSE: u8 = 0x80;
 const OPCODE: u8 = 0x78;
@@ -18,7 +18,7 @@ const CLASS_ANY: u16 = 255;
 /// The types IXFR, AXFR, MAILB and MAILA.
 const UNSUPPORTED_TYPES: std::ops::RangeInclusive<u16> = 251..=254;
 
-/// A response code.
+/// A DNS response code (RCODE), including the extended code BADVERS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Code {
     NoError = 0,
@@ -38,11 +38,12 @@ pub(super) struct Edns {
     flags: u8,
 }
 
-/// The parts of a query that could be read.
+/// The header, question and EDNS record of a DNS query, as far as they could be parsed, and the
+/// resulting response code.
 #[derive(Debug)]
 pub(super) struct Query<'a> {
     pub(super) header: &'a [u8; HEADER_BYTES],
-    /// Name, type and class.
+    /// The raw bytes of the DNS question: its name, type and class.
     pub(super) question: &'a [u8],
     pub(super) edns: Option<Edns>,
     pub(super) code: Code,
@@ -67,7 +68,8 @@ fn name_bytes(bytes: &[u8], may_point: bool) -> Option<usize> {
 }
 
 impl<'a> Query<'a> {
-    /// `None` for what must get no answer: else two servers could keep each other busy.
+    /// Parses and validates a DNS query. Returns `None` for a truncated header, or for a response,
+    /// since answering those could make two servers loop.
     pub(super) fn read(bytes: &'a [u8]) -> Option<Self> {
         let (header, body) = bytes.split_first_chunk().filter(|(it, _)| it[2] & RESPONSE == 0)?;
         let mut query = Self { header, question: &[], edns: None, code: Code::NoError };
@@ -109,7 +111,8 @@ impl<'a> Query<'a> {
         word(fields, 0).zip(word(fields, 2))
     }
 
-    /// An answer with nothing but this code.
+    /// Builds a DNS error response with the given code, which echoes the question and has no answer
+    /// records.
     pub(super) fn error(&self, code: Code) -> Vec<u8> {
         let [first, second, flags, ..] = *self.header;
         let flags = RESPONSE | flags & (OPCODE | RECURSION_DESIRED);
@@ -118,7 +121,8 @@ impl<'a> Query<'a> {
         self.finish([&header, self.question].concat(), code)
     }
 
-    /// Gives an answer its code, the question as it was asked, and an OPT record if that had one.
+    /// Completes a DNS response: sets its code, copies in the original question, and appends an OPT
+    /// record if the query had one.
     pub(super) fn finish(&self, mut answer: Vec<u8>, code: Code) -> Vec<u8> {
         answer[3] = code as u8 & 0x0f;
         answer[HEADER_BYTES..][..self.question.len()].copy_from_slice(self.question);

@@ -9,32 +9,35 @@ use std::time::{Duration, Instant};
 
 use super::query::HEADER_BYTES;
 
-/// Answers kept for a question.
+/// The number of randomly ordered responses that are cached for each DNS question.
 const DRAWS: usize = 32;
-/// At most one in this many answers is computed anew.
+/// At most one in this many cache hits for a DNS question triggers a freshly computed response.
 const NEW_EVERY: u32 = 16;
-/// The least time between two new answers: it bounds their cost under heavy load.
+/// The minimum time between two refreshes of a DNS question's cached responses, which bounds their
+/// cost under heavy load.
 const NEW_AFTER: Duration = Duration::from_millis(2);
-/// Questions whose answers are kept. When there are more, all are forgotten.
+/// Maximum number of distinct DNS questions in the response cache. Exceeding it clears the cache.
 const QUESTIONS_MAX: usize = 1024;
-/// Bytes of a question's id, which is different each time.
+/// The size of the DNS transaction id, which differs per query and is therefore excluded from the
+/// cache key.
 const ID_BYTES: usize = 2;
 
-/// The answers, by the question without its id. They hold until a service changes.
+/// A cache of DNS responses, keyed by the query without its transaction id. Entries are valid until
+/// any service changes.
 #[derive(Debug, Default)]
 pub(super) struct Recent(BTreeMap<Vec<u8>, Drawn>);
 
 #[derive(Debug, Default)]
 struct Drawn {
     answers: Vec<Vec<u8>>,
-    /// The place of the oldest one.
+    /// The index in `answers` of the oldest cached response, which is replaced next.
     next: usize,
     uses: u32,
     renewed: Option<Instant>,
 }
 
 impl Drawn {
-    /// Counts a use. Returns whether it is time for a new answer.
+    /// Counts a cache hit, and returns whether a fresh DNS response should be computed instead.
     fn renews(&mut self) -> bool {
         self.uses = self.uses.wrapping_add(1);
         let renews = self.uses.is_multiple_of(NEW_EVERY)
@@ -51,7 +54,8 @@ impl Recent {
         self.0.clear();
     }
 
-    /// An answer to this request; `None` if it is time for a new one.
+    /// Returns a random cached response to this DNS query, with its transaction id filled in, or
+    /// `None` if a fresh one should be computed.
     pub(super) fn find(&mut self, request: &[u8], random: u64) -> Option<&[u8]> {
         if request.len() < HEADER_BYTES {
             return None;
@@ -67,7 +71,7 @@ impl Recent {
         Some(answer)
     }
 
-    /// Keeps a new answer.
+    /// Caches a DNS response, replacing the question's oldest one if it already has `DRAWS`.
     pub(super) fn keep(&mut self, request: &[u8], answer: &[u8]) {
         let Some(question) = request.get(ID_BYTES..) else { return };
         if self.0.len() >= QUESTIONS_MAX && !self.0.contains_key(question) {

@@ -14,13 +14,14 @@ use super::Resolver;
 use super::answers::Found;
 use super::names::{Asked, asked};
 
-/// The longest wait for another region.
+/// The timeout for querying another region's table while resolving a DNS name.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
-/// The name of Consul's datacenter, unless it is configured.
+/// Consul's default datacenter name, which DNS names may use for a fleet without regions.
 const DEFAULT_DATACENTER: &str = "dc1";
 
 impl Resolver {
-    /// The meaning of a name; `None` if it is in another domain.
+    /// Parses a DNS name into the lookup that it stands for, or returns `None` if it is outside the
+    /// served domain.
     pub(super) fn asked(&self, labels: &[String]) -> Option<Asked> {
         let inner = labels.len().checked_sub(self.domain.len())?;
         let (inner, domain) = labels.split_at(inner);
@@ -28,7 +29,8 @@ impl Resolver {
             .then(|| asked(&inner.iter().map(String::as_str).collect::<Vec<_>>()))
     }
 
-    /// The answer from memory. `None`: others know more.
+    /// Resolves a DNS lookup from the cached service catalogue. Returns `None` if it needs the
+    /// asynchronous path, which may query other agents.
     pub(super) fn at_once(&self, asked: Option<&Asked>) -> Option<Found> {
         let Some(asked) = asked else { return Some(Found::Foreign) };
         match asked {
@@ -106,7 +108,8 @@ impl Resolver {
         Ok(conclude(found, &all.instances, all.is_partial))
     }
 
-    /// The owner of a partition. It has none while it changes hands.
+    /// Resolves a service partition to the instance that owns it. The result is empty during an
+    /// ownership transfer.
     async fn owner(&self, service: &str, partition: u16) -> Found {
         let Ok(plan) = self.settings.partitions.assignment(service).await else {
             return Found::Unknown;
@@ -154,8 +157,9 @@ fn conclude(usable: Vec<Arc<Instance>>, all: &Instances, is_partial: bool) -> Fo
     }
 }
 
-/// The zone that a name stands for. A single label that is no top zone may be this region's last
-/// name, or Consul's default datacenter in a fleet without regions.
+/// Resolves the datacenter part of a DNS name to a zone. A single label that is not a top-level
+/// zone may be this region's last segment, or Consul's default datacenter in a fleet without
+/// regions.
 async fn datacenter(table: &Table, zone: &ZonePath) -> Result<ZonePath, TableError> {
     let (region, rows) = (table.region().await?, table.rows().await?);
     let label = zone.last_name();

@@ -10,10 +10,12 @@ use spinglass_agent::Caller;
 
 use super::{Api, Problem};
 
-/// The token's own header, for clients that send a proxy's password in `Authorization`.
+/// The dedicated HTTP header for the agent's API token, for clients that need `Authorization` for a
+/// proxy's password.
 const TOKEN: HeaderName = HeaderName::from_static("spinglass-token");
 
-/// A client that has the token, or needs none.
+/// An extractor that succeeds if the HTTP request carries the agent's API token, or if the agent
+/// requires none.
 #[derive(Debug)]
 pub(super) struct Authenticated(pub(super) Caller);
 

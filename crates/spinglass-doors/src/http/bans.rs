@@ -19,7 +19,8 @@ pub(super) struct Selection {
 
 #[derive(Debug, Serialize)]
 pub(super) struct Bans {
-    /// Whether a guard is connected to the agent.
+    /// Whether the `spinglass guard` process, which bans clients that guess passwords, is connected
+    /// to the agent.
     running: bool,
     /// The number of matches, including those beyond the limit.
     total: usize,

@@ -14,7 +14,8 @@ use super::Problem;
 const BYTE_ORDER_MARK: char = '\u{feff}';
 /// Characters that begin a formula, and their full-width forms.
 const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
-/// Characters that end a cell for a reader who expects another separator, and so misses the quotes.
+/// Characters that a spreadsheet may treat as cell boundaries, despite quoting, if it does not
+/// expect commas as separators.
 const OTHER_SEPARATORS: [char; 4] = [';', '\t', '\r', '\n'];
 
 /// The format of a query's result.
@@ -26,7 +27,8 @@ pub(super) enum Format {
     Csv,
 }
 
-/// Refuses a result that was truncated, or lacks rows for the given reason: CSV cannot say so.
+/// Fails if a query result is truncated or has `missing` rows, because CSV cannot mark a result as
+/// incomplete.
 pub(super) fn require_complete(truncated: bool, missing: Option<&str>) -> Result<(), Problem> {
     let (status, reason) = match missing {
         _ if truncated => (StatusCode::BAD_REQUEST, "the result is too large: narrow the query"),

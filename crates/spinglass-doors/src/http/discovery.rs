@@ -17,9 +17,10 @@ use spinglass::{Instance, Services};
 use super::services::{Watched, long_poll};
 use super::{Api, Problem};
 
-/// The type of Envoy's resources.
+/// The type URL of the resources returned by Envoy endpoint discovery.
 const ASSIGNMENT: &str = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
-/// How long Envoy waits for news in one request: less than the time limits of proxies.
+/// The long-poll timeout of an Envoy endpoint discovery request, chosen to be below the timeouts of
+/// proxies.
 const ENVOY_WITHIN: Duration = Duration::from_secs(20);
 
 /// A request of Envoy's endpoint discovery service, without the fields that are of no use here.
@@ -48,7 +49,8 @@ pub(super) async fn endpoints(
     Ok(([(header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
-/// The endpoints of clusters, as JSON.
+/// Returns a JSON array with the Envoy load assignment of each named service, omitting those whose
+/// instance list is incomplete.
 pub(super) async fn assignments(
     services: &Services,
     clusters: &[String],
@@ -87,14 +89,14 @@ fn assignment(name: &str, instances: &[Arc<Instance>]) -> Value {
     json!({ "@type": ASSIGNMENT, "cluster_name": name, "endpoints": groups })
 }
 
-/// Selects services.
+/// Query parameters that optionally restrict Prometheus service discovery to one service.
 #[derive(Debug, Deserialize)]
 pub(super) struct Only {
     service: Option<String>,
 }
 
-/// The format of Prometheus's `http_sd_configs`. Failing instances are there, too: they are to be
-/// watched.
+/// Serves nearby service instances as targets for Prometheus's `http_sd_configs`. Failing instances
+/// are included, since they should be monitored too.
 pub(super) async fn prometheus(
     State(api): State<Api>,
     only: Result<Query<Only>, QueryRejection>,
@@ -119,7 +121,8 @@ pub(super) async fn prometheus(
     Ok(Json(wanted.flat_map(|(_, all)| all.iter().map(target).collect::<Vec<_>>()).collect()))
 }
 
-/// The format of Traefik's HTTP provider: a service for each one that has usable instances.
+/// Serves the configuration for Traefik's HTTP provider, with an entry for each service that has
+/// usable instances.
 pub(super) async fn traefik(State(api): State<Api>) -> Result<Json<Value>, Problem> {
     // After an error, Traefik keeps the configuration that it has.
     let starting = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting");
@@ -133,8 +136,9 @@ pub(super) async fn traefik(State(api): State<Api>) -> Result<Json<Value>, Probl
     Ok(Json(json!({ "http": { "services": services } })))
 }
 
-/// Traefik 2 refuses weights of servers, but all versions weigh services. So servers with different
-/// weights form a service for each weight. No name of ours has an underscore.
+/// Builds the Traefik services for one service. Traefik 2 can weight services but not servers, so
+/// each distinct weight gets a sub-service `NAME_WEIGHT`. These cannot collide, as real service
+/// names have no underscore.
 fn traefik_services(name: String, instances: &[Arc<Instance>]) -> Vec<(String, Value)> {
     let mut groups = BTreeMap::<usize, Vec<Value>>::new();
     for it in spinglass::usable(instances) {

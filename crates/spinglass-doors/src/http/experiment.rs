@@ -11,13 +11,13 @@ use tokio::sync::watch;
 use super::auth::Authenticated;
 use super::{Api, Problem};
 
-/// The experiment's settings. All are shares, from 0 to 1.
+/// The fault-injection settings of the console's demo experiment. Each is a fraction from 0 to 1.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Knobs {
-    /// The share of members that are stopped and continued.
+    /// The fraction of members whose processes are repeatedly paused and resumed.
     pub sleepers: f64,
-    /// The share of slots of 100 ms in which a sleeping member is stopped.
+    /// The fraction of 100 ms time slots during which an intermittently paused member is paused.
     pub asleep: f64,
     /// The share of packets that each member drops on arrival.
     pub loss: f64,
@@ -48,46 +48,49 @@ impl Knobs {
     }
 }
 
-/// The results of one bin of time. Rates are messages per second.
+/// The demo experiment's measurements for one time interval. Rates are in messages per second.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 pub struct Moment {
     /// Seconds since the experiment began.
     pub at: f64,
     /// The rate at which the sender should publish.
     pub offered: f64,
-    /// The rate of the slowest healthy receiver; `None` if all sleep.
+    /// The delivery rate of the slowest receiver that is never paused, in messages per second.
+    /// `None` if there is no such receiver.
     pub healthy_least: Option<f64>,
-    /// The average rate of the healthy receivers.
+    /// The mean delivery rate of the receivers that are never paused, in messages per second.
     pub healthy: Option<f64>,
-    /// The average rate of the sleepers; `None` if there are none.
+    /// The mean delivery rate of the intermittently paused receivers, in messages per second.
+    /// `None` if there are none.
     pub sleeping: Option<f64>,
-    /// Repairs per second that all receivers got.
+    /// Retransmitted packets received per second, summed over all receivers.
     pub repairs: f64,
-    /// Gaps per second that all receivers got.
+    /// Notices of lost messages (gaps) per second, summed over all receivers.
     pub gaps: f64,
 }
 
-/// The experiment, as the console gets it.
+/// The demo experiment's settings and recent measurements, as served to the web console.
 #[derive(Debug, Clone, Serialize)]
 pub struct Status {
-    /// Members, the sender included.
+    /// The number of members in the demo experiment, including the publisher.
     pub members: usize,
     /// The number of members that are asleep now.
     pub sleepers: usize,
-    /// The current settings.
+    /// The fault-injection settings that the demo experiment currently uses.
     pub knobs: Knobs,
     /// The maximum of each setting.
     pub most: Knobs,
-    /// The latest moments, oldest first.
+    /// The measurements of the most recent time intervals, oldest first.
     pub moments: Vec<Moment>,
 }
 
-/// The server's connection to an experiment.
+/// The channels through which the HTTP server reads a running demo experiment's results and changes
+/// its settings.
 #[derive(Debug, Clone)]
 pub struct Experiment {
     /// The experiment's state and results.
     pub told: watch::Receiver<Status>,
-    /// Receives new settings.
+    /// The channel on which the HTTP server sends changed settings to the demo experiment.
     pub knobs: watch::Sender<Knobs>,
 }
 

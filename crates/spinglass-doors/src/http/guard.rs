@@ -45,7 +45,7 @@ impl Origin {
     }
 }
 
-/// The text is not an origin.
+/// The error returned when a string is not a valid `http://` or `https://` origin.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid origin {0:?}: use https://HOST or https://HOST:PORT, as a browser shows it")]
 pub struct InvalidOrigin(String);

@@ -35,7 +35,8 @@ pub(super) struct Selection {
     limit: Option<usize>,
 }
 
-/// Lists items, or streams their changes.
+/// Lists a topic's items (keyed records that expire) as JSON or, with `watch=true`, streams their
+/// changes as server-sent events.
 pub(super) async fn list(
     State(api): State<Api>,
     selection: Result<Query<Selection>, QueryRejection>,
@@ -57,7 +58,8 @@ pub(super) async fn list(
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-/// Encodes a listing as the client reads it.
+/// Encodes up to `limit` items as a streaming JSON body, serializing each only when the client is
+/// ready for it.
 fn encode(Listing { items, complete, now, .. }: Listing, limit: usize) -> Body {
     let head = format!(r#"{{"complete":{complete},"total":{},"items":["#, items.len());
     let items = items.into_iter().take(limit).enumerate().map(move |(index, item)| {
@@ -67,7 +69,8 @@ fn encode(Listing { items, complete, now, .. }: Listing, limit: usize) -> Body {
     Body::from_stream(stream::iter([Ok(head)].into_iter().chain(items).chain([Ok("]}".into())])))
 }
 
-/// A watch begins with `reset`, so that a client that reconnects drops the items it has.
+/// Streams item changes as server-sent events. The first event is `reset`, so that a reconnecting
+/// client drops its stale items.
 fn events(feed: ItemFeed, permit: OwnedSemaphorePermit) -> Response {
     let updates = stream::unfold(Some((feed, permit)), |state| async move {
         let (mut feed, permit) = state?;
@@ -86,7 +89,8 @@ fn events(feed: ItemFeed, permit: OwnedSemaphorePermit) -> Response {
     sse::answer(stream::iter([SseEvent::of_kind("reset", r#"{"event":"reset"}"#)]).chain(updates))
 }
 
-/// The size of the agent's index. Unlike a listing, it makes the agent follow nothing.
+/// Returns the size of the agent's item index. Unlike listing items, this does not subscribe the
+/// agent to any topic.
 pub(super) async fn status(
     State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
@@ -104,7 +108,8 @@ pub(super) struct Put {
     ttl: String,
 }
 
-/// Puts the request's body, a JSON object, as an item.
+/// Publishes the request's JSON object as an item (an expiring record) under the given topic, key
+/// and TTL.
 pub(super) async fn put(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,
@@ -124,7 +129,7 @@ pub(super) struct Delete {
     key: String,
 }
 
-/// Withdraws an item of this agent.
+/// Deletes an item (an expiring record) that this agent published, and reports whether it existed.
 pub(super) async fn delete(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

@@ -65,7 +65,7 @@ pub(super) async fn acquire(
     Ok((headers, Body::from_stream(lines)).into_response())
 }
 
-/// A lock that is dropped with its connection.
+/// Holds a distributed lock for an HTTP client, and releases it when the connection closes.
 struct Holder {
     guard: Option<Guard>,
     /// A channel whose sender is dropped when the server stops.
@@ -81,7 +81,8 @@ impl Holder {
 }
 
 impl Drop for Holder {
-    /// If the server closed the connection, the client is still working: it gets its grace period.
+    /// Delays releasing the lock by a grace period if the server is shutting down, since the client
+    /// may still be working under it.
     fn drop(&mut self) {
         if self.server.has_changed().is_err()
             && let Ok(runtime) = Handle::try_current()

@@ -21,7 +21,7 @@ use crate::dns::Counts;
 /// A counter's name without its `_total`, its description, and the function that reads it.
 type Counted = (&'static str, &'static str, fn(&Stats) -> u64);
 
-/// A millionth: the core counts shares in parts per million.
+/// The factor that converts the protocol core's parts-per-million values to ratios.
 const PPM: f64 = 1e-6;
 
 /// The name, description and accessor of each of the node's counters.
@@ -114,12 +114,14 @@ const COUNTERS: [Counted; 40] = [
     }),
 ];
 
-/// The reasons for which receivers do not keep up, in the core's order.
+/// The metric labels for the causes of receiver overload, in the order of the `pace_strains`
+/// counters.
 const STRAINS: [&str; 3] = ["unread", "unsent", "short_buffers"];
-/// A millionth: the runtime counts waits in microseconds.
+/// The factor that converts the runtime's wait times from microseconds to seconds.
 const MICRO: f64 = 1e-6;
 
-/// The label for the reason of a refusal, or of a strain.
+/// The metric label that gives the reason for a rejected input, or for a receiver's overload
+/// report.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Reason {
     reason: String,
@@ -131,8 +133,8 @@ struct AlarmKind {
     kind: &'static str,
 }
 
-/// The counters by name, and the present pace as `pace_bytes`. Those of refusals are called
-/// `rejected.REASON`, those of receivers' strains `pace_strains.REASON`.
+/// Returns the agent's counters by name, including `rejected.REASON` for rejected inputs,
+/// `pace_strains.REASON` for receiver overload, and the publish rate limit `pace_bytes`.
 #[must_use]
 pub fn counters(stats: &Stats) -> BTreeMap<String, u64> {
     let counted = COUNTERS.into_iter().map(|(name, _, value)| (name.to_owned(), value(stats)));
@@ -146,20 +148,20 @@ pub fn counters(stats: &Stats) -> BTreeMap<String, u64> {
     counted.chain(rejected).chain(strains).chain([pace]).collect()
 }
 
-/// A service, and a state of its instances.
+/// The metric labels for counting service instances by service name and health state.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct ServiceState {
     service: String,
     state: String,
 }
 
-/// A response code of DNS.
+/// The metric label that holds a DNS response code.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Code {
     code: String,
 }
 
-/// The topic of an ordered group.
+/// The metric label that identifies an ordered group by its topic.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct GroupTopic {
     topic: String,
@@ -168,7 +170,7 @@ struct GroupTopic {
 /// A gauge's name, its description, and the function that reads it of an ordered group.
 type GroupGauge = (&'static str, &'static str, fn(&GroupInfo) -> i64);
 
-/// The gauges of ordered groups.
+/// The name, help text and accessor of each gauge that is exported per ordered group.
 const GROUP_GAUGES: [GroupGauge; 5] = [
     ("ordered_members", "Members of an ordered group", |it| it.members.len() as i64),
     ("ordered_keepers", "Members that keep its log", |it| it.keepers.len() as i64),
@@ -181,7 +183,7 @@ const GROUP_GAUGES: [GroupGauge; 5] = [
     }),
 ];
 
-/// The state that the exposition reports.
+/// The agent state from which one response of the metrics endpoint is rendered.
 pub(super) struct Seen<'a> {
     pub(super) stats: &'a Stats,
     pub(super) limits: &'a LimitStats,
@@ -194,7 +196,7 @@ pub(super) struct Seen<'a> {
     pub(super) agent: &'a Agent,
 }
 
-/// The current exposition.
+/// Renders the agent's metrics in the `OpenMetrics` text format.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     let Seen { stats, limits, members, paths, alarms, groups, services, dns, agent } = *seen;
     let mut registry = Registry::with_prefix("spinglass");
@@ -274,7 +276,8 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     Ok(text)
 }
 
-/// Another region, or a zone that contains other regions. Its name needs no escaping.
+/// The metric label that names the remote zone to which a network path leads. Zone names need no
+/// escaping.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Zone {
     zone: String,
@@ -508,8 +511,8 @@ mod tests {
         assert!(!text.contains("EOF"));
     }
 
-    /// The metrics reference names exactly the exposed metrics, and counters by `_total`.
-    /// It leaves their descriptions to the exposition.
+    /// The metrics reference must list exactly the exported metrics, with `_total` on counters.
+    /// Their descriptions appear only in the exported help text.
     #[test]
     fn the_documented_metrics_match_the_exposed_ones() {
         let docs = include_str!("../../../../docs/reference/metrics.md");

@@ -71,7 +71,7 @@ pub use metrics::counters;
 use problem::Problem;
 use refusals::ExplainedErrors;
 
-/// Limits for connections.
+/// The HTTP server's limits on the number of connections, and on the time to send a request.
 #[derive(Debug, Clone, Copy)]
 struct Limits {
     /// Maximum number of connections.
@@ -80,11 +80,12 @@ struct Limits {
     request_within: Duration,
 }
 
-/// Dashboards, scripts and consoles of one machine need few connections.
+/// The HTTP server's connection limits. They are low, since one machine's dashboards, scripts and
+/// consoles need few connections.
 const LIMITS: Limits = Limits { connections: 128, request_within: Duration::from_secs(30) };
 /// Maximum size of a request's body, such as a message for a topic.
 const BODY_BYTES_MAX: usize = 1 << 20;
-/// Maximum number of clients that wait until services change.
+/// Maximum number of concurrent long-poll requests that wait for a change in service instances.
 const WAITS_MAX: usize = 32;
 
 /// Options of [`serve_agent`]. By default clients may only read.
@@ -92,15 +93,16 @@ const WAITS_MAX: usize = 32;
 pub struct Options {
     /// Whether the agent has seeds: it is then ready only when it has met another agent.
     pub has_seeds: bool,
-    /// The token that clients need to change something; it may change while the server runs.
+    /// The API token that HTTP clients need for write requests. It may be replaced while the server
+    /// runs.
     pub token: watch::Receiver<Option<String>>,
-    /// Whether clients may change something if there is no token.
+    /// Whether unauthenticated write requests are allowed when no token is configured.
     pub is_open: bool,
     /// The origins at which proxies serve the console.
     pub proxied: Vec<Origin>,
     /// The DNS server's counters, for `/metrics`.
     pub dns: Counts,
-    /// An experiment for the console to show.
+    /// The demo's fault-injection experiment that the web console displays and controls, if any.
     pub experiment: Option<Experiment>,
     /// A second listener, for other machines and containers. Every request there needs the token.
     pub remote: Option<TcpListener>,
@@ -132,11 +134,12 @@ struct Api {
     agent: Agent,
     options: Arc<Options>,
     streams: Arc<Semaphore>,
-    /// Permits for clients that wait until services change.
+    /// Limits the number of concurrent long-poll requests that wait for a change in service
+    /// instances.
     waits: Arc<Semaphore>,
-    /// Permits for clients that wait for replies.
+    /// Limits the number of concurrent HTTP requests that wait for a worker's reply on a topic.
     requests: Arc<Semaphore>,
-    /// Changes when the server stops.
+    /// A shutdown signal: the channel's sender is dropped when the HTTP server stops.
     closed: watch::Receiver<()>,
 }
 

@@ -18,7 +18,7 @@ const LIMIT_MAX: usize = 10_000;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Selection {
-    /// Selects only client ids that begin with this text.
+    /// Restricts the listing to MQTT clients whose id begins with this prefix.
     #[serde(default)]
     prefix: String,
     limit: Option<usize>,

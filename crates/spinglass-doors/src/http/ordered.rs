@@ -21,7 +21,8 @@ pub(super) async fn list(State(api): State<Api>) -> Result<Json<Vec<GroupInfo>>,
     Ok(Json(api.agent.ordered_groups()?))
 }
 
-/// Publishes a message, and answers with its position.
+/// Publishes the request body on an ordered topic, and responds with the message's position in the
+/// total order.
 pub(super) async fn publish(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

@@ -8,9 +8,9 @@ const STYLE: &str = include_str!("../console/console.css");
 const SCRIPT: &str = include_str!("../console/console.js");
 /// The interface's description in OpenAPI's format.
 const OPENAPI: &str = include_str!("openapi.json");
-/// The page uses only its own scripts and styles, and other pages can't embed it. The hash belongs
-/// to the page's inline script, which redirects from `/console` to `/console/` if a proxy serves
-/// the page under a path: the page's links are relative.
+/// The console's Content Security Policy, which allows only its own scripts and styles, and forbids
+/// framing. The hash permits the inline script that redirects `/console` to `/console/` behind a
+/// proxy, since the page's links are relative.
 const POLICY: &str = "default-src 'none'; \
                       script-src 'self' 'sha256-aeYx85mVCNrXH5e4wvlGrh2WclmPOJlfFHEvtnE/2ls='; \
                       style-src 'self'; img-src data:; connect-src 'self'; \

@@ -10,10 +10,10 @@ use serde::Serialize;
 use spinglass::{Closed, TableError};
 use spinglass_agent::{Error, ErrorKind};
 
-/// The content type of a problem.
+/// The media type of an RFC 9457 problem details response.
 pub(super) const PROBLEM: &str = "application/problem+json";
 
-/// An error for a client.
+/// An HTTP error response in the problem details format of RFC 9457.
 #[derive(Debug, Serialize)]
 pub(super) struct Problem {
     status: u16,
@@ -31,7 +31,7 @@ impl Problem {
         Self { status: status.as_u16(), title, detail: detail.into(), challenge: None }
     }
 
-    /// The client must authenticate, by the scheme in `challenge`.
+    /// Creates a 401 Unauthorized error with `challenge` as its `WWW-Authenticate` header.
     pub(super) fn unauthorized(challenge: &'static str, detail: &str) -> Self {
         Self { challenge: Some(challenge), ..Self::new(StatusCode::UNAUTHORIZED, detail) }
     }
@@ -71,7 +71,7 @@ impl From<TableError> for Problem {
     }
 }
 
-/// Converts axum's errors about unreadable requests.
+/// Implements the conversion of axum's extractor rejections into `Problem` responses.
 macro_rules! unreadable {
     ($($rejection:ty),*) => {$(
         impl From<$rejection> for Problem {

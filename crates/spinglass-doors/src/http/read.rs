@@ -39,7 +39,7 @@ pub(super) struct Health {
     alarms: Vec<AlarmInfo>,
 }
 
-/// The answer of `/v1/agent`.
+/// The response body of `/v1/agent`: the agent's identity, version and enabled console features.
 #[derive(Debug, Serialize)]
 pub(super) struct AgentInfo {
     id: String,
@@ -48,9 +48,10 @@ pub(super) struct AgentInfo {
     address: String,
     members: usize,
     version: &'static str,
-    /// Whether clients may change something without a token.
+    /// Whether HTTP clients may make write requests without an API token.
     open: bool,
-    /// Whether the console has an experiment to show.
+    /// Whether this server runs the demo's fault-injection experiment, which the web console then
+    /// displays.
     experiment: bool,
 }
 
@@ -119,12 +120,13 @@ pub(super) async fn metrics(
     Ok(([(header::CONTENT_TYPE, PLAIN_TYPE)], as_plain_text(&text)).into_response())
 }
 
-/// The active alarms.
+/// Serves `/v1/alarms`: the faults that this agent currently reports.
 pub(super) async fn alarms(State(api): State<Api>) -> Result<Json<Vec<AlarmInfo>>, Problem> {
     Ok(Json(api.agent.alarms()?))
 }
 
-/// The paths to other regions.
+/// Serves `/v1/paths`: the round-trip time, loss and throughput of the network paths to other
+/// regions.
 pub(super) async fn paths(State(api): State<Api>) -> Result<Json<Vec<PathInfo>>, Problem> {
     Ok(Json(api.agent.paths(Duration::ZERO).await?))
 }
@@ -154,10 +156,10 @@ pub(super) async fn members(State(api): State<Api>) -> Result<Json<Vec<MemberInf
     Ok(Json(api.agent.members().await?))
 }
 
-/// Selects topics.
+/// The query parameters of `/v1/topics`, which select whether internal topics are listed.
 #[derive(Debug, Deserialize)]
 pub(super) struct TopicFilter {
-    /// Include topics that begin with `&`.
+    /// Whether to include internal topics, whose names begin with `&`.
     #[serde(default)]
     internal: bool,
 }
@@ -207,7 +209,7 @@ pub(super) async fn zone(
     one_zone(&api, &format!("/{path}"), which).await
 }
 
-/// Parameters of a query.
+/// The URL parameters of `/v1/query`, which runs SQL over the hosts of a zone.
 #[derive(Debug, Deserialize)]
 pub(super) struct QueryOptions {
     sql: String,
@@ -217,7 +219,7 @@ pub(super) struct QueryOptions {
     within_ms: Option<u64>,
     #[serde(default)]
     format: Format,
-    /// Whether CSV may lack rows.
+    /// Whether to return an incomplete result as CSV instead of failing the request.
     #[serde(default)]
     partial: bool,
 }
@@ -256,7 +258,8 @@ pub(super) async fn summaries(
     Ok(Json(api.agent.summaries(zone.as_deref()).await?))
 }
 
-/// A summary function to try.
+/// The request body of `/v1/explain`: a summary function's SQL to try out on a zone without
+/// installing it.
 #[derive(Debug, Deserialize)]
 pub(super) struct ExplainRequest {
     zone: String,

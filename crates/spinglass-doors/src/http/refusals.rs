@@ -17,14 +17,17 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::problem::{PROBLEM, Problem};
 
-/// Bytes of a request that are kept to find the error in it.
+/// Maximum number of an HTTP request's leading bytes that are buffered to diagnose it if it is
+/// malformed.
 const RECEIVED_BYTES_MAX: usize = 8 << 10;
-/// Bytes of another library's explanation that are passed on.
+/// Maximum size of a library's error body that is reused as the detail of a problem response.
 const DETAIL_BYTES_MAX: usize = 4 << 10;
-/// The start of an answer after which the connection no longer carries HTTP.
+/// The status line prefix of a Switching Protocols response, after which the connection no longer
+/// carries HTTP.
 const SWITCHED: &[u8] = b"HTTP/1.1 101";
 
-/// Converts an error response to a problem, whichever library made it.
+/// Rewrites any HTTP error response, including those from libraries, into the problem details
+/// format of RFC 9457.
 pub(super) async fn in_one_form(response: Response) -> Response {
     let status = response.status();
     let is_error = status.is_client_error() || status.is_server_error();
@@ -45,17 +48,20 @@ pub(super) async fn in_one_form(response: Response) -> Response {
     replacement
 }
 
-/// A connection on which every refusal has a reason.
+/// A stream wrapper that replaces hyper's empty 4xx responses to malformed requests with ones that
+/// explain the error.
 #[derive(Debug)]
 pub(super) struct ExplainedErrors<S> {
     stream: S,
-    /// The first bytes that have arrived since the last answer.
+    /// The first request bytes received since the last response, kept to diagnose a malformed
+    /// request.
     received: Vec<u8>,
     has_answered: bool,
-    /// The answer that replaces a bare refusal, and the number of its bytes that are written.
+    /// The explanatory response being sent in place of hyper's empty error response, and how many
+    /// of its bytes are written.
     replacement: Option<(Vec<u8>, usize)>,
-    /// A refusal can only begin where a write of the server begins. This is not the case after a
-    /// partial write (`is_start`), or after the connection has become a WebSocket (`is_http`).
+    /// Whether the next write may begin an HTTP error response. It cannot after a partial write
+    /// (`is_start` is false) or a WebSocket upgrade (`is_http` is false).
     is_start: bool,
     is_http: bool,
 }
@@ -131,7 +137,8 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for ExplainedErrors<S> {
     }
 }
 
-/// The status of a refusal without a body. The server's own handlers always send a body.
+/// Returns the status if `written` is a 4xx response without a body. Such responses come from
+/// hyper, since the server's own handlers always send one.
 fn bare_refusal(written: &[u8]) -> Option<StatusCode> {
     let versions = [b"HTTP/1.1 ", b"HTTP/1.0 "];
     let rest = versions.iter().find_map(|version| written.strip_prefix(*version))?;
@@ -141,7 +148,8 @@ fn bare_refusal(written: &[u8]) -> Option<StatusCode> {
     (status.is_client_error() && is_bare).then_some(status)
 }
 
-/// Encodes a problem as an HTTP answer, after which the connection ends.
+/// Encodes a complete HTTP error response that explains the defect in the `received` request and
+/// closes the connection.
 fn answer(status: StatusCode, received: &[u8]) -> Vec<u8> {
     let problem = Problem::new(status, why(status, received));
     let body = serde_json::to_string(&problem).unwrap_or_default();
@@ -197,7 +205,7 @@ fn why(status: StatusCode, received: &[u8]) -> String {
     }
 }
 
-/// Whether an address may contain this byte unescaped.
+/// Whether a request URI may contain this byte without percent-encoding.
 fn may_stand(byte: u8) -> bool {
     byte.is_ascii_graphic() && byte != b'#' && {
         let text = [b'/', b'?', byte];

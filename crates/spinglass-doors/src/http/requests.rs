@@ -18,7 +18,8 @@ use super::store::bad_request;
 use super::write::{HEADERS, draft};
 use super::{Api, Problem};
 
-/// Requests that wait for replies at a time. Slow workers must not take up all connections.
+/// Maximum number of concurrent HTTP requests that wait for a worker's reply, so that slow workers
+/// cannot tie up all connections.
 pub(super) const OPEN_MAX: usize = 40;
 
 #[derive(Debug, Deserialize)]
@@ -31,7 +32,8 @@ pub(super) struct Options {
     all: bool,
 }
 
-/// Sends the body to one worker, or to all.
+/// Sends the HTTP body as a request to one worker of the topic, or to all with `all=true`, and
+/// responds with the replies.
 pub(super) async fn request(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

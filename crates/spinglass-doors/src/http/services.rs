@@ -18,14 +18,16 @@ use super::auth::Authenticated;
 use super::discovery::assignments;
 use super::{Api, Problem};
 
-/// The longest time for which an answer is held back until something changes.
+/// The maximum duration of a long poll for changes in a service's instances.
 const WAIT_MAX: Duration = Duration::from_secs(60);
-/// The time between two questions to other regions meanwhile.
+/// How often a long poll for service changes queries other regions again.
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Digits of an answer's version.
+/// The number of hexadecimal digits of the content hash that serves as a long-poll response's
+/// version.
 const VERSION_DIGITS: usize = 16;
 
-/// Selects a zone.
+/// Query parameters that select the zone whose services are listed. The default is the agent's
+/// region.
 #[derive(Debug, Deserialize)]
 pub(super) struct Scope {
     zone: Option<String>,
@@ -39,19 +41,21 @@ pub(super) async fn list(
     Ok(Json(api.agent.services(scope?.0.zone.as_deref()).await?))
 }
 
-/// Selects instances, and says how long to wait for news.
+/// Query parameters that select a service's instances, and optionally long-poll for a change.
 #[derive(Debug, Deserialize)]
 pub(super) struct Selected {
-    /// All instances in this zone, not only those that clients here should use.
+    /// If set, lists all instances in this zone, instead of only those that local clients should
+    /// use.
     zone: Option<String>,
     /// The version that the client has: the last answer's `ETag`.
     after: Option<String>,
-    /// Seconds to wait for another one.
+    /// How many seconds to wait for the instance list's version to differ from `after`.
     #[serde(default)]
     wait: u32,
 }
 
-/// The instances of a service.
+/// Responds with a service's instances and their version as an `ETag`, optionally long-polling
+/// until they change.
 pub(super) async fn show(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
@@ -71,13 +75,13 @@ pub(super) async fn show(
     Ok((headers, text).into_response())
 }
 
-/// A key of a partitioned service.
+/// Query parameters with the key to route to a partition of a partitioned service.
 #[derive(Debug, Deserialize)]
 pub(super) struct Keyed {
     key: String,
 }
 
-/// The servers for a key.
+/// Responds with the servers of the service partition to which a key maps.
 pub(super) async fn route(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
@@ -87,7 +91,7 @@ pub(super) async fn route(
     Ok(Json(api.agent.route(&name, &key).await?))
 }
 
-/// The servers of all partitions.
+/// Responds with the current assignment of a service's partitions to servers.
 pub(super) async fn partitions(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
@@ -95,7 +99,7 @@ pub(super) async fn partitions(
     Ok(Json(api.agent.partitions(&name?.0).await?))
 }
 
-/// A question that a client asks again and again.
+/// The service data that a long-poll request watches for changes.
 #[derive(Debug)]
 pub(super) enum Watched {
     /// The instances of a service.
@@ -116,8 +120,8 @@ impl Watched {
     }
 }
 
-/// An answer and its version, as soon as that is not the one that the client has; after `within` in
-/// any case. If too many clients wait, it is given at once.
+/// Returns the watched data as JSON with its version, once the version differs from `after` or
+/// `within` has elapsed. Returns at once if too many clients are already waiting.
 pub(super) async fn long_poll(
     api: &Api,
     services: &Services,
@@ -149,7 +153,7 @@ pub(super) async fn own(State(api): State<Api>) -> Result<Json<Vec<LocalServiceI
     Ok(Json(api.agent.local_services()?))
 }
 
-/// Offers a service.
+/// Registers a service instance on this agent from the JSON declaration in the request body.
 pub(super) async fn put(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,
@@ -166,7 +170,7 @@ pub(super) struct Which {
     port: Option<u16>,
 }
 
-/// Withdraws a service.
+/// Deregisters a service instance from this agent.
 pub(super) async fn delete(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,
@@ -178,7 +182,8 @@ pub(super) async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Drains a service, or takes its report. The body is the reason.
+/// Drains or undrains a local service instance, or sets its health to pass, warn or fail with the
+/// request body as the reason.
 pub(super) async fn change(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

@@ -13,19 +13,19 @@ use super::Problem;
 use super::csv::{self, Format};
 use crate::sql::reader::{QueryError, Reader};
 
-/// The parameters of a query.
+/// The URL parameters of `/v1/sql`: the SQL statement and the result format.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Parameters {
     sql: String,
     #[serde(default)]
     format: Format,
-    /// Whether CSV may lack rows.
+    /// Whether to return an incomplete result as CSV instead of failing the request.
     #[serde(default)]
     partial: bool,
 }
 
-/// Runs one query.
+/// Runs a read-only SQL query, and responds with the result as JSON or CSV.
 pub(super) async fn query(
     State(reader): State<Arc<Reader>>,
     parameters: Result<Query<Parameters>, QueryRejection>,

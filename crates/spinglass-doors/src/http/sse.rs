@@ -18,7 +18,8 @@ use tokio::time::timeout;
 const COMMENT_AFTER: Duration = Duration::from_secs(15);
 const COMMENT: &[u8] = b":\n\n";
 
-/// The size from which a chunk takes no further event.
+/// The size, in bytes, at which a response chunk is sent without batching further server-sent
+/// events into it.
 const CHUNK_BYTES: usize = 64 << 10;
 
 /// An encoded server-sent event.
@@ -26,8 +27,8 @@ const CHUNK_BYTES: usize = 64 << 10;
 pub(super) struct SseEvent(String);
 
 impl SseEvent {
-    /// A message, which pages receive by `onmessage`. It must not contain a carriage return:
-    /// clients read that as the end of a line.
+    /// Creates a server-sent event of the default type, which browsers pass to `onmessage`. `data`
+    /// must not contain a carriage return, which clients read as a line end.
     pub(super) fn message(data: &str) -> Self {
         let mut text = String::with_capacity(data.len() + 16);
         for line in data.split('\n') {
@@ -36,7 +37,7 @@ impl SseEvent {
         Self(text)
     }
 
-    /// An event of another type.
+    /// Creates a server-sent event with the named event type `kind`.
     pub(super) fn of_kind(kind: &'static str, data: &str) -> Self {
         Self(format!("event: {kind}\n{}", Self::message(data).0))
     }
@@ -53,7 +54,8 @@ impl SseEvent {
     }
 }
 
-/// One chunk with an event and those that follow it without a wait.
+/// Batches the event `first` and any further events that are immediately ready into one response
+/// chunk.
 fn with_ready_events(first: String, events: &mut (impl Stream<Item = SseEvent> + Unpin)) -> Bytes {
     let mut chunk = first + "\n";
     while chunk.len() < CHUNK_BYTES

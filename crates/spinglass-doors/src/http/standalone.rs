@@ -16,23 +16,24 @@ use super::{Options, Origin, serve_agent, serve_health};
 use crate::Claims;
 use crate::dns::Counts;
 
-/// Settings of the server.
+/// The configuration of the HTTP API server, for programs that embed a node without an `Agent`.
 pub struct Settings {
     /// Whether the agent has seeds: it is then ready only when it has met another agent.
     pub has_seeds: bool,
-    /// The token that clients need to change something; it may change while the server runs.
+    /// The API token that HTTP clients need for write requests. It may be replaced while the server
+    /// runs.
     pub token: watch::Receiver<Option<String>>,
-    /// Whether clients may change something if there is no token.
+    /// Whether unauthenticated write requests are allowed when no token is configured.
     pub is_open: bool,
     /// Called with the name of each attribute that a client sets.
     pub claims: Claims,
-    /// An experiment for the console to show.
+    /// The demo's fault-injection experiment that the web console displays and controls, if any.
     pub experiment: Option<Experiment>,
     /// The fleet's store, if it is served.
     pub store: Option<Store>,
-    /// The agent's own services, if it may offer any.
+    /// The registry of this agent's own service instances, or `None` if it may not register any.
     pub keeper: Option<Registry>,
-    /// The numbers of answers by DNS.
+    /// The DNS server's response counters, which are exported at `/metrics`.
     pub dns: Counts,
 }
 
@@ -44,13 +45,13 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// Serves until the task ends.
+/// Serves the HTTP API and the web console for `node`, until the returned future is dropped.
 pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) {
     serve_behind(Vec::new(), listener, node, settings).await;
 }
 
-/// Serves until the task ends, and accepts requests from pages that a proxy serves at these
-/// origins.
+/// Serves the HTTP API and the web console until dropped, also accepting requests from pages that a
+/// reverse proxy serves at the `proxied` origins.
 pub async fn serve_behind(
     proxied: Vec<Origin>,
     listener: TcpListener,

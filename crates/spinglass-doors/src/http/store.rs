@@ -18,7 +18,8 @@ use spinglass_agent::{Error, ErrorKind, kv};
 use super::auth::Authenticated;
 use super::{Api, Problem, store_watch};
 
-/// Maps the error of a conditional write, whose condition came from a precondition header.
+/// Converts a store write error to an HTTP error. A revision conflict becomes 412, since the
+/// condition came from a precondition header.
 fn write_problem(error: Error) -> Problem {
     match error.kind() {
         ErrorKind::Conflict => Problem::new(StatusCode::PRECONDITION_FAILED, error.to_string()),
@@ -35,7 +36,8 @@ pub(super) fn bad_request(detail: impl Into<String>) -> Problem {
     Problem::new(StatusCode::BAD_REQUEST, detail)
 }
 
-/// The parameters of a write to one key. The error says how to state a condition.
+/// Extracts the query parameters of a write to one key. If they are invalid, the error explains
+/// that conditions belong in headers.
 fn write_parameters<T>(query: Result<Query<T>, QueryRejection>) -> Result<T, Problem> {
     query.map(|Query(parameters)| parameters).map_err(|rejection| {
         bad_request(format!(
@@ -45,7 +47,7 @@ fn write_parameters<T>(query: Result<Query<T>, QueryRejection>) -> Result<T, Pro
     })
 }
 
-/// Selects keys.
+/// The query parameters for listing or watching the store's keys that have a given prefix.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Selected {
@@ -75,7 +77,8 @@ pub(super) async fn list(
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
-/// The entries as one JSON array, which is encoded as the client reads it.
+/// Streams a store snapshot as one JSON array, serializing each batch of entries only when the
+/// client is ready for it.
 fn json_array(snapshot: Snapshot) -> Body {
     let elements = kv::batches(snapshot).enumerate().map(|(index, batch)| {
         let mut json = serde_json::to_vec(&batch)?;
@@ -110,7 +113,7 @@ pub(super) async fn delete_prefix(
     Ok(Json(json!({ "deleted": deleted })).into_response())
 }
 
-/// The bytes of a value, with its revision as entity tag.
+/// Responds with the raw value of a key in the store, and its revision as the `ETag`.
 pub(super) async fn get(
     State(api): State<Api>,
     key: Result<Path<String>, PathRejection>,
@@ -128,7 +131,7 @@ pub(super) async fn get(
     Ok((headers, entry.value).into_response())
 }
 
-/// Describes a new value.
+/// The query parameters for writing a key to the store: an optional TTL.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct PutOptions {
@@ -153,7 +156,7 @@ pub(super) async fn put(
     Ok(([(header::ETAG, tag(revision))], body).into_response())
 }
 
-/// Deletes a key.
+/// Deletes a key from the store, subject to the request's `If-Match` or `If-None-Match` header.
 pub(super) async fn delete(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

@@ -15,7 +15,7 @@ const PAGE_KEYS: usize = 200;
 /// Maximum number of bytes of each value in a page.
 const PREVIEW_BYTES: usize = 128;
 
-/// The response of `/v1/store`.
+/// The response body of `/v1/store`: the key-value store's availability and fault tolerance.
 #[derive(Debug, Serialize)]
 pub(super) struct Status {
     availability: &'static str,
@@ -47,7 +47,8 @@ pub(super) struct Selection {
     prefix: String,
     /// The last key of the previous page.
     after: String,
-    /// Include keys that begin with `&`. A prefix that begins with it implies this.
+    /// Whether to include internal keys, which begin with `&`. A `prefix` that begins with `&`
+    /// implies this.
     internal: bool,
 }
 

@@ -16,8 +16,8 @@ use super::streams::stream_permit;
 use super::{Api, Problem};
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
-/// The id while the client's keys match no revision: it has a part of a state, or keys of a store
-/// that was replaced. Resuming from it gives a reset.
+/// The event id sent while the client's keys match no revision, because it has a partial snapshot
+/// or the store was replaced. Resuming from it causes a reset.
 const INCOMPLETE: &str = "0";
 
 /// Streams the changes of the keys with a prefix.
@@ -54,8 +54,8 @@ pub(super) fn watch(
     Ok(sse::answer(events.flatten()))
 }
 
-/// The start, and the store that it refers to. The header wins: a browser that reconnects repeats
-/// the original query.
+/// Determines where a key watch resumes, and the id of the store that this refers to.
+/// `Last-Event-ID` overrides `from`, since a reconnecting browser repeats the original query.
 fn start(from: Option<u64>, headers: &HeaderMap) -> Result<(Start, Option<String>), Problem> {
     let Some(id) = headers.get(LAST_EVENT_ID).filter(|id| !id.is_empty()) else {
         return Ok((

@@ -24,12 +24,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use super::sse::{self, SseEvent};
 use super::{Api, Problem};
 
-/// Maximum number of streams at a time.
+/// Maximum number of concurrent long-lived HTTP responses, such as event streams and WebSocket
+/// connections.
 pub(super) const STREAMS_MAX: usize = 48;
 /// Minimum interval between two events about changes of the table.
 const CHANGES_EVERY: Duration = Duration::from_millis(500);
 
-/// Acquires a permit for a stream.
+/// Reserves one of the slots for long-lived HTTP responses, or fails with 429 if all are taken.
 pub(super) fn stream_permit(streams: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
     let full = "too many streams are open: close some";
     let permit = Arc::clone(streams).try_acquire_owned();
@@ -44,7 +45,8 @@ struct Changes {
     _permit: OwnedSemaphorePermit,
 }
 
-/// Streams changes of the table, events about members, and those that are recorded.
+/// Serves `/v1/events`: table changes, membership events and new entries of the agent's history, as
+/// server-sent events.
 pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem> {
     let node = api.agent.node()?;
     let members = events::subscribe(&node);
@@ -77,12 +79,13 @@ pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem>
     Ok(sse::answer(frames))
 }
 
-/// Selects a topic's messages, and their form.
+/// The query parameters of a topic subscription over HTTP: where it starts, its filter, and the
+/// message format.
 #[derive(Debug, Deserialize)]
 pub(super) struct SubscribeOptions {
     #[serde(default)]
     buffered: bool,
-    /// A condition on headers.
+    /// A filter expression on message headers. Only matching messages are sent.
     #[serde(rename = "where")]
     only: Option<String>,
     /// Send each message as an object that also has its topic, sender and headers.
@@ -130,7 +133,8 @@ pub(super) async fn topic(
     Ok(sse::answer(frames))
 }
 
-/// A message with its details. Bytes that are not UTF-8 are in hex.
+/// Converts a message to a JSON object with its topic, sender, headers and payload. A payload that
+/// is not UTF-8 is hex-encoded.
 pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json {
     let (name, payload) = match std::str::from_utf8(&message.payload) {
         Ok(text) => ("text", text.to_owned()),

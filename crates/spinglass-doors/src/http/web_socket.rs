@@ -45,7 +45,8 @@ const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// code.
 const REASON_BYTES_MAX: usize = 123;
 
-/// Unread bytes beyond which a missing answer to a ping is excused: the ping may wait behind them.
+/// If more bytes than this were sent since a WebSocket client last responded, a missing pong is
+/// tolerated, since the ping may be queued behind them.
 const BACKLOG_BYTES: usize = 64 << 10;
 
 /// The timing of pings, and the limit after which a connection is closed.
@@ -109,7 +110,7 @@ pub(super) async fn web_socket(
 /// The format of messages to the client.
 #[derive(Debug)]
 enum Form {
-    /// The payload alone.
+    /// Each WebSocket frame contains only the message's payload.
     Plain,
     /// An object with the payload, the sender, the headers and this topic.
     Json(String),
@@ -222,8 +223,8 @@ where
     }
 }
 
-/// The last frame after an error in what the client has sent [RFC 6455, section 7.4.1]. `None` if
-/// the client is gone.
+/// Maps an error in the client's WebSocket frames to a close code and reason [RFC 6455, section
+/// 7.4.1]. Returns `None` if the client is gone.
 fn broken(error: &Error) -> Option<Closing> {
     match error {
         Error::Utf8(_) => Some(Closing(CloseCode::Invalid, "a text is not valid UTF-8".into())),
@@ -300,7 +301,7 @@ mod tests {
         }
     }
 
-    /// A client that answers no ping, like one whose machine is gone.
+    /// Simulates a WebSocket client that never answers a ping, as if its machine had vanished.
     #[tokio::test]
     async fn quiet_clients_are_pinged_and_dead_ones_closed() {
         let (ours, mut theirs) = duplex(1 << 10);

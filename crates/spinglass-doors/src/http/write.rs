@@ -33,7 +33,7 @@ pub(super) async fn own(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// A function to install.
+/// The request body for installing a summary function in a zone, with an optional TTL in seconds.
 #[derive(Debug, Deserialize)]
 pub(super) struct InstallRequest {
     zone: String,
@@ -71,7 +71,8 @@ pub(super) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The HTTP header with the message's own headers. HTTP's other headers describe the request.
+/// The name of the HTTP header that carries a topic message's own headers as a JSON object. Other
+/// HTTP headers describe only the request.
 pub(super) const HEADERS: &str = "spinglass-headers";
 
 /// Options for publishing a message.
@@ -82,7 +83,8 @@ pub(super) struct PublishOptions {
     for_all: bool,
 }
 
-/// Builds the message with the headers from the request, a JSON object.
+/// Builds a message from the request body, taking its headers from the JSON object in the
+/// `spinglass-headers` HTTP header.
 pub(super) fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem> {
     let bad =
         |error: &dyn Display| Problem::new(StatusCode::BAD_REQUEST, format!("{HEADERS}: {error}"));

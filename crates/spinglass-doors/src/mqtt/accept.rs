@@ -20,19 +20,22 @@ use super::packet::Reason;
 use super::{Encryption, Server, Subject, handshake};
 use crate::listener::keep_alive;
 
-/// The time that a handshake may take while their limit is reached.
+/// The age at which the oldest MQTT handshake is aborted while the limit on concurrent handshakes
+/// is reached.
 const CROWDED_TIMEOUT: Duration = Duration::from_secs(2);
 /// The pause after a socket could not be accepted.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
-/// A handshake that may still be running.
+/// The start time, peer address and abort handle of an MQTT handshake task that may still be
+/// running.
 struct Started {
     at: Instant,
     address: SocketAddr,
     task: AbortHandle,
 }
 
-/// The next socket of any listener. They take turns.
+/// Accepts the next connection from any of the listeners, polling them round-robin, and returns it
+/// with that listener's TLS setting.
 async fn accept(
     listeners: &mut VecDeque<(TcpListener, Encryption)>,
 ) -> (io::Result<(TcpStream, SocketAddr)>, Encryption) {
@@ -48,7 +51,8 @@ async fn accept(
     .await
 }
 
-/// Adds a task to `connections` for each admitted client.
+/// Runs the MQTT accept loop: performs each client's handshake, and spawns a task in `connections`
+/// for each admitted client.
 pub(super) async fn run(
     listeners: impl Future<Output = Vec<(TcpListener, Encryption)>>,
     server: &Arc<Server>,

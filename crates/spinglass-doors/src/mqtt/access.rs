@@ -15,15 +15,16 @@ use super::workers::Workers;
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Access {
-    /// The users. With `None`, every client that reaches the server has all rights.
+    /// The MQTT user accounts and their rights. With `None`, every client that reaches the server
+    /// has all rights.
     pub users: Option<Users>,
-    /// The server's side of TLS.
+    /// The MQTT server's TLS configuration, or `None` if it offers no TLS.
     pub tls: Option<Arc<ServerConfig>>,
     /// Whether clients may connect without TLS although the server offers it.
     pub allows_plain: bool,
 }
 
-/// The transports that one listener accepts.
+/// Whether an MQTT listener accepts plaintext connections, TLS connections, or both.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Encryption {
@@ -40,7 +41,7 @@ pub enum Encryption {
 pub(super) struct Credentials {
     pub(super) user: Option<String>,
     pub(super) password: Option<Vec<u8>>,
-    /// The common name of its verified certificate.
+    /// The common name in the client's verified TLS certificate, if it presented one.
     pub(super) certified_name: Option<String>,
     /// Whether the client is a web page of an origin that has no anonymous access.
     pub(super) is_foreign_page: bool,
@@ -69,7 +70,8 @@ impl Credentials {
     }
 }
 
-/// The access that one client was given.
+/// An MQTT client's authenticated user and transport, which are checked again whenever the access
+/// settings change.
 pub(super) struct Grant {
     access: watch::Receiver<Access>,
     user: Option<(Arc<User>, Proof)>,
@@ -78,7 +80,8 @@ pub(super) struct Grant {
 }
 
 impl Grant {
-    /// Authenticates a client.
+    /// Checks an MQTT client's transport and credentials against the current access settings, and
+    /// returns its authorization.
     pub(super) async fn request(
         mut access: watch::Receiver<Access>,
         (listener, is_tls): (Encryption, bool),
@@ -123,7 +126,8 @@ impl Grant {
         NotAuthorized.unless(self.is_tls || allows_plain, "this server requires TLS")
     }
 
-    /// Takes the user's present entry. Returns whether its rights have changed.
+    /// Revalidates the client against the current access settings, and returns whether its rights
+    /// have changed. Fails if it is no longer admitted.
     fn refresh(&mut self) -> Result<bool, Fault> {
         let access = self.access.borrow();
         self.check_transport(&access)?;

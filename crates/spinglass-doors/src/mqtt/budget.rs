@@ -11,11 +11,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// A connection that holds fewer bytes is not charged.
+/// An MQTT connection that buffers fewer bytes than this does not count against the shared
+/// receive-memory budget.
 pub(super) const FREE_BYTES: usize = 4 << 10;
-/// The limit on all charges.
+/// The limit on received but unhandled bytes, summed over all MQTT connections.
 const BYTES_MAX: usize = 64 << 20;
-/// How long a partial packet may hold memory that another one needs.
+/// How long an incomplete MQTT packet may hold memory that another connection needs, before its own
+/// connection is evicted.
 const PATIENCE: Duration = Duration::from_secs(5);
 
 struct Charge {
@@ -28,11 +30,12 @@ struct Charge {
 struct Ledger {
     total: usize,
     last_ticket: u64,
-    /// The charges, ordered by ticket and so by age.
+    /// The bytes that each connection has buffered, keyed by an increasing ticket number, so the
+    /// oldest comes first.
     charges: BTreeMap<u64, Charge>,
 }
 
-/// The budget of one server.
+/// The memory budget for received but unhandled bytes, shared by all connections of an MQTT server.
 #[derive(Clone, Default)]
 pub(super) struct Budget(Arc<Mutex<Ledger>>);
 
@@ -46,7 +49,8 @@ impl Budget {
     }
 }
 
-/// One connection's part of the budget.
+/// One MQTT connection's handle for charging its buffered bytes to the shared receive-memory
+/// budget.
 pub(super) struct Account {
     budget: Budget,
     ticket: Option<u64>,
@@ -89,7 +93,8 @@ impl Account {
         true
     }
 
-    /// Ends the charge for a packet.
+    /// Returns this connection's buffered bytes to the shared budget, and wakes the next connection
+    /// in line.
     pub(super) fn release(&mut self) {
         let Some(ticket) = self.ticket.take() else { return };
         let ledger = &mut *self.budget.lock();

@@ -20,11 +20,12 @@ use super::input::Input;
 use super::packet::{Fault, Reason, Subscribe};
 use super::transport::{Batch, Transport};
 
-/// The most packets of one turn.
+/// Maximum number of MQTT packets that a connection handles before it yields to other tasks.
 const TURN_PACKETS_MAX: usize = 256;
-/// The time after which a turn ends early.
+/// How long a connection may spend handling a batch of MQTT packets before it yields to other
+/// tasks.
 const TURN_TIME_MAX: Duration = Duration::from_millis(1);
-/// The unsent replies at which input is no longer handled.
+/// The bytes of unsent replies at which an MQTT connection stops handling input.
 const REPLY_BYTES_MAX: usize = 8 << 10;
 /// How long a closing connection waits for the broker in order to send its last acknowledgements.
 const LAST_COMMIT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -34,14 +35,17 @@ pub(super) struct Connection {
     transport: Transport,
     input: Input,
     handler: Handler,
-    /// The broker's work that the latest replies and further input wait for.
+    /// The pending broker commit that must complete before the latest replies are sent and more
+    /// input is handled.
     commit: Option<BoxFuture<'static, ()>>,
-    /// The bytes of the handler's replies that may be sent.
+    /// The number of leading bytes in `handler.replies` whose effects the broker has committed, so
+    /// that they may be sent.
     committed: usize,
-    /// The packet that ended the last batch.
+    /// A SUBSCRIBE packet that ended the last batch of input, and awaits asynchronous handling.
     subscribe: Option<Subscribe>,
     last_heard: Instant,
-    /// One and a half times the keep-alive.
+    /// How long the client may be silent before it is disconnected: 1.5 times its MQTT keep-alive,
+    /// or `None` if that is disabled.
     silence_max: Option<Duration>,
     _slot: OwnedSemaphorePermit,
 }
@@ -88,7 +92,8 @@ impl Connection {
         }
     }
 
-    /// Takes turns until a SUBSCRIBE is due. Cancelling this loses nothing.
+    /// Processes input and output in bounded batches, yielding between them, until a SUBSCRIBE
+    /// needs handling. This is cancellation safe.
     async fn take_turns(&mut self, mut timer: Pin<&mut Sleep>) -> Result<Subscribe, End> {
         loop {
             poll_fn(|cx| self.poll_turn(cx, timer.as_mut())).await?;
@@ -99,7 +104,8 @@ impl Connection {
         }
     }
 
-    /// Takes one turn. Ready if it made progress.
+    /// Handles one bounded batch of input and one of output, and checks the keep-alive. Returns
+    /// `Ready` if it made progress.
     fn poll_turn(&mut self, cx: &mut Context<'_>, timer: Pin<&mut Sleep>) -> Poll<Result<(), End>> {
         let now = Instant::now();
         // Time that the server makes the client wait is not the client's silence.
@@ -179,7 +185,8 @@ impl Connection {
         Ok(true)
     }
 
-    /// The timer is moved only when it fires, not for each packet.
+    /// Fails if the client's keep-alive has expired. The timer is reset only when it fires, not for
+    /// each packet.
     fn check_keep_alive(
         &self,
         cx: &mut Context<'_>,

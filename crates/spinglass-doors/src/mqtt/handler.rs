@@ -11,7 +11,8 @@ use super::{End, Server};
 
 /// The longest topic that an alias stores. The broker accepts no longer one.
 const ALIASED_BYTES_MAX: usize = 255;
-/// The filters that are subscribed before other tasks run. Each may search the retained messages.
+/// The number of a SUBSCRIBE packet's topic filters that are handled before yielding to other
+/// tasks, since each may search the retained messages.
 const FILTERS_PER_TURN: usize = 16;
 
 /// The protocol state of one connection.
@@ -23,7 +24,8 @@ pub(super) struct Handler {
     pub(super) replies: Vec<u8>,
     address: SocketAddr,
     aliases: BTreeMap<u16, Arc<str>>,
-    /// A bridge gets no message of its own back, and needs the retain flag of live ones.
+    /// Whether the client is another broker's bridge, whose subscriptions then get No Local and
+    /// Retain As Published.
     is_bridge: bool,
 }
 
@@ -46,7 +48,8 @@ impl Handler {
         }
     }
 
-    /// Handles a packet. SUBSCRIBE may have to wait, and is returned for [`Self::subscribe`].
+    /// Applies an MQTT packet to the broker, and encodes any reply. A SUBSCRIBE may have to wait,
+    /// so it is returned for [`Self::subscribe`] instead.
     pub(super) fn handle(&mut self, packet: Packet) -> Result<Option<Subscribe>, End> {
         match packet {
             Packet::Publish { mut message, id, alias, is_duplicate } => {

@@ -21,9 +21,10 @@ use super::packet::{
 use super::transport::Transport;
 use super::{End, Server, Subject};
 
-/// The time for TLS, WebSocket, CONNECT and authentication together.
+/// The total timeout for an MQTT client's TLS handshake, WebSocket upgrade, CONNECT and
+/// authentication.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The largest CONNECT. It has room for the largest will.
+/// Maximum size of an MQTT CONNECT packet, in bytes: enough for the largest will message.
 const CONNECT_BYTES_MAX: usize = 80 << 10;
 
 /// Admits a client, or refuses it and closes its connection.
@@ -77,7 +78,7 @@ async fn within<T>(
     timeout_at(deadline, step).await.unwrap_or(Err(End::TimedOut))
 }
 
-/// The parts of a new connection.
+/// The state produced by a successful MQTT handshake, from which the connection is built.
 struct Admitted {
     input: Input,
     handler: Handler,
@@ -86,7 +87,8 @@ struct Admitted {
     grant: Grant,
 }
 
-/// The facts about a client that its refusal needs, as far as they are known.
+/// An MQTT handshake in progress, with the client details learned so far, which are needed to send
+/// and log a refusal.
 struct Handshake<'a> {
     server: &'a Arc<Server>,
     address: SocketAddr,
@@ -132,7 +134,7 @@ impl Handshake<'_> {
         Ok(Admitted { input, handler, keep_alive, slot, grant })
     }
 
-    /// Returns CONNECT, and the bytes that arrived behind it.
+    /// Reads and decodes the CONNECT packet, and returns it with any bytes that arrived after it.
     async fn read_connect(
         &mut self,
         transport: &mut Transport,
@@ -154,7 +156,8 @@ impl Handshake<'_> {
         }
     }
 
-    /// Connects to the broker. The handler's first reply is CONNACK.
+    /// Registers the client with the broker, and returns its packet handler with the CONNACK queued
+    /// as the first reply.
     fn connect(&self, connect: Connect, is_bridge: bool) -> Result<Handler, Fault> {
         let (needs_id, requested_expiry) = (connect.id.is_empty(), connect.session_expiry);
         let client = self.server.broker.connect(connect)?;

@@ -11,7 +11,7 @@ use super::budget::{Account, FREE_BYTES};
 use super::packet::{Fault, Header, Packet, Reason, Version, decode};
 use super::transport::{READ_BYTES_MAX, Transport};
 
-/// The time after which a connection asks the exhausted budget again.
+/// How long a connection pauses reading before it checks the exhausted receive-memory budget again.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Bytes that are received, but not handled yet.
@@ -29,12 +29,13 @@ impl Input {
         Self { bytes, start: 0, packet_bytes_max, account, pause: None }
     }
 
-    /// Whether reading waits for the budget, and not for the client.
+    /// Whether reading is paused because the shared receive-memory budget is exhausted, rather than
+    /// because the client is silent.
     pub(super) const fn is_paused(&self) -> bool {
         self.pause.is_some()
     }
 
-    /// Whether the buffer holds more than a small packet.
+    /// Whether at least `FREE_BYTES` are buffered, which is more than a small MQTT packet needs.
     pub(super) const fn is_large(&self) -> bool {
         self.bytes.len() >= FREE_BYTES
     }
@@ -45,7 +46,8 @@ impl Input {
         Ok(header.body(bytes, self.packet_bytes_max)?.map(|body| (header, body)))
     }
 
-    /// Reads once, unless a complete packet is waiting.
+    /// Reads once from the transport into the buffer, within the memory budget, unless a complete
+    /// packet is already buffered.
     pub(super) fn poll_fill(
         &mut self,
         cx: &mut Context<'_>,
@@ -74,7 +76,8 @@ impl Input {
         Ok(Some(packet))
     }
 
-    /// Frees handled bytes, and charges the rest to the budget.
+    /// Frees handled bytes, and charges the rest to the shared receive-memory budget. Fails if the
+    /// connection was evicted from it.
     pub(super) fn settle(&mut self, cx: &Context<'_>, now: Instant) -> Result<(), Fault> {
         if self.start > self.bytes.len() / 2 {
             self.compact();

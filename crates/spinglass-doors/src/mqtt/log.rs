@@ -5,13 +5,14 @@ use std::time::{Duration, Instant};
 
 use super::packet::Fault;
 
-/// The most lines per [`WINDOW`]. The next line has the number of those left out.
+/// Maximum number of log lines about refused MQTT clients per [`WINDOW`]. The next line reports how
+/// many were suppressed.
 const LINES_MAX: u32 = 10;
 const WINDOW: Duration = Duration::from_secs(10);
-/// The most characters that are shown of a client's text.
+/// Maximum number of characters logged of a client-supplied id, user name or topic.
 const SHOWN_CHARS_MAX: usize = 128;
 
-/// The client's own texts that a refusal concerns.
+/// The client-supplied id, user name and topic to include in the log line about a refusal.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Subject<'a> {
     pub(super) client: Option<&'a str>,
@@ -19,7 +20,7 @@ pub(super) struct Subject<'a> {
     pub(super) topic: Option<&'a str>,
 }
 
-/// The state of the rate limit.
+/// A rate-limited logger for refusals of MQTT clients.
 #[derive(Default)]
 pub(super) struct RefusalLog {
     window_end: Option<Instant>,
@@ -41,7 +42,8 @@ impl RefusalLog {
         );
     }
 
-    /// If a line may be written, the number of lines left out since the last one.
+    /// Applies the log's rate limit. Returns the number of lines suppressed since the last one, or
+    /// `None` if this line must be suppressed too.
     fn admit(&mut self, now: Instant) -> Option<u64> {
         if self.window_end.is_none_or(|end| end <= now) {
             (self.window_end, self.lines) = (Some(now + WINDOW), 0);

@@ -64,18 +64,21 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// Users and certificate. A change applies to connected clients too.
+    /// The MQTT server's user accounts and TLS configuration. Changes also apply to clients that
+    /// are already connected.
     pub access: watch::Receiver<Access>,
-    /// The pages that may connect anonymously by WebSocket, beside those of loopback.
+    /// The web origins, in addition to loopback, whose pages may connect anonymously over
+    /// WebSocket.
     pub origins: Vec<Origin>,
-    /// The most connected clients.
+    /// Maximum number of concurrently connected MQTT clients.
     pub connections_max: usize,
-    /// The most sockets that are not admitted yet. They need file descriptors, too.
+    /// Maximum number of concurrent MQTT handshakes. Their sockets use file descriptors in addition
+    /// to those of connected clients.
     pub handshakes_max: usize,
 }
 
 impl Options {
-    /// The default limits, with this access.
+    /// Creates MQTT server options with the given access settings and the default limits.
     #[must_use]
     pub const fn new(access: watch::Receiver<Access>) -> Self {
         Self {
@@ -132,7 +135,7 @@ struct Server {
     broker: Broker,
     options: Options,
     slots: Arc<Semaphore>,
-    /// Signals that a client found no slot.
+    /// Notified when a client is refused at the connection limit, which raises an alarm.
     full: Notify,
     budget: Budget,
     workers: Workers,
@@ -165,7 +168,8 @@ impl Server {
         }
     }
 
-    /// Counts and logs a refusal. A takeover or a shutdown is none.
+    /// Counts and logs the refusal of an MQTT client or packet. Session takeovers and server
+    /// shutdown are not counted as refusals.
     fn report(&self, address: SocketAddr, subject: Subject<'_>, fault: &Fault) {
         // A stranger's packet must not raise an alarm.
         if matches!(fault.reason, Reason::QuotaExceeded | Reason::TooLarge)
@@ -187,7 +191,7 @@ pub(crate) enum End {
     Closed,
     /// The client was silent for too long.
     TimedOut,
-    /// The server closes the connection.
+    /// The server closes the connection because of this error, which has not been logged yet.
     Fault(Fault),
     /// The server closes the connection for a fault that is already counted and logged.
     Reported(Fault),

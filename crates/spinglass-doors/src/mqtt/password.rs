@@ -9,13 +9,15 @@ use aws_lc_rs::pbkdf2::{self, PBKDF2_HMAC_SHA512};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
-/// The iterations of a new hash, as for SQL. After a restart, all devices log in at once.
+/// The PBKDF2 iteration count of new password hashes, the same as for SQL users. It is low because
+/// all devices log in at once after a restart.
 const ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).unwrap();
-/// The most iterations of a hash that is read.
+/// The highest PBKDF2 iteration count accepted in a stored password hash.
 const ITERATIONS_MAX: u32 = 1_000_000;
 const SALT_BYTES: usize = 12;
 
-/// Computes the value of `password` for a file of [`Users`](super::Users).
+/// Hashes `password` with a random salt, for the `password` key in a file of
+/// [`Users`](super::Users).
 ///
 /// # Errors
 /// The system has no randomness.
@@ -26,10 +28,10 @@ pub fn hash_password(password: &str) -> Result<String, getrandom::Error> {
     Ok(format!("$7${ITERATIONS}${}${}", BASE64.encode(salt), BASE64.encode(hash)))
 }
 
-/// A salted hash.
+/// A salted password hash in one of the formats of `mosquitto_passwd`.
 #[derive(PartialEq, Eq)]
 pub(super) struct PasswordHash {
-    /// `None` in the older format.
+    /// The PBKDF2 iteration count, or `None` for the older `$6$` format, which is plain SHA-512.
     iterations: Option<NonZeroU32>,
     salt: Vec<u8>,
     hash: [u8; SHA512_OUTPUT_LEN],

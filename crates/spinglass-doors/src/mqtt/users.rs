@@ -26,7 +26,8 @@ pub struct InvalidUsers {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
-    /// Required, so that a reload of a truncated file does not disconnect every client.
+    /// The entries by user name. The table is required, so that reloading a truncated file fails
+    /// instead of disconnecting every client.
     users: BTreeMap<Spanned<String>, Entry>,
 }
 
@@ -103,7 +104,7 @@ impl Entry {
     }
 }
 
-/// How a client has shown that it is a user.
+/// The method by which a client authenticated.
 #[derive(Clone, Copy)]
 pub(super) enum Proof {
     Password,
@@ -120,7 +121,8 @@ pub(super) struct User {
 }
 
 impl User {
-    /// Whether a client that logged in under an earlier entry would also pass this one.
+    /// Whether a client that authenticated with `proof` against the `earlier` version of this user
+    /// is still admitted after a reload.
     pub(super) fn still_admits(&self, earlier: &Self, proof: Proof) -> bool {
         match proof {
             Proof::Password => self.password == earlier.password,
@@ -130,7 +132,7 @@ impl User {
     }
 }
 
-/// The users of MQTT. Cheap to clone.
+/// The MQTT user accounts, with their credentials, topic rights and limits. Cheap to clone.
 #[derive(Clone)]
 pub struct Users {
     /// All users, sorted by name.
@@ -138,7 +140,8 @@ pub struct Users {
     anonymous: Option<Arc<User>>,
     /// The users that have a password.
     hashed: Arc<[Arc<User>]>,
-    /// Chooses the user whose hash is computed for an unknown name.
+    /// Maps an unknown user name to a real user whose hash is checked instead, so that timing does
+    /// not reveal which names exist.
     decoys: RandomState,
 }
 
@@ -181,7 +184,7 @@ impl Users {
         (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
     }
 
-    /// The user of the clients that give no name.
+    /// The account used for clients that connect without a user name, if one is configured.
     pub(super) const fn anonymous(&self) -> Option<&Arc<User>> {
         self.anonymous.as_ref()
     }

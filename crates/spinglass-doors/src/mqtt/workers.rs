@@ -10,7 +10,8 @@ use super::packet::Fault;
 /// The most jobs that run at a time.
 const JOBS_MAX: usize = 2;
 
-/// A first-come, first-served queue. The limit on handshakes bounds its length.
+/// Runs the cryptography of handshakes on blocking threads, in order of arrival. The limit on
+/// concurrent handshakes bounds the queue.
 pub(super) struct Workers(Arc<Semaphore>);
 
 impl Workers {

@@ -19,7 +19,7 @@ pub(super) const MESSAGE_BYTES_MAX: usize = 1 << 20;
 const STARTUP_BYTES_MAX: usize = 10_000;
 /// The number of bytes to read at a time.
 const READ_BYTES: usize = 8 << 10;
-/// How long a client may read nothing while data waits for it.
+/// The write timeout: how long a client may leave pending output unread before the write fails.
 const TAKEN_WITHIN: Duration = Duration::from_secs(30);
 
 /// The bytes that were read and not yet passed on: complete messages, then an incomplete one.
@@ -30,12 +30,13 @@ struct Messages {
     whole: usize,
     /// Whether the startup message has come: later messages begin with a type.
     has_begun: bool,
-    /// Whether a login has begun: the form of its later messages depends on the mechanism.
+    /// Whether the first authentication message has arrived. The format of later ones depends on
+    /// the authentication mechanism.
     has_login: bool,
 }
 
 impl Messages {
-    /// Adds bytes from the socket.
+    /// Buffers bytes read from the socket, and validates each message that they complete.
     ///
     /// # Errors
     /// A message is too long, or malformed.
@@ -78,7 +79,8 @@ impl Messages {
         if is_good { Ok(Some(message.len())) } else { Err(malformed()) }
     }
 
-    /// Passes on complete messages, as far as there is room. Returns whether there were any.
+    /// Moves as many bytes of complete messages into `buffer` as fit. Returns whether any were
+    /// moved.
     fn hand_on(&mut self, buffer: &mut ReadBuf<'_>) -> bool {
         let bytes = self.whole.min(buffer.remaining());
         buffer.put_slice(&self.bytes.split_to(bytes));
@@ -95,7 +97,7 @@ fn malformed() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "a message does not have the form of its type")
 }
 
-/// A socket with limits.
+/// A SQL client's socket that rejects oversized or malformed messages and times out stalled writes.
 pub(super) struct Bounded<S> {
     inner: S,
     messages: Messages,
@@ -114,7 +116,8 @@ impl<S> Bounded<S> {
         Ok(Self { inner, messages, stuck: None })
     }
 
-    /// Starts the time limit of a write that must wait, and stops it when the write goes on.
+    /// Applies the write timeout to `poll`: starts the timer if the write is pending, and clears it
+    /// when the write makes progress.
     fn progress<T>(
         &mut self,
         cx: &mut Context<'_>,
@@ -179,7 +182,8 @@ mod tests {
         [&[kind], &length[..], body].concat()
     }
 
-    /// The bytes that are passed on if they arrive in pieces of this size.
+    /// Feeds `bytes` to the message validator in chunks of `piece` bytes, and returns the bytes
+    /// that it lets through.
     fn passed(bytes: &[u8], piece: usize) -> io::Result<Vec<u8>> {
         let (mut messages, mut all) = (Messages::default(), Vec::new());
         for piece in bytes.chunks(piece) {

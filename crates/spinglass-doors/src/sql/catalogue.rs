@@ -51,7 +51,7 @@ const TYPES: [(&str, i64, i64, &str, i64); 28] = [
     ("uuid", 2950, 16, "U", 2951),
     ("jsonb", 3802, -1, "U", 3807),
 ];
-/// The long names of types, for people.
+/// Pairs of a PostgreSQL type's internal name and its display name, such as `int8` and `bigint`.
 const LONG_NAMES: [(&str, &str); 13] = [
     ("bool", "boolean"),
     ("char", "\"char\""),
@@ -241,7 +241,7 @@ const FILLED: [(&str, &str); 21] = [
     ),
 ];
 
-/// Empty tables, with those of their columns that clients name.
+/// The catalogue tables that exist but have no rows, each with the columns that clients query.
 const EMPTY: [(&str, &str); 50] = [
     (
         "pg_catalog.pg_index",
@@ -374,17 +374,17 @@ const EMPTY: [(&str, &str); 50] = [
     ),
 ];
 
-/// The value of a setting.
+/// The default value of the PostgreSQL setting `name`, which is matched case-insensitively.
 pub(super) fn setting(name: &str) -> Option<&'static str> {
     SETTINGS.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| *value)
 }
 
-/// All settings.
+/// The names and default values of all emulated PostgreSQL settings.
 pub(super) fn settings() -> impl Iterator<Item = (&'static str, &'static str)> {
     SETTINGS.into_iter()
 }
 
-/// The long name of a type.
+/// The display name of the type with this OID, such as `bigint` or `text[]`.
 pub(super) fn type_name(oid: i64) -> String {
     let array = TYPES.iter().find(|it| it.4 == oid).map(|it| (it.0, "[]"));
     let found = TYPES.iter().find(|it| it.1 == oid).map(|it| (it.0, "")).or(array);
@@ -449,7 +449,8 @@ pub(super) fn create(connection: &Connection) -> Result<()> {
     fill_once(connection)
 }
 
-/// The definition of a column in an empty table. The type follows from PostgreSQL's naming habits.
+/// The SQL definition of a column of an empty catalogue table. Its type is guessed from `name` by
+/// PostgreSQL's naming conventions.
 fn declared(name: &str) -> String {
     let is_oid = name == "oid" || name.ends_with("relid") || name.ends_with("oid");
     let is_bool =
@@ -466,7 +467,8 @@ fn declared(name: &str) -> String {
     format!("{name} {of}")
 }
 
-/// Fills the tables that do not depend on the live tables.
+/// Fills the catalogue tables whose rows never change, such as those of schemas, types and
+/// settings.
 fn fill_once(connection: &Connection) -> Result<()> {
     let mut schema =
         connection.prepare("INSERT INTO pg_catalog.pg_namespace VALUES (?1, ?2, 10, NULL)")?;
@@ -550,7 +552,7 @@ fn fill_receive_functions(connection: &Connection) -> Result<()> {
     ))
 }
 
-/// Lists these tables in the catalogue, instead of the earlier ones.
+/// Replaces the catalogue's entries for tables, views and columns with those described by `shapes`.
 pub(super) fn fill(connection: &Connection, shapes: &[Shape]) -> Result<()> {
     connection.execute_batch(
         "DELETE FROM pg_catalog.pg_class; DELETE FROM pg_catalog.pg_attribute;

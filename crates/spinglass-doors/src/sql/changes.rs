@@ -18,17 +18,18 @@ const SAVEPOINTS_MAX: usize = 1000;
 /// A change that a transaction makes when it commits.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Change {
-    /// Sets attributes of the agent's own row.
+    /// Sets attributes in this agent's own row of the membership table.
     Set(Vec<(String, Value)>),
-    /// Publishes a message.
+    /// Publishes `payload` on `topic`, as requested by `NOTIFY` or `pg_notify`.
     Notify { topic: String, payload: String },
     /// Subscribes the session to a topic, or to a pattern of topics.
     Listen(String),
-    /// Ends a subscription, or all.
+    /// Ends the session's subscription to one topic, or all of its subscriptions if `None`.
     Unlisten(Option<String>),
-    /// Installs a summary function.
+    /// Installs a summary function, which aggregates a zone's rows with SQL. `lasts` is its time to
+    /// live.
     Install { zone: ZonePath, name: String, sql: String, lasts: Option<Duration> },
-    /// Removes a summary function.
+    /// Removes the summary (aggregation) function `name` from `zone`.
     Remove { zone: ZonePath, name: String },
     /// Changes keys of the fleet's store.
     Keys(Vec<KeyChange>),
@@ -51,7 +52,8 @@ struct Savepoint {
     name: String,
     /// The number of changes before the savepoint.
     changes: usize,
-    /// The number of the first portal after the savepoint.
+    /// The sequence number of the first portal (cursor or bound statement) opened after the
+    /// savepoint.
     portal: u64,
 }
 
@@ -70,12 +72,12 @@ impl Change {
     }
 }
 
-/// Bytes that a change of a key takes.
+/// The memory that a pending key change occupies, in bytes, including its key and value.
 fn size_of_change(change: &KeyChange) -> usize {
     size_of_val(change) + change.key.len() + change.value.as_ref().map_or(0, |value| value.len())
 }
 
-/// Bytes that a value takes.
+/// The memory that an attribute value occupies, in bytes, including its heap data.
 fn size_of(value: &Value) -> usize {
     let more = match value {
         Value::Text(text) => text.len(),
@@ -87,7 +89,8 @@ fn size_of(value: &Value) -> usize {
 }
 
 impl Changes {
-    /// Adds a statement's changes: all of them, or none.
+    /// Adds all of a statement's changes to the transaction, or none if they exceed the client's
+    /// memory quota.
     ///
     /// # Errors
     /// The client already holds as much as it may.
@@ -134,8 +137,8 @@ impl Changes {
         Ok(())
     }
 
-    /// Undoes the changes since a savepoint, which remains. Returns the number of the first portal
-    /// after the savepoint.
+    /// Rolls back to a savepoint, and keeps the savepoint. Returns the sequence number of the first
+    /// portal opened after it.
     pub(super) fn go_back(&mut self, name: &str) -> Result<u64, PgError> {
         let at = self.find(name)?;
         self.savepoints.truncate(at + 1);

@@ -44,7 +44,8 @@ const REPORTED: [&str; 6] = [
 /// A client's socket.
 pub(super) type Socket = Framed<Bounded<MaybeTls>, PgWireMessageServerCodec<()>>;
 
-/// The conversation with a client after its login.
+/// The PostgreSQL protocol state of an authenticated client: its socket, its session and its place
+/// in the message flow.
 pub(super) struct Conversation {
     pub(super) socket: Socket,
     pub(super) session: Session,
@@ -67,7 +68,7 @@ impl Conversation {
         !self.is_between && self.session.is_between()
     }
 
-    /// Answers a message.
+    /// Executes one protocol message from the client, and sends the reply or an error response.
     ///
     /// # Errors
     /// The connection broke.
@@ -125,14 +126,16 @@ impl Conversation {
         self.socket.send(Reply::ReadyForQuery(ready)).await
     }
 
-    /// Ends a run of messages and commits their changes, unless a transaction block is open.
+    /// Processes `Sync`: commits the pending changes unless a transaction block is open, then sends
+    /// `ReadyForQuery`.
     async fn sync(&mut self) -> PgWireResult<()> {
         self.session.settle().await?;
         self.session.end_message();
         Ok(self.be_ready().await?)
     }
 
-    /// Runs all statements of a text. If one fails outside a transaction block, none takes effect.
+    /// Runs all statements of a simple query. If one fails outside a transaction block, none takes
+    /// effect.
     async fn query(&mut self, sql: &str) -> PgWireResult<()> {
         check_length(sql)?;
         let statements = statements(tokens(sql)).into_iter().map(Parsed::read);
@@ -191,7 +194,8 @@ impl Conversation {
         self.socket.feed(Reply::CommandComplete(tag.into())).await
     }
 
-    /// Sends an answer that has no rows.
+    /// Sends a command's completion tag, or the output of `COPY`. Does nothing for ordinary result
+    /// rows.
     pub(super) async fn send(&mut self, answer: Answer) -> PgWireResult<()> {
         match answer {
             Answer::Copy(outcome, form) => {

@@ -6,7 +6,8 @@ use super::engine::Outcome;
 use super::statement::Form;
 use super::types::text_of;
 
-/// A line for each row, after one for the header if the client asks for it.
+/// Formats a query result as `COPY` output: one line per row, preceded by a header line if the
+/// client asked for one.
 pub(super) fn lines(
     outcome: Outcome,
     form: &Form,

@@ -48,18 +48,22 @@ pub(super) use vtab::Configured;
 const STATEMENTS_MAX: usize = 4;
 /// Maximum number of bytes in a statement's rows.
 const RESULT_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of bytes in all clients' rows that wait to be sent, and in all cursors.
+/// Maximum number of bytes in result rows that wait to be sent, across all clients.
+/// `KEPT_BYTES_MAX` is the limit for cursors.
 const SENT_BYTES_MAX: usize = 48 << 20;
 const KEPT_BYTES_MAX: usize = 32 << 20;
-/// The unit of these two limits.
+/// The bytes per semaphore permit when result rows are counted against `SENT_BYTES_MAX` and
+/// `KEPT_BYTES_MAX`.
 const PIECE_BYTES: usize = 1024;
-/// How long a statement may wait for other clients to read their rows.
+/// How long a statement waits for result memory, which is freed as other clients read their rows.
 const MEMORY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum depth of nested parentheses.
 const NESTING_MAX: usize = 100;
-/// Maximum number of tries for one statement. Each failed try adds an unknown column or table.
+/// Maximum number of attempts to run one statement. An attempt that fails on an unknown column or
+/// table adds it for the next one.
 const TRIES_MAX: usize = 12;
-/// Time beyond the limit for waiting, in which the rows are computed.
+/// Extra time to compute the result after a statement's deadline for fetching rows. SQLite is
+/// interrupted when it runs out.
 const GRACE: Duration = Duration::from_secs(2);
 /// Operations of SQLite's virtual machine between two checks of the time: a fraction of a
 /// millisecond.
@@ -85,12 +89,12 @@ const LIMITS: [(Limit, i32); 9] = [
 const NO_FUNCTIONS: [&str; 4] =
     ["load_extension", "sqlite_compileoption_get", "sqlite_log", "fts3_tokenizer"];
 
-/// A statement to run.
+/// A SQL statement to run, with its parameters and the session state that it needs.
 #[derive(Debug, Clone)]
 pub(super) struct Job {
     pub(super) statement: Arc<Vec<Token>>,
     pub(super) parameters: Vec<Cell>,
-    /// Whether the user may change something.
+    /// Whether the user has write permission.
     pub(super) may_change: bool,
     /// Whether only the columns are needed, not the rows.
     pub(super) describes: bool,
@@ -112,7 +116,7 @@ pub(super) struct Outcome {
     pub(super) columns: Vec<(String, Type)>,
     pub(super) rows: Vec<Vec<Cell>>,
     pub(super) remarks: Vec<Remark>,
-    /// Changes that functions add to the transaction.
+    /// Writes that SQL functions such as `pg_notify` requested, to be added to the transaction.
     pub(super) changes: Vec<Change>,
     /// Settings that the statement changes.
     pub(super) configured: Vec<Configured>,
@@ -121,14 +125,15 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// The memory that the rows take, in units of the limits.
+    /// The memory that the result rows occupy, in units of `PIECE_BYTES`, rounded up.
     fn pieces(&self) -> u32 {
         let bytes: usize = self.rows.iter().flatten().map(bytes_of).sum();
         u32::try_from(bytes.div_ceil(PIECE_BYTES)).unwrap_or(u32::MAX)
     }
 }
 
-/// The connections, and the tables that they read.
+/// Runs SQL statements over the fleet's live data on a pool of SQLite connections, with limits on
+/// concurrency and memory.
 #[derive(Debug)]
 pub(super) struct Engine {
     live: Arc<Live>,
@@ -232,14 +237,15 @@ fn give_way() {
     }
 }
 
-/// A connection, and the tables that it has.
+/// One SQLite connection of the pool, with the virtual tables currently created in it.
 #[derive(Debug)]
 struct Worker {
     connection: Connection,
     desk: Arc<Desk>,
     /// The tables that all statements share. The catalogue lists these.
     shared: Arc<Vec<Shape>>,
-    /// The tables that the connection has: the shared ones, with columns for the last statement.
+    /// The tables created in this connection: the shared ones, plus any extra columns that the last
+    /// statement needed.
     installed: Arc<Vec<Shape>>,
 }
 
@@ -331,8 +337,9 @@ impl Worker {
         Err(PgError::new("54001", "the statement names too many columns that no host has"))
     }
 
-    /// Updates the connection's tables, and sets what the statement may do. `missing` are
-    /// attributes that the statement names, and that no shared table has as columns.
+    /// Updates the connection's tables, and resets the deadline, permissions and settings for
+    /// `job`. `missing` lists attributes that the statement names but no shared table has as
+    /// columns.
     fn begin(&mut self, job: &Job, missing: &[String]) -> Result<(), PgError> {
         let shared = self.desk.live.shapes().map_err(|error| PgError::new("57P01", &error))?;
         let wanted = columns::widened(&shared, &job.statement, missing, &job.own);
@@ -364,8 +371,8 @@ impl Worker {
         Ok(())
     }
 
-    /// Refuses a text that is compared with times but is not a time, even if there is no row to
-    /// compare.
+    /// Rejects a string literal that is compared with a timestamp but does not parse as one, even
+    /// if there are no rows to compare.
     fn check_times(&self, statement: &[Token], columns: &Columns) -> Result<(), PgError> {
         let clock = self.desk.run().clock;
         let is_none = |text: &String| Moment::parse(text, &clock).is_none();
@@ -379,8 +386,8 @@ impl Worker {
         !Arc::ptr_eq(&self.desk.live.known_shapes(), &self.shared)
     }
 
-    /// Gives the connection these tables, and lists the `shared` ones in the catalogue if they are
-    /// new.
+    /// Drops and creates virtual tables so that the connection has exactly `shapes`. If `shared` is
+    /// given, also lists those tables in the catalogue.
     fn install(
         &self,
         shapes: &Arc<Vec<Shape>>,
@@ -431,9 +438,8 @@ impl Worker {
         Ok(Outcome { columns, rows, ..Outcome::default() })
     }
 
-    /// Whether rows from elsewhere have shown attributes that are not columns yet, and the
-    /// statement selects all columns; or whether they have shown types that change the statement's
-    /// meaning.
+    /// Whether the statement must run again because rows fetched from other agents revealed new
+    /// columns for its `*`, or column types that change its translation.
     fn has_learned(&self, job: &Job, sql: &str) -> bool {
         if !self.has_changed() {
             return false;
@@ -448,8 +454,9 @@ impl Worker {
         all && names(&shapes) > names(&self.shared)
     }
 
-    /// Adds what a statement lacks: a column that no host here has, which goes to `missing`, or a
-    /// zone off the path. Returns a notice about it, or `None` if nothing can be added.
+    /// Makes a retry possible after "no such column" (adds it to `missing`) or "no such table"
+    /// (adds a remote zone's table). Returns a notice for the client, or `None` if nothing can be
+    /// added.
     fn recover(
         &self,
         error: &rusqlite::Error,
@@ -483,7 +490,7 @@ impl Worker {
     }
 }
 
-/// Writes a statement for SQLite.
+/// Translates a PostgreSQL statement into SQL text for SQLite.
 fn written(statement: &[Token], columns: &Columns) -> Result<String, PgError> {
     let of_column = |name: &str| columns.get(name);
     let statement = without_distinct_on(statement)?;
@@ -519,7 +526,8 @@ const fn bytes_of(cell: &Cell) -> usize {
     size_of::<Cell>() + more
 }
 
-/// Allows reading, and nothing else.
+/// The SQLite authorizer: allows queries and function calls, except on SQLite's internal tables and
+/// `NO_FUNCTIONS`, and denies all else.
 fn authorize(context: AuthContext<'_>) -> Authorization {
     let allowed = match context.action {
         AuthAction::Select | AuthAction::Recursive => true,
@@ -575,8 +583,8 @@ fn is_unknown(error: &rusqlite::Error) -> bool {
     !matches!(error.sqlite_error_code(), Some(ErrorCode::OperationInterrupted | ErrorCode::TooBig))
 }
 
-/// An answer without rows, with the names that the statement gives to its columns. PostgreSQL's
-/// catalogue has more tables and columns than this one.
+/// Builds an empty result with the statement's column names, for a catalogue query that uses a
+/// table or column that only a real PostgreSQL has.
 fn nothing(job: &Job, lacks: &PgError) -> Outcome {
     let names = infer::names(&job.statement).into_iter();
     let types = infer::columns(&job.statement, &|_| None);

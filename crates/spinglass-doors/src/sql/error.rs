@@ -14,7 +14,8 @@ const TEXT_LETTERS_MAX: usize = 100;
 /// Marks a table whose source is unavailable. SQLite passes on only the text of a table's error.
 const UNAVAILABLE: &str = "the table is unavailable: ";
 
-/// The text by which a virtual table reports an error of the agent.
+/// Formats an agent error for a virtual table to return to SQLite. Outages and timeouts get the
+/// `UNAVAILABLE` prefix.
 pub(super) fn table_error(error: Error) -> String {
     match error.kind() {
         ErrorKind::Unavailable | ErrorKind::Timeout => format!("{UNAVAILABLE}{error}"),
@@ -22,7 +23,8 @@ pub(super) fn table_error(error: Error) -> String {
     }
 }
 
-/// Errors by words of their messages, most of them SQLite's: the first that fits counts.
+/// Maps substrings of error messages, most of them SQLite's, to SQLSTATE codes. The first match
+/// wins.
 const CODES: [(&str, &str); 68] = [
     ("no such column", "42703"),
     ("ambiguous column name", "42702"),
@@ -94,12 +96,12 @@ const CODES: [(&str, &str); 68] = [
     ("parser stack overflow", "54001"),
 ];
 
-/// A message to a client beside the answer to its statement.
+/// A warning or notice that is sent to the client along with a statement's result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Remark {
     /// A message of severity `WARNING`, for example about an incomplete result.
     Warning(String),
-    /// Something that the client may not know.
+    /// An informational message of severity `NOTICE`.
     Notice(String),
 }
 
@@ -134,23 +136,23 @@ impl PgError {
         self
     }
 
-    /// The agent is leaving.
+    /// Creates the error (SQLSTATE 57P01) that reports that the agent is shutting down.
     pub(super) fn gone() -> Self {
         Self::new("57P01", "the agent is leaving")
     }
 
-    /// The client has cancelled the statement.
+    /// Creates the error (SQLSTATE 57014) for a statement that the client cancelled.
     pub(super) fn cancelled() -> Self {
         Self::new("57014", "canceling statement due to user request")
     }
 
-    /// A text is compared with a time, but is not a time.
+    /// Creates the error for a string that is compared with a timestamp but does not parse as one.
     pub(super) fn no_time(text: &str) -> Self {
         let text = format!("invalid input syntax for type timestamp with time zone: \"{text}\"");
         Self::new("22007", &text)
     }
 
-    /// A text can't be read as a value of this type.
+    /// Creates the error for a string that does not parse as a value of type `of`.
     pub(super) fn no_value(text: &str, of: &Type) -> Self {
         let is_time = matches!(
             *of,
@@ -162,7 +164,8 @@ impl PgError {
         Self::new(code, &format!("invalid input syntax for type {of}: \"{text}\""))
     }
 
-    /// Converts SQLite's error.
+    /// Converts a SQLite error to a PostgreSQL error with the matching SQLSTATE code and, where
+    /// useful, a hint.
     pub(super) fn of(error: &rusqlite::Error) -> Self {
         let text = match error {
             rusqlite::Error::SqliteFailure(_, Some(text)) => text.clone(),
@@ -235,7 +238,8 @@ mod tests {
 
     use super::*;
 
-    /// The messages are those of the SQLite that is built in, so a new version may change them.
+    /// The mapping relies on the wording of the bundled SQLite's error messages, so an upgrade of
+    /// SQLite may break this test.
     #[test]
     fn sqlites_errors_have_postgresqls_codes() {
         let connection = Connection::open_in_memory().unwrap();

@@ -27,7 +27,7 @@ use super::session::{Answer, Session, Taken, no_statement};
 use super::statement::{Parsed, Verb};
 use super::types::{fields, guessed, list, parameter};
 
-/// The most bytes in a name.
+/// The maximum length of the name of a prepared statement or a portal, in bytes.
 const NAME_BYTES_MAX: usize = 1024;
 /// The type of a `Sync` message.
 const SYNC: u8 = b'S';
@@ -202,8 +202,8 @@ pub(super) fn prepared(
     Prepared { parsed, wanted, held }
 }
 
-/// Reads the parameters of a prepared statement. Each value has its bytes, and whether they are
-/// binary. Returns the statement, with the types that follow from the values.
+/// Decodes the parameter values of a prepared statement, each given as bytes and a binary-format
+/// flag. Also returns the statement, annotated with the types guessed from the values.
 pub(super) fn bound<'a>(
     prepared: &Prepared,
     values: impl Iterator<Item = (Option<&'a [u8]>, bool)>,
@@ -246,8 +246,8 @@ fn parameters_of(
     wanted(infer::parameters(query, &column), assigned.collect(), declared)
 }
 
-/// Combines the types that a statement implies, those of the columns that parameters are assigned
-/// to, and those that the client has declared.
+/// Chooses each parameter's type: the one the client declared, else the one inferred from the
+/// statement, else that of the column it is assigned to.
 fn wanted(
     inferred: Vec<Option<Type>>,
     assigned: Vec<(usize, Option<Type>)>,
@@ -269,7 +269,8 @@ fn wanted(
     wanted.collect()
 }
 
-/// Writes the types of parameters into an UPDATE: they become the types of the attributes.
+/// Annotates the parameters of an `UPDATE` with their types, which the assigned attributes then
+/// take. Leaves other statements unchanged.
 fn note_types<'a>(parsed: Option<&mut Parsed>, types: impl Iterator<Item = &'a Type>) {
     if let Some(Parsed { verb: Verb::Update { values, .. }, .. }) = parsed {
         let types: Vec<_> = types.cloned().map(Some).collect();
@@ -277,7 +278,8 @@ fn note_types<'a>(parsed: Option<&mut Parsed>, types: impl Iterator<Item = &'a T
     }
 }
 
-/// Reads a parameter. Returns its type, too, which may follow from its text.
+/// Decodes one bound parameter and returns its value and type. An unknown type is guessed from the
+/// value's text.
 fn read(
     bytes: &[u8],
     wanted: &Wanted,

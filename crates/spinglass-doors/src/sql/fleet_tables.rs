@@ -14,7 +14,8 @@ use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
 use super::types::{Holds, cell};
 
-/// Positions of columns that are costly, and so are filled only if a statement uses them.
+/// The index of `kv.value`. Like the two name columns below, it is costly, so it is filled only if
+/// the statement uses it.
 const VALUE: usize = 1;
 const HOLDER_NAME: usize = 4;
 const SEQUENCER_NAME: usize = 8;
@@ -22,7 +23,8 @@ const SEQUENCER_NAME: usize = 8;
 /// Names of machines, by member id.
 type Names = BTreeMap<String, String>;
 
-/// A table about what all agents see alike.
+/// A SQL table of fleet state other than membership, such as the store's keys, locks, services or
+/// bans.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FleetTable {
     Keys,
@@ -33,7 +35,8 @@ pub(super) enum FleetTable {
     Partitions,
     Bans,
     MqttClients,
-    /// The table of items. Its columns are in `live::items`, and its scans in `vtab::items`.
+    /// The `items` table of published, expiring keyed records. Its columns are defined in
+    /// `live::items`, and its scans in `vtab::items`.
     Items,
 }
 
@@ -121,8 +124,8 @@ pub(super) fn shapes() -> Vec<Shape> {
     ]
 }
 
-/// The rows of a fleet table. Keys that can't meet the conditions may be missing, and so may
-/// columns outside `used`. A passive read founds no store, and fails at once during an outage.
+/// Fetches the rows of `table`. May omit keys that fail `conditions`, and columns not in `used`.
+/// With `is_passive`, never creates the store, and fails at once during an outage.
 pub(super) async fn rows(
     table: FleetTable,
     conditions: &[Condition],
@@ -186,7 +189,8 @@ fn machine_name(member: &str, names: &Names) -> Cell {
     names.get(member).cloned().map_or(Cell::Null, Cell::Text)
 }
 
-/// The key to which conditions on `kv` are restricted.
+/// The key of a `key = '...'` condition on the `kv` table, if there is one, so that only that key
+/// need be read.
 pub(super) fn only_key(conditions: &[Condition]) -> Option<&str> {
     conditions.iter().find_map(|condition| match &condition.value {
         Cell::Text(key) if (condition.column, condition.operator) == (0, "=") => Some(key.as_str()),

@@ -3,23 +3,26 @@
 //! `pgwire` trusts the lengths and counts inside messages, and panics if they lead beyond the
 //! message. So no such message may reach it.
 
-/// Codes of special requests, in place of the protocol's version in a message without a type.
+/// The code that a cancel request carries in place of the protocol version. The two codes below
+/// request encryption.
 const CANCEL: u32 = 80_877_102;
 const TLS: u32 = 80_877_103;
 const KERBEROS: u32 = 80_877_104;
 /// Maximum length of the key in a request to cancel (protocol 3.2).
 const CANCEL_KEY_MAX: usize = 256;
 
-/// A message before the connection has begun.
+/// The kind of a message that a PostgreSQL client sends at the start of a connection, without a
+/// type byte.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum First {
-    /// The client asks for encryption; another such message follows.
+    /// A request for TLS or Kerberos encryption. Another message without a type byte follows.
     Request,
-    /// The client begins the connection, or cancels a statement of another one.
+    /// A startup message, or a request to cancel the statement of another connection.
     Start,
 }
 
-/// The kind of a message without a type; `None` if it is malformed.
+/// Classifies a connection's opening message, which has no type byte. Returns `None` if it is
+/// malformed.
 pub(super) fn first(body: &[u8]) -> Option<First> {
     let mut form = Form(body);
     match form.number()? {
@@ -57,7 +60,7 @@ pub(super) fn is_login(body: &[u8]) -> bool {
     form.text().and_then(|_| form.value()).is_some() && form.end()
 }
 
-/// The rest of a message's body.
+/// A cursor over the unread part of a message's body, used to validate its fields.
 struct Form<'a>(&'a [u8]);
 
 impl<'a> Form<'a> {
@@ -76,7 +79,7 @@ impl<'a> Form<'a> {
         Some(usize::from(u16::from_be_bytes(bytes)))
     }
 
-    /// The text up to the next zero byte, which is skipped.
+    /// Reads a NUL-terminated string, and returns it without the terminator.
     fn text(&mut self) -> Option<&'a [u8]> {
         let length = self.0.iter().position(|byte| *byte == 0)?;
         let text = self.take(length)?;
@@ -84,7 +87,7 @@ impl<'a> Form<'a> {
         Some(text)
     }
 
-    /// A value after its length. The length -1 stands for NULL.
+    /// Skips a length-prefixed value. The length -1 stands for NULL.
     fn value(&mut self) -> Option<()> {
         match i32::from_be_bytes(self.number()?.to_be_bytes()) {
             -1 => Some(()),

@@ -72,7 +72,7 @@ const ANSWERS: [(&str, i32, Option<&str>); 35] = [
     ("pg_my_temp_schema", 0, None),
     ("txid_current_if_assigned", 0, None),
 ];
-/// Functions that return a constant number.
+/// Stubs of PostgreSQL functions that return a constant number: name, argument count and result.
 const NUMBERS: [(&str, i32, i64); 36] = [
     ("pg_table_is_visible", 1, 1),
     ("pg_type_is_visible", 1, 1),
@@ -112,7 +112,7 @@ const NUMBERS: [(&str, i32, i64); 36] = [
     ("inet_server_port", 0, 0),
 ];
 
-/// Registers all functions.
+/// Registers all PostgreSQL-compatible and Spinglass-specific SQL functions on a SQLite connection.
 pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
     for (name, arguments, answer) in ANSWERS {
@@ -147,7 +147,7 @@ fn about_the_server(connection: &Connection, flags: FunctionFlags) -> Result<()>
         .create_scalar_function("current_schemas", 1, flags, |_| Ok(r#"["pg_catalog","public"]"#))
 }
 
-/// Functions about the names and OIDs of tables and types.
+/// Registers the SQL functions that convert between the names and OIDs of tables and types.
 fn about_names(connection: &Connection, flags: FunctionFlags, desk: &Arc<Desk>) -> Result<()> {
     for (name, is_strict) in [("pg_regclass", true), ("to_regclass", false)] {
         let desk = Arc::clone(desk);
@@ -257,8 +257,8 @@ fn about_values(connection: &Connection, flags: FunctionFlags) -> Result<()> {
     })
 }
 
-/// Functions that depend on the session, or add changes to its transaction. They do nothing while a
-/// statement is only described.
+/// Registers the SQL functions that read session state or add changes to the transaction. They do
+/// nothing while a statement is only described.
 fn of_the_session(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DIRECTONLY;
     let at = Arc::clone(desk);

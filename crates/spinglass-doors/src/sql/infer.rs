@@ -87,7 +87,8 @@ const RESULTS: [(&str, Type); 67] = [
     ("version", Type::TEXT),
     ("width_bucket", Type::INT4),
 ];
-/// Functions that replace operators after the translation of times.
+/// The functions that date and time arithmetic is translated to, each with the operator that it
+/// replaces.
 const RECKONS: [(&str, &str); 4] =
     [("pg_minus", "-"), ("pg_per", "/"), ("pg_plus", "+"), ("pg_times", "*")];
 /// Functions that return the type of their first argument.
@@ -152,7 +153,7 @@ const ENDS: [&str; 35] = [
     "window",
 ];
 
-/// The type that a name in a cast means.
+/// Resolves the type name in a cast to a PostgreSQL type. `None` for arrays and unknown names.
 pub(super) fn named(name: &[Token]) -> Option<Type> {
     let name = match name {
         [schema, point, rest @ ..] if point.kind == Kind::Dot && schema.is_name() => rest,
@@ -183,13 +184,13 @@ pub(super) fn named(name: &[Token]) -> Option<Type> {
     })
 }
 
-/// The types of a query's columns, `None` for those that the text does not show. Empty if the query
-/// selects `*`.
+/// Infers the types of a query's result columns from its tokens, with `None` where inference fails.
+/// Empty if the query selects `*`.
 pub(super) fn columns(statement: &[Token], of: &Columns<'_>) -> Vec<Option<Type>> {
     Typer { columns: of, depth: DEPTH_MAX }.of_columns(statement)
 }
 
-/// The names of a query's columns, as far as its text shows them.
+/// Derives the names of a query's result columns from its `SELECT` list.
 pub(super) fn names(statement: &[Token]) -> Vec<String> {
     items(statement).into_iter().map(name).collect()
 }
@@ -226,7 +227,8 @@ pub(super) fn made(statement: &[Token], columns: &Columns<'_>) -> Vec<(String, T
     made
 }
 
-/// The most columns of subqueries whose types are kept, and the most subqueries that are read.
+/// The limit on both the subqueries that type inference examines and the subquery columns whose
+/// types it records.
 const MADE_MAX: usize = 100;
 
 /// The items of a `SELECT`'s list.
@@ -281,7 +283,7 @@ fn at_depth_0(tokens: &[Token]) -> impl DoubleEndedIterator<Item = (usize, &Toke
     outside.into_iter()
 }
 
-/// Splits an item into its expression and its name.
+/// Splits an item of a `SELECT` list into its expression and its result column name.
 fn parts(item: &[Token]) -> (&[Token], String) {
     let (expression, alias) = match item {
         [expression @ .., word, alias] if word.is("as") => (expression, Some(alias)),
@@ -296,7 +298,7 @@ fn parts(item: &[Token]) -> (&[Token], String) {
     (expression, name.unwrap_or_else(|| "?column?".into()))
 }
 
-/// Whether an expression may end with a token, so that a name after it is the column's.
+/// Whether `token` can end an expression, in which case a name that follows it is a column alias.
 fn ends_expression(token: &Token) -> bool {
     let is_value = matches!(token.kind, Kind::Text | Kind::Number | Kind::Parameter | Kind::Close);
     is_value || token.is_name() && !token.is("not")
@@ -508,7 +510,7 @@ impl Typer<'_> {
     }
 }
 
-/// The first argument of a function.
+/// The tokens of a call's first argument, given the tokens after the opening parenthesis.
 fn first(arguments: &[Token]) -> &[Token] {
     let mut depth = 0_usize;
     let end = arguments.iter().position(|token| {

@@ -11,7 +11,7 @@ pub(super) const TABLE: &str = "kv";
 /// The columns of `kv` that a statement may set.
 const SETTABLE: [&str; 3] = ["key", "value", "ttl"];
 
-/// A change of keys.
+/// A parsed `INSERT`, `UPDATE` or `DELETE` on the `kv` table.
 #[derive(Debug, Clone)]
 pub(super) struct Keys {
     pub(super) change: KeysChange,
@@ -19,18 +19,19 @@ pub(super) struct Keys {
     pub(super) rows: Arc<Vec<Token>>,
 }
 
-/// The change of the rows that a query finds.
+/// The kind of write to the `kv` table, which determines how the rows of its query are interpreted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum KeysChange {
-    /// The rows are new keys, with these columns.
+    /// An `INSERT`: each row of the query is a new entry, with values for `columns`.
     Insert { columns: Vec<String>, clash: Clash },
-    /// The rows are keys, revisions, and new values with their TTL.
+    /// An `UPDATE`: each row of the query holds a key, its current revision, the new value and the
+    /// TTL.
     Update,
-    /// The rows are keys and revisions.
+    /// A `DELETE`: each row of the query holds a key to delete and its current revision.
     Delete,
 }
 
-/// The fate of a new row whose key is there already.
+/// The `ON CONFLICT` action of an `INSERT` whose key already exists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Clash {
     Fails,
@@ -38,10 +39,11 @@ pub(super) enum Clash {
     IsReplaced,
 }
 
-/// Reads what follows the table's name in a statement.
+/// A parser for the part of an `INSERT`, `UPDATE` or `DELETE` that follows the table name.
 type Read = fn(&[Token]) -> Result<Keys, PgError>;
 
-/// Reads a statement, if it changes this table.
+/// Parses an `INSERT`, `UPDATE` or `DELETE` on the `kv` table. Returns `None` for any other
+/// statement.
 pub(super) fn read(tokens: &[Token]) -> Option<Result<Keys, PgError>> {
     let word = |at: usize, word: &str| tokens.get(at).is_some_and(|token| token.is(word));
     let (start, read) = match () {
@@ -71,7 +73,8 @@ fn refused(text: &str) -> PgError {
     PgError::new("0A000", text).with_hint(hint)
 }
 
-/// `[(column, ..)] {VALUES .. | SELECT ..} [ON CONFLICT [(key)] DO ..]`.
+/// Parses the tokens after `INSERT INTO kv`: `[(column, ..)] {VALUES .. | SELECT ..} [ON CONFLICT
+/// [(key)] DO ..]`.
 fn insert(mut rest: &[Token]) -> Result<Keys, PgError> {
     let mut columns = Vec::new();
     if let [open, names @ ..] = rest
@@ -113,7 +116,7 @@ fn clash(tokens: &[Token]) -> Result<Clash, PgError> {
     }
 }
 
-/// `SET value = .. [, ttl = ..] [WHERE ..]`.
+/// Parses the tokens after `UPDATE kv`: `SET value = .. [, ttl = ..] [WHERE ..]`.
 fn update(rest: &[Token]) -> Result<Keys, PgError> {
     let mut rest = match rest {
         [set, rest @ ..] if set.is("set") => rest,
@@ -167,7 +170,7 @@ fn delete(rest: &[Token]) -> Result<Keys, PgError> {
     Ok(Keys { change: KeysChange::Delete, rows: Arc::new(rows) })
 }
 
-/// `SELECT key, revision`, and more.
+/// Builds the tokens of `SELECT key, revision`, followed by `more`.
 fn query(more: &[Token]) -> Vec<Token> {
     let (key, revision) = (Token::word("key"), Token::word("revision"));
     let start = [Token::word("SELECT"), key, Token::new(Kind::Comma, ","), revision];

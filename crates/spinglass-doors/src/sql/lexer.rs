@@ -1,7 +1,7 @@
 //! Splits PostgreSQL's SQL into tokens, enough to distinguish and rewrite statements. Any text has
 //! tokens, even an invalid one.
 
-/// The kind of a token.
+/// The lexical category of a SQL token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     /// A keyword or a name without quotes.
@@ -22,7 +22,7 @@ pub(super) enum Kind {
     Dot,
 }
 
-/// A token, with its text for the output.
+/// A SQL token: its kind, and the text to emit when the statement is written out for SQLite.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Token {
     pub(super) kind: Kind,
@@ -90,17 +90,17 @@ pub(super) fn statements(tokens: Vec<Token>) -> Vec<Vec<Token>> {
     statements
 }
 
-/// Puts quotes around a text.
+/// Formats `text` as a SQL string literal: in single quotes, with inner ones doubled.
 pub(super) fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }
 
-/// Puts quotes around a name.
+/// Formats `name` as a SQL identifier: in double quotes, with inner ones doubled.
 pub(super) fn quoted_name(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }
 
-/// Joins tokens to a text.
+/// Joins tokens back into SQL text, separated by spaces where needed.
 pub(super) fn joined(tokens: &[Token]) -> String {
     let mut text = String::new();
     for token in tokens {
@@ -129,7 +129,8 @@ impl Lexer<'_> {
         self.rest = self.rest.get(bytes..).unwrap_or("");
     }
 
-    /// The number of bytes at the start whose characters fulfil a condition.
+    /// The length in bytes of the longest prefix of the remaining input whose characters all
+    /// satisfy `holds`.
     fn run(&self, holds: impl Fn(char) -> bool) -> usize {
         self.rest.find(|it| !holds(it)).unwrap_or(self.rest.len())
     }
@@ -165,7 +166,8 @@ impl Lexer<'_> {
         true
     }
 
-    /// Whether the last token is a name, so that a point continues it.
+    /// Whether the last token is an identifier, so that a following `.` qualifies it instead of
+    /// starting a number.
     fn after_name(&self) -> bool {
         self.tokens.last().is_some_and(Token::is_name)
     }
@@ -189,8 +191,8 @@ impl Lexer<'_> {
         self.skip(at);
     }
 
-    /// Reads a text that begins after `prefix` bytes. Without a closing quote it ends with the
-    /// input.
+    /// Reads a string literal whose opening quote follows `prefix` bytes. An unterminated literal
+    /// extends to the end of the input.
     fn text(&mut self, prefix: usize, escapes: bool) {
         let mut text = String::new();
         let mut bytes = prefix + 1;

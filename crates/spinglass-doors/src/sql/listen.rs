@@ -15,19 +15,19 @@ pub(super) const TOPICS_MAX: usize = 64;
 /// queue, which drops what does not fit, and reports it.
 pub(super) const WAITING_MAX: usize = 256;
 
-/// A message to a client that does not answer a request.
+/// An asynchronous notification for a client that has run `LISTEN`.
 #[derive(Debug)]
 pub(super) enum Notice {
-    /// A message of a topic.
+    /// A message published on a topic that the client listens to.
     Message { topic: String, payload: String },
     /// Messages of a topic that were lost, or that the client was too slow to read.
     Missed { topic: String, what: String },
 }
 
-/// A session's notifications.
+/// The sending end of a session's queue of `LISTEN` notifications.
 pub(super) type Mailbox = mpsc::Sender<Notice>;
 
-/// A client's subscription.
+/// The subscription to a topic or topic pattern that backs one `LISTEN`.
 pub(super) struct Listener {
     subscription: Subscriber,
     /// The topic, or the pattern of topics.
@@ -52,7 +52,8 @@ impl Listener {
         task.abort_handle()
     }
 
-    /// The topic of a stream.
+    /// The topic name to report for messages of `stream`: the concrete topic if the filter has
+    /// wildcards, else the filter itself.
     fn topic_of(&self, stream: &StreamId) -> String {
         let topic =
             Pattern::has_wildcards(&self.filter).then(|| self.subscription.topic_of(stream));

@@ -38,18 +38,19 @@ use super::types::{Holds, cell};
 
 /// Maximum number of attributes that become columns. Later ones do not.
 const ATTRIBUTES_MAX: usize = 500;
-/// The first columns of tables with rows of zones. The server fills them in, so no attribute with
-/// such a name is seen there.
+/// The fixed leading columns of the tables that list a zone's rows. The server computes them, so
+/// they hide attributes of the same names.
 pub(super) const ROW_COLUMNS: [&str; 4] = ["zone", "name", "own", "age"];
-/// Maximum number of zones off the path that become tables because a statement names them. A
-/// further one takes the place of the oldest.
+/// Maximum number of tables created on demand for zones that do not contain this agent. Beyond it,
+/// the oldest is evicted.
 const ZONES_MAX: usize = 64;
-/// Maximum number of events that are kept.
+/// Maximum number of recent membership events kept in the `events` table.
 const EVENTS_MAX: usize = 256;
-/// Maximum length, in bytes, of a query to other agents. It is shorter than the core allows, since
-/// conditions are added one by one.
+/// Maximum length, in bytes, of a query pushed down to other agents. Conditions are added one by
+/// one while they fit; the protocol's own limit is higher.
 const QUESTION_BYTES_MAX: usize = 700;
-/// Maximum number of columns that such a query names; for more it selects all.
+/// Maximum number of columns that a query pushed down to other agents lists by name. Beyond it, the
+/// query selects `*`.
 const NAMED_MAX: usize = 12;
 
 /// A table's name, columns and source.
@@ -74,7 +75,8 @@ pub(super) enum Source {
     FleetTable(FleetTable),
 }
 
-/// A condition that the query to other agents may contain.
+/// A `WHERE` comparison of a column with a value, which may be pushed down into the query sent to
+/// other agents.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Condition {
     pub(super) column: usize,
@@ -82,32 +84,35 @@ pub(super) struct Condition {
     pub(super) value: Cell,
 }
 
-/// Rows, and a warning about missing ones.
+/// The rows fetched for a table, with a warning if the result is incomplete.
 #[derive(Debug, Default)]
 pub(super) struct Found {
     pub(super) rows: Vec<Vec<Cell>>,
     pub(super) warning: Option<String>,
 }
 
-/// Attributes seen so far, by name.
+/// The column type of each attribute seen so far, by attribute name.
 type Attributes = BTreeMap<String, Holds>;
 
-/// The attributes and zones seen so far, and the tables that follow from them.
+/// The schema learned so far: the attributes and zones seen, and the SQL table definitions derived
+/// from them.
 #[derive(Debug)]
 struct Known {
     table: Table,
     agents: Attributes,
     zones: Attributes,
     item_fields: Vec<(String, Holds)>,
-    /// Zones off the agent's path.
+    /// Zones that do not contain this agent, but have a table because a statement named them.
     remote: Vec<ZonePath>,
     shapes: Arc<Vec<Shape>>,
 }
 
-/// The agent, as SQL tables. All calls block, so only threads that may block call them.
+/// Exposes the agent's live state as SQL tables. Its methods block, so call them only from threads
+/// that may block.
 pub(super) struct Live {
     pub(super) agent: Agent,
-    /// See [`passive`](Self::passive).
+    /// Whether reads neither create the store nor wait for an unavailable one. Set by
+    /// [`passive`](Self::passive).
     is_passive: bool,
     runtime: Handle,
     known: Mutex<Option<Known>>,
@@ -121,7 +126,8 @@ impl std::fmt::Debug for Live {
 }
 
 impl Source {
-    /// Whether the rows have attributes, so that they may have more than the known ones.
+    /// Whether the table's rows are schemaless, so that they may have attributes beyond the known
+    /// columns.
     pub(super) const fn has_attributes(&self) -> bool {
         matches!(self, Self::Hosts | Self::Zones | Self::Zone(_) | Self::Own)
             || matches!(self, Self::FleetTable(FleetTable::Items))
@@ -139,7 +145,8 @@ impl Live {
         }
     }
 
-    /// Makes reads neither found a store nor wait for one that is unavailable.
+    /// Makes reads passive: they never create the key-value store, and do not wait for it while it
+    /// is unavailable.
     pub(super) fn passive(self) -> Self {
         Self { is_passive: true, ..self }
     }
@@ -175,7 +182,8 @@ impl Live {
         events.push_back([cell(&at)].into_iter().chain(texts).collect());
     }
 
-    /// The current tables.
+    /// Returns the current SQL table definitions, refreshing them if the membership table has
+    /// changed.
     ///
     /// It waits for the node with no lock held: the node's task runs on the thread that also calls
     /// [`known_shapes`](Self::known_shapes).
@@ -196,26 +204,28 @@ impl Live {
         Ok(Arc::clone(&known.shapes))
     }
 
-    /// The tables of the last call, if nothing has changed since.
+    /// The cached table definitions, or `None` if there are none yet or the membership table has
+    /// changed since.
     fn unchanged_shapes(&self) -> Option<Arc<Vec<Shape>>> {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let known = known.as_mut()?;
         known.table.changed().now_or_never().is_none().then(|| Arc::clone(&known.shapes))
     }
 
-    /// The tables of the last call. Does not wait.
+    /// The cached table definitions, which may be stale. Does not wait for the node.
     pub(super) fn known_shapes(&self) -> Arc<Vec<Shape>> {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.as_ref().map(|known| Arc::clone(&known.shapes)).unwrap_or_default()
     }
 
-    /// Whether there is no room for more columns, so that attributes of hosts may have none.
+    /// Whether `ATTRIBUTES_MAX` is reached, so that further host attributes get no column.
     pub(super) fn is_full(&self) -> bool {
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         known.as_ref().is_some_and(|known| known.agents.len() >= ATTRIBUTES_MAX)
     }
 
-    /// Makes a zone that a statement names a table. Returns `false` if it does not exist.
+    /// Adds a SQL table for the zone with path `name`. Returns `false` if the zone does not exist
+    /// or was added already.
     pub(super) fn add_zone(&self, name: &str) -> bool {
         let Ok(path) = ZonePath::parse(name) else { return false };
         let Ok(table) = self.node().map(|node| node.table()) else { return false };
@@ -250,8 +260,8 @@ impl Live {
         changed
     }
 
-    /// A table's rows. Hosts that can't meet the conditions may be missing, and so may columns
-    /// outside `used`. The agent's own row includes the changes of the transaction that asks.
+    /// Fetches a table's rows. May omit hosts that fail `conditions`, and columns not in `used`.
+    /// The agent's own row includes the uncommitted attributes in `changed`.
     pub(super) fn rows(
         &self,
         shape: &Shape,
@@ -335,7 +345,7 @@ impl Live {
         }
     }
 
-    /// Adds columns for the attributes of hosts elsewhere.
+    /// Adds columns for new attributes in the host rows that other agents returned.
     fn learn(&self, hosts: &Hosts) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(known) = known.as_mut() else { return };
@@ -360,7 +370,7 @@ impl Known {
         }
     }
 
-    /// The zones of the agent's path, root first, according to the shapes.
+    /// The zones that contain this agent, root first, taken from the current table definitions.
     fn path(&self) -> Vec<ZonePath> {
         let zones = self.shapes.iter().filter_map(|shape| match &shape.source {
             Source::Zone(zone) if !self.remote.contains(zone) => Some(zone.clone()),
@@ -388,7 +398,8 @@ impl Known {
         }
     }
 
-    /// Updates the shapes if something about them has changed.
+    /// Rebuilds the table definitions from the known attributes and zones, and replaces the cached
+    /// ones only if they differ.
     fn reshape(&mut self, path: &[ZonePath]) {
         let mut all = self.agents.clone();
         for (name, holds) in &self.zones {
@@ -485,7 +496,7 @@ fn count(count: u64) -> Cell {
     Cell::Integer(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-/// Columns that hold text.
+/// Builds column definitions of type text with the given names.
 fn texts(names: &[&str]) -> Vec<(String, Holds)> {
     names.iter().map(|name| ((*name).to_owned(), Holds::Text)).collect()
 }
@@ -495,7 +506,8 @@ fn named(row: &Row) -> impl Iterator<Item = (&str, &Value)> {
     row.iter().map(|(name, value)| (name.as_str(), value))
 }
 
-/// Notes a row's attributes. Those that only agents use do not become columns.
+/// Merges the names and types of a row's attributes into `attributes`. Skips internal attributes,
+/// whose names start with `&`.
 fn see<'a>(attributes: &mut Attributes, row: impl IntoIterator<Item = (&'a str, &'a Value)>) {
     for (name, value) in row.into_iter().filter(|(name, _)| !name.starts_with('&')) {
         let Some(holds) = Holds::of(value) else { continue };
@@ -569,8 +581,8 @@ fn by_columns(shape: &Shape, row: &Row, fixed: &[Cell]) -> Vec<Cell> {
     columns.map(of).collect()
 }
 
-/// The query to other agents: it selects only columns that SQLite needs, and leaves out hosts that
-/// can't match. SQLite checks each condition again.
+/// Builds the `hosts` query to send to other agents, pushing down the `used` columns and the
+/// `conditions`. SQLite checks each condition again.
 fn question(shape: &Shape, conditions: &[Condition], used: &[usize]) -> String {
     let plain = |name: &str| {
         let mut letters = name.bytes();
@@ -610,12 +622,14 @@ fn question(shape: &Shape, conditions: &[Condition], used: &[usize]) -> String {
     text
 }
 
-/// Whether the core can parse a query. A column's name may be one of its keywords.
+/// Whether the agents' own query parser accepts `sql`. It may not if a column's name is one of its
+/// keywords.
 fn reads(sql: &str) -> bool {
     spinglass::Query::parse(sql).is_ok()
 }
 
-/// Describes what is missing from an answer, if anything is.
+/// The warning for an incomplete fleet query, in which zones timed out or the answer was truncated.
+/// `None` if it is complete.
 fn missing(reach: &Reach) -> Option<String> {
     if reach.is_whole() {
         return None;

@@ -47,7 +47,7 @@ const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
 /// Maximum number of users in a file.
 const USERS_MAX: usize = 1000;
 
-/// A file of users can't be used.
+/// An error from reading or parsing the file of SQL users.
 #[derive(Debug, thiserror::Error)]
 pub enum UsersError {
     /// The users file can't be read.
@@ -58,22 +58,24 @@ pub enum UsersError {
     Malformed(String, String),
 }
 
-/// The users of SQL.
+/// The accounts that may log in to the SQL server, with their password verifiers and write
+/// permissions.
 #[derive(Debug, Clone, Default)]
 pub struct Users {
     named: BTreeMap<String, User>,
-    /// The secret from which the answers to unknown users are computed.
+    /// The random key from which mock SCRAM verifiers are derived for unknown user names.
     strangers: RandomState,
 }
 
 #[derive(Debug, Clone)]
 struct User {
-    /// `None` if the user can only log in by a certificate.
+    /// The SCRAM verifier of the user's password, or `None` if the user can log in only with a
+    /// certificate.
     verifier: Option<Verifier>,
     may_change: bool,
 }
 
-/// Data that checks a password, but does not allow a login.
+/// A SCRAM-SHA-256 verifier: enough to check a password, but not to log in with.
 #[derive(Debug, Clone)]
 struct Verifier {
     iterations: usize,
@@ -227,7 +229,8 @@ pub(super) struct Sessions {
 }
 
 impl Sessions {
-    /// Gives a client its process ID and its secret.
+    /// Assigns a client its process ID and secret key, and registers them so that its statements
+    /// can be cancelled.
     fn register<C: ClientInfo>(&self, client: &mut C) {
         let (pid, secret) = self.numbers.generate(client);
         client.set_pid_and_secret_key(pid, secret.clone());
@@ -248,7 +251,8 @@ pub(super) enum Login {
 }
 
 impl Login {
-    /// Chooses the way for a client with this certificate, which TLS has checked, or without one.
+    /// Chooses the authentication method: none without `users`, the TLS-verified `certificate` if
+    /// it names a known user, and otherwise a password.
     pub(super) fn new(
         users: Option<&Users>,
         certificate: Option<&[u8]>,
@@ -326,7 +330,7 @@ pub(crate) fn common_name(certificate: &[u8]) -> Option<String> {
     })
 }
 
-/// The name of a client's user.
+/// The user name from the client's startup message, or an empty string.
 pub(super) fn name<C: ClientInfo>(client: &C) -> &str {
     client.metadata().get(METADATA_USER).map_or("", String::as_str)
 }

@@ -71,7 +71,7 @@ const PARAMETERS_MAX: usize = 1000;
 /// The error for a user who tries to change something but may only read.
 const READ_ONLY: &str = "permission denied: this login may read only (see --sql-users)";
 
-/// The users of SQL, and the server's certificate.
+/// The SQL server's authentication settings: its user accounts and its TLS certificate.
 #[derive(Clone, Default)]
 pub struct Access {
     /// The users who may log in; `None` lets every client that reaches the server read.
@@ -91,11 +91,11 @@ impl fmt::Debug for Access {
 pub struct Settings {
     /// Users and certificate; a change while the server runs applies to later logins.
     pub access: watch::Receiver<Access>,
-    /// Whether clients may also change something if there is no file of users.
+    /// Whether clients have write access when no users file is configured.
     pub is_open: bool,
     /// Called with the name of each attribute that a client sets.
     pub claims: Claims,
-    /// The fleet's store, if it is served.
+    /// The fleet's key-value store to expose through SQL, if any.
     pub store: Option<Store>,
 }
 

@@ -15,10 +15,11 @@ use super::lexer::Token;
 use super::quota::Reservation;
 use super::statement::Parsed;
 
-/// A prepared statement.
+/// A statement prepared by `Parse` or `PREPARE`, with its parameter types and its memory
+/// reservation.
 #[derive(Debug)]
 pub(super) struct Prepared {
-    /// `None` if the text was empty.
+    /// The parsed statement, or `None` if the query string was empty.
     pub(super) parsed: Option<Parsed>,
     /// The types of the statement's parameters. They stay as they were described to the client.
     pub(super) wanted: Vec<Wanted>,
@@ -26,12 +27,14 @@ pub(super) struct Prepared {
     pub(super) held: Reservation,
 }
 
-/// The type of a parameter.
+/// The type that a prepared statement expects for one of its parameters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Wanted {
-    /// `UNKNOWN` if neither the client nor the statement declares it.
+    /// The parameter's PostgreSQL type, or `UNKNOWN` if the client did not declare it and the
+    /// statement does not imply it.
     pub(super) of: Type,
-    /// Whether the parameter becomes an attribute, which may have any type.
+    /// Whether an `UPDATE` assigns the parameter to an attribute, which accepts a value of any
+    /// type.
     pub(super) is_assigned: bool,
 }
 
@@ -42,7 +45,8 @@ pub(super) fn bytes_of(tokens: &[Token]) -> usize {
     tokens.iter().map(|it| size_of::<Token>() + it.text.len().max(TEXT_BYTES_LEAST)).sum()
 }
 
-/// A statement before, during or after its run.
+/// A PostgreSQL portal or cursor: a statement with its bound parameters and, once it has run, its
+/// unfetched rows.
 #[derive(Debug)]
 pub(super) struct Portal {
     /// The statement. `None` if its text was empty.
@@ -63,7 +67,7 @@ pub(super) struct Portal {
 pub(super) struct Rows {
     pub(super) columns: Vec<(String, Type)>,
     pub(super) rows: std::vec::IntoIter<Vec<Cell>>,
-    /// The name of the command in the message that completes it.
+    /// The command tag for the `CommandComplete` message, such as `SELECT`.
     pub(super) tag: &'static str,
     capacity: Option<OwnedSemaphorePermit>,
 }
@@ -74,7 +78,8 @@ impl Rows {
         Self { columns, rows: rows.into_iter(), tag, capacity }
     }
 
-    /// Gives the rows the columns that were described earlier. A `*` may stand for others by now.
+    /// Rearranges the rows to match the columns described to the client earlier, since `*` may
+    /// expand to different columns by now.
     pub(super) fn conform_to(&mut self, described: &[(String, Type)]) {
         let present = std::mem::replace(&mut self.columns, described.to_vec());
         let mut names: Vec<_> = present.iter().map(|(name, _)| Some(name)).collect();
@@ -93,7 +98,8 @@ impl Rows {
         }
     }
 
-    /// Returns the next row. After the last row the memory shared by all clients is free again.
+    /// Returns the next row. Once the rows run out, releases their part of the memory quota that
+    /// all clients share.
     pub(super) fn next(&mut self) -> Option<Vec<Cell>> {
         let row = self.rows.next();
         if row.is_none() {
@@ -119,7 +125,8 @@ struct Numbered {
 }
 
 impl Portals {
-    /// The number of the next portal.
+    /// The sequence number that the next portal will get. A savepoint records it, so that a
+    /// rollback can close later portals.
     pub(super) const fn next_number(&self) -> u64 {
         self.made
     }

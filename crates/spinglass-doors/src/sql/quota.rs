@@ -8,17 +8,19 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::error::PgError;
 
-/// The limits in bytes, for one client and for all clients together.
+/// The memory that one client may hold in prepared statements, parameters and uncommitted changes.
+/// `ALL_BYTES_MAX` limits all clients together.
 const CLIENT_BYTES_MAX: usize = 16 << 20;
 const ALL_BYTES_MAX: usize = 48 << 20;
-/// The unit of the limits in bytes. Each item takes at least one unit.
+/// The granularity of the memory quotas, in bytes. Each reservation takes at least this much.
 const PIECE_BYTES: usize = 512;
 
-/// The memory for all clients.
+/// The memory quota that all SQL clients share for prepared statements, parameters and uncommitted
+/// changes.
 #[derive(Debug, Clone)]
 pub(super) struct GlobalQuota(Arc<Semaphore>);
 
-/// The memory for one client.
+/// One SQL client's memory quota. Its reservations also count against the global quota.
 #[derive(Debug)]
 pub(super) struct ClientQuota {
     own: Arc<Semaphore>,

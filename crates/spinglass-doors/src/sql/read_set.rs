@@ -10,26 +10,28 @@ use spinglass::Position;
 
 use super::error::PgError;
 
-/// Keys that a transaction may read one by one, if it also changes any.
+/// Maximum number of keys that a transaction may look up individually if it also writes keys.
 const KEYS_MAX: usize = 65_536;
 
-/// A transaction's first read of a key.
+/// The revision that a key had when a transaction first read it: exact, or an upper bound.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Read {
     /// The key had this revision; 0 if it did not exist.
     Exactly(Position),
-    /// No key had a higher revision.
+    /// The key was read in a scan of the whole table, in which no key had a revision above this
+    /// one.
     AtMost(Position),
 }
 
-/// The reads of one transaction. Clones share them.
+/// The revisions of the keys that one transaction has read, used to detect write conflicts at
+/// commit. Clones share the same set.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ReadSet(Arc<Mutex<Reads>>);
 
 #[derive(Debug, Default)]
 struct Reads {
-    /// The revisions read, indexed by the key's hash to save memory. A collision can only refuse a
-    /// commit.
+    /// The revision at which each key was first read, indexed by the key's hash to save memory. At
+    /// worst, a collision makes a commit fail.
     keys: HashMap<u64, Position>,
     /// The highest revision at the first scan of the table.
     scan: Option<Position>,
@@ -40,7 +42,8 @@ impl ReadSet {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes the rows of `kv` that were fetched: for one key, or all.
+    /// Records the revision of `rows` fetched from `kv`, by a lookup of `key` or, if it is `None`,
+    /// by a full scan.
     pub(super) fn note(&self, key: Option<&str>, rows: &[Vec<Cell>]) {
         let mut reads = self.lock();
         if reads.scan.is_some() || reads.keys.len() > KEYS_MAX {
@@ -57,7 +60,8 @@ impl ReadSet {
         }
     }
 
-    /// The first read of a key, if there was one.
+    /// The revision at which the transaction first read `key`, if it did. Fails if it has looked up
+    /// more than `KEYS_MAX` keys.
     pub(super) fn first(&self, key: &str) -> Result<Option<Read>, PgError> {
         let reads = self.lock();
         if reads.keys.len() > KEYS_MAX {

@@ -28,14 +28,15 @@ const BYTES_MAX: usize = 4 << 20;
 /// Time limit of a query, including its wait behind others.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Runs queries on the tables that PostgreSQL clients see.
+/// Runs single read-only SQL queries for the HTTP API, on the same tables that PostgreSQL clients
+/// see.
 #[derive(Debug)]
 pub(crate) struct Reader {
     live: Arc<Live>,
     engine: Engine,
 }
 
-/// The result of a query.
+/// The columns, JSON rows and warnings that the HTTP API returns for a SQL query.
 #[derive(Debug, Serialize)]
 pub(crate) struct QueryResult {
     pub(crate) columns: Vec<String>,
@@ -127,7 +128,8 @@ fn encode(Outcome { columns, rows: all, remarks, .. }: Outcome) -> QueryResult {
     }
 }
 
-/// Numbers and booleans keep their types. Other values are the text that psql prints.
+/// Converts a cell to JSON. Numbers and booleans keep their types; other values become the text
+/// that psql prints.
 fn json(cell: &Cell, of: &Type) -> Json {
     match cell {
         Cell::Integer(number) if *of == Type::BOOL => Json::Bool(*number != 0),

@@ -51,7 +51,7 @@ pub(super) struct Session {
     pub(super) remarks: Vec<Remark>,
 }
 
-/// A client after its login.
+/// The identity and initial settings of an authenticated client, from which its session is created.
 pub(super) struct Client {
     pub(super) pid: i32,
     pub(super) cancels: Arc<ConnectionHandle>,
@@ -61,18 +61,18 @@ pub(super) struct Client {
     pub(super) faults: Vec<PgError>,
 }
 
-/// The answer to a statement.
+/// The result of a statement: rows, only a command tag, or `COPY` output.
 pub(super) enum Answer {
     Rows(Rows),
     Done(Tag),
     Copy(Outcome, super::statement::Form),
 }
 
-/// The way in which a client fetches rows.
+/// Whether a client fetches a result all at once, or in batches through a portal or cursor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Taken {
     AtOnce,
-    /// As many rows at a time as the client asks for.
+    /// The client fetches the rows in batches, so the server keeps the rest in the meantime.
     InParts,
 }
 
@@ -101,7 +101,7 @@ impl Session {
         self.pid
     }
 
-    /// The current settings.
+    /// The session's settings that are in effect now, including those local to the transaction.
     pub(super) const fn settings(&self) -> &Settings {
         &self.settings.now
     }
@@ -181,7 +181,8 @@ impl Session {
         }
     }
 
-    /// The columns of a statement. After the first call they stay the same.
+    /// Returns the names and types of a statement's result columns. They are cached, so later calls
+    /// return the same ones.
     pub(super) async fn columns(
         &mut self,
         parsed: &Parsed,
@@ -209,7 +210,7 @@ impl Session {
         Ok(parsed.described.get_or_init(|| columns).clone())
     }
 
-    /// The columns that a statement may name.
+    /// The columns of the tables and subqueries that `statement` reads, with their types.
     pub(super) fn columns_of(&self, statement: &[Token]) -> Columns {
         self.server.engine.columns_of(statement)
     }

@@ -11,19 +11,21 @@ use super::catalogue;
 use super::error::PgError;
 use super::types::Zone;
 
-/// The time that a statement may wait for other agents: the default, and the maximum.
+/// The default `statement_timeout`: how long a statement may wait for other agents. `WITHIN_MAX` is
+/// its upper limit.
 const WITHIN: Duration = Duration::from_secs(3);
 const WITHIN_MAX: Duration = Duration::from_secs(60);
 /// The time zone of clients that choose none.
 const UTC: &str = "UTC";
 /// The most bytes in a time zone's name.
 const ZONE_BYTES_MAX: usize = 64;
-/// The most settings that are only kept, and the most bytes in the name and the value of one.
+/// Maximum number of settings that a session stores only for `SHOW`. `KEPT_BYTES_MAX` limits the
+/// name and value of each.
 const KEPT_MAX: usize = 64;
 const KEPT_BYTES_MAX: usize = 512;
-/// The most bytes in a program's name.
+/// The maximum length of `application_name`, in bytes. Longer values are truncated.
 const NAME_BYTES_MAX: usize = 63;
-/// Settings that describe the server.
+/// Read-only settings that describe the server. `SET` rejects them.
 const CONSTANTS: [&str; 14] = [
     "block_size",
     "in_hot_standby",
@@ -40,18 +42,18 @@ const CONSTANTS: [&str; 14] = [
     "session_authorization",
     "ssl",
 ];
-/// Settings of the form of answers, with the only value that the server has.
+/// Settings that control output formats, each with the only value that this server supports.
 const FORMS: [(&str, &str); 3] =
     [("bytea_output", "hex"), ("intervalstyle", "postgres"), ("standard_conforming_strings", "on")];
 /// The isolation levels of transactions.
 const LEVELS: [&str; 4] = ["serializable", "repeatable read", "read committed", "read uncommitted"];
-/// Parameters at login that are no settings.
+/// Parameters of the startup message that are not session settings.
 const NO_SETTINGS: [&str; 4] = ["database", "options", "replication", "user"];
 /// Units of time, the largest first, in milliseconds.
 const UNITS: [(&str, u64); 5] =
     [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1000), ("ms", 1)];
 
-/// A session's settings.
+/// A SQL session's run-time parameters, which `SET` changes and `SHOW` reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Settings {
     /// The time that a statement may wait for other agents.
@@ -60,11 +62,11 @@ pub(super) struct Settings {
     pub(super) zone: Arc<str>,
     /// Whether the current transaction may only read.
     pub(super) reads_only: bool,
-    /// Whether a transaction may only read if it does not say otherwise.
+    /// Whether new transactions are read-only by default (`default_transaction_read_only`).
     pub(super) reads_only_first: bool,
     /// The isolation level that the current transaction has asked for.
     level: Option<&'static str>,
-    /// Settings that are only kept, by their names in small letters.
+    /// Settings that have no effect here and are stored only for `SHOW`, by lowercase name.
     kept: Arc<BTreeMap<String, String>>,
 }
 
@@ -123,7 +125,8 @@ impl Settings {
         Ok((settings, faults))
     }
 
-    /// The settings of a client whose login has succeeded.
+    /// Builds the session's settings from the startup parameters of an authenticated client. Also
+    /// returns the non-fatal errors in them.
     pub(super) fn of(parameters: &HashMap<String, String>) -> (Self, Vec<PgError>) {
         Self::at_login(parameters).unwrap_or_default()
     }
@@ -239,7 +242,8 @@ impl Scoped {
         self.has_run = true;
     }
 
-    /// Ends a transaction. With `chains` the next one may do what this one may.
+    /// Commits or reverts the transaction's changes to settings. With `chains` (`AND CHAIN`), the
+    /// next transaction inherits its read-only mode and isolation level.
     pub(super) fn end(&mut self, is_committed: bool, chains: bool) {
         if is_committed {
             self.if_not.clone_from(&self.if_committed);
@@ -283,7 +287,8 @@ fn level(name: &str, value: &str) -> Result<&'static str, PgError> {
     known.ok_or_else(|| invalid(name, value))
 }
 
-/// The value of a setting that is only kept, in the form in which PostgreSQL shows it.
+/// Validates the value of a setting that is stored only for `SHOW`, and normalizes it as PostgreSQL
+/// would display it.
 ///
 /// # Errors
 /// The value would change the form of answers.
@@ -315,8 +320,8 @@ fn accepted(name: &str, value: &str) -> Result<String, PgError> {
     })
 }
 
-/// Reads an encoding's name. As in PostgreSQL, signs in it do not count. `SQL_ASCII` stands for
-/// bytes as the server has them, which are UTF-8.
+/// Normalizes a `client_encoding` name, ignoring punctuation as PostgreSQL does. Accepts only UTF-8
+/// and `SQL_ASCII`, which passes the server's UTF-8 bytes through.
 fn encoding(value: &str) -> Result<String, PgError> {
     let letters = value.chars().filter(char::is_ascii_alphanumeric);
     match letters.collect::<String>().to_ascii_lowercase().as_str() {
@@ -355,7 +360,7 @@ fn time(text: &str) -> Option<Duration> {
     number.checked_mul(*millis).map(Duration::from_millis)
 }
 
-/// Writes a time in the largest unit that divides it.
+/// Formats a duration in the largest unit that divides it exactly, such as `10s` or `1500ms`.
 fn duration(time: Duration) -> String {
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let unit = UNITS.iter().find(|(_, unit)| millis > 0 && millis.is_multiple_of(*unit));

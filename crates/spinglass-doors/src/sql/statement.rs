@@ -10,7 +10,7 @@ use super::lexer::{Kind, Token};
 use super::translate::{with_colons, without_database};
 use super::{PARAMETERS_MAX, infer, keys};
 
-/// A parsed statement.
+/// A parsed SQL statement, with its result columns once they have been described to the client.
 #[derive(Debug, Clone)]
 pub(super) struct Parsed {
     pub(super) verb: Verb,
@@ -18,25 +18,26 @@ pub(super) struct Parsed {
     pub(super) described: Arc<OnceLock<Vec<(String, Type)>>>,
 }
 
-/// A statement's verb, with its arguments.
+/// The kind of a SQL statement, with its arguments.
 #[derive(Debug, Clone)]
 pub(super) enum Verb {
-    /// A query for rows.
+    /// A statement that SQLite runs to return rows, such as `SELECT` or `VALUES`.
     Query(Arc<Vec<Token>>),
     /// `UPDATE self`: the attributes' names, and the query for their values.
     Update {
         names: Vec<String>,
         values: Arc<Vec<Token>>,
     },
-    /// A change of the fleet's store.
+    /// An `INSERT`, `UPDATE` or `DELETE` on `kv`, the table of the fleet's key-value store.
     Keys(Keys),
     Begin(Modes),
-    /// Sets what the current transaction may do, or what later ones may if `is_session`.
+    /// `SET TRANSACTION`: sets the read-only mode and isolation level of the current transaction,
+    /// or the session's defaults if `is_session`.
     SetModes {
         modes: Modes,
         is_session: bool,
     },
-    /// `chains` begins another transaction at once.
+    /// A `COMMIT` statement. With `chains` (`AND CHAIN`), a new transaction begins at once.
     Commit {
         chains: bool,
     },
@@ -46,7 +47,7 @@ pub(super) enum Verb {
     Savepoint(String),
     Release(String),
     RollbackTo(String),
-    /// A statement without effect, and the name for its answer.
+    /// A statement that is accepted but has no effect, with the command tag to reply with.
     Nothing(&'static str),
     Set {
         name: String,
@@ -56,7 +57,7 @@ pub(super) enum Verb {
     },
     Show(String),
     Listen(String),
-    /// `None` ends all subscriptions.
+    /// An `UNLISTEN` statement for one topic, or for all of the session's topics if `None`.
     Unlisten(Option<String>),
     /// A `NOTIFY` statement. No payload means an empty one.
     Notify {
@@ -74,19 +75,21 @@ pub(super) enum Verb {
         count: Option<usize>,
         moves: bool,
     },
-    /// `None` closes all cursors.
+    /// A `CLOSE` statement for the named cursor, or for all cursors if `None`.
     Close(Option<String>),
     Copy {
         query: Arc<Vec<Token>>,
         form: Form,
     },
-    /// `declared` are the parameters' types, `None` for those that the statement implies.
+    /// A `PREPARE` statement. `declared` holds the parameter types, with `None` for those to infer
+    /// from the statement.
     Prepare {
         name: String,
         parsed: Box<Parsed>,
         declared: Vec<Option<Type>>,
     },
-    /// `arguments` is the query for the values of the parameters. Without parameters it is empty.
+    /// An `EXECUTE` statement. `arguments` is a `SELECT` that computes the parameter values, or
+    /// empty if there are none.
     Execute {
         name: String,
         arguments: Arc<Vec<Token>>,
@@ -105,7 +108,7 @@ pub(super) struct Modes {
     pub(super) level: Option<&'static str>,
 }
 
-/// The format of copied rows.
+/// The output options of `COPY .. TO STDOUT`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Form {
     pub(super) csv: bool,
@@ -137,7 +140,8 @@ impl Parsed {
     }
 }
 
-/// SQL statements for changes that an agent can't make.
+/// The first keywords of data and schema changes that are rejected as unsupported, unless they
+/// write to `kv`.
 const CHANGES: [&str; 13] = [
     "alter", "analyze", "call", "comment", "create", "delete", "drop", "grant", "insert", "lock",
     "merge", "revoke", "truncate",
@@ -160,7 +164,7 @@ const MODES: [(&str, Modes); 8] = [
     ("not deferrable", Modes { reads_only: None, level: None }),
 ];
 
-/// Checks the numbers of a statement's parameters.
+/// Checks that every `$n` placeholder has a number from 1 to `PARAMETERS_MAX`.
 fn check_parameters(tokens: &[Token]) -> Result<(), PgError> {
     for token in tokens.iter().filter(|token| token.kind == Kind::Parameter) {
         let digits = token.text.trim_start_matches('$');
@@ -274,8 +278,8 @@ fn unexpected(word: &str) -> PgError {
     PgError::new("42601", &format!("syntax error at or near \"{word}\""))
 }
 
-/// `{COMMIT | ROLLBACK} [WORK | TRANSACTION] [AND [NO] CHAIN]`, or `ROLLBACK .. TO [SAVEPOINT]
-/// name`.
+/// Parses `{COMMIT | ROLLBACK} [WORK | TRANSACTION] [AND [NO] CHAIN]`, or `ROLLBACK .. TO
+/// [SAVEPOINT] name`.
 fn end(tokens: &[Token]) -> Result<Verb, PgError> {
     let commits = tokens.first().is_some_and(|it| it.is("commit") || it.is("end"));
     let is_noise = |it: &&Token| it.is("work") || it.is("transaction");
@@ -308,7 +312,8 @@ fn unfinished() -> PgError {
     PgError::new("42601", "the statement ends too soon")
 }
 
-/// Parses `SET [SESSION | LOCAL] name {= | TO} value`, and the forms without a sign in between.
+/// Parses `SET [SESSION | LOCAL] name {= | TO} value`, and special forms such as `SET TIME ZONE`
+/// and `SET TRANSACTION`.
 fn set(tokens: &[Token]) -> Result<Verb, PgError> {
     let is_local = tokens.get(1).is_some_and(|it| it.is("local"));
     let from = 1 + usize::from(is_local || tokens.get(1).is_some_and(|it| it.is("session")));
@@ -353,7 +358,7 @@ fn set(tokens: &[Token]) -> Result<Verb, PgError> {
     }
 }
 
-/// The value of a setting, as one text: `a, b` or `-1`.
+/// Joins the tokens of a `SET` value into one string, such as `a, b` or `-1`.
 fn value_of(tokens: &[Token]) -> String {
     let mut value = String::new();
     for (at, token) in tokens.iter().enumerate() {
@@ -387,7 +392,7 @@ fn modes(tokens: &[Token]) -> Result<Modes, PgError> {
     Ok(modes)
 }
 
-/// `PREPARE name [(type, ..)] AS statement`.
+/// Parses `PREPARE name [(type, ..)] AS statement`.
 fn prepare(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     let named = tokens.get(1).ok_or_else(unfinished)?;
     let name = named.bare();
@@ -418,7 +423,7 @@ fn prepare(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     Ok(Verb::Prepare { name, parsed: Box::new(Parsed::read(statement)?), declared })
 }
 
-/// `EXECUTE name [(value, ..)]`.
+/// Parses `EXECUTE name [(value, ..)]`.
 fn execute(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     let name = tokens.get(1).map(Token::bare).ok_or_else(unfinished)?;
     let arguments = match tokens.get(2..).unwrap_or(&[]) {
@@ -432,7 +437,7 @@ fn execute(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     Ok(Verb::Execute { name, arguments: Arc::new(arguments) })
 }
 
-/// `DECLARE name .. CURSOR [WITH HOLD] FOR query`.
+/// Parses `DECLARE name .. CURSOR [WITH HOLD] FOR query`.
 fn declare(tokens: Vec<Token>) -> Result<Verb, PgError> {
     let name = tokens.get(1).map(Token::bare).ok_or_else(unfinished)?;
     let from = tokens.iter().position(|token| token.is("for")).ok_or_else(unfinished)?;
@@ -444,7 +449,7 @@ fn declare(tokens: Vec<Token>) -> Result<Verb, PgError> {
     Ok(Verb::Declare { name, query, is_held })
 }
 
-/// `FETCH [NEXT | FORWARD] [count | ALL] [FROM | IN] name`.
+/// Parses `FETCH [NEXT | FORWARD] [count | ALL] [FROM | IN] name`, or the equivalent `MOVE`.
 fn fetch(tokens: &[Token]) -> Result<Verb, PgError> {
     let moves = tokens.first().is_some_and(|it| it.is("move"));
     let name =
@@ -464,8 +469,8 @@ fn fetch(tokens: &[Token]) -> Result<Verb, PgError> {
     Ok(Verb::Fetch { name, count, moves })
 }
 
-/// `UPDATE self SET name = value, .. [WHERE condition]`, as the query
-/// `SELECT value AS name, .. FROM self WHERE condition`.
+/// Parses `UPDATE self SET name = value, .. [WHERE condition]` into the query `SELECT value AS
+/// name, .. FROM self WHERE condition`.
 fn update(tokens: &[Token]) -> Result<Verb, PgError> {
     let refused = |text: &str| {
         Err(PgError::new("0A000", text).with_hint("UPDATE self SET name = value, .. [WHERE ..]"))

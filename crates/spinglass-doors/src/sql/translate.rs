@@ -31,7 +31,7 @@ pub(super) use casts::with_colons;
 pub(super) use distinct::{split_distinct_on, without_distinct_on};
 pub(super) use names::without_database;
 
-/// Clauses that have no meaning here, and are left out.
+/// Row-locking clauses, which have no effect here and are dropped in the translation to SQLite.
 const LEFT_OUT: [&[&str]; 2] = [&["for", "update"], &["for", "share"]];
 /// Functions that have other names in SQLite.
 const RENAMED: [(&str, &str); 5] = [
@@ -41,7 +41,7 @@ const RENAMED: [(&str, &str); 5] = [
     ("json_build_object", "json_object"),
     ("jsonb_agg", "json_group_array"),
 ];
-/// Words before a parenthesis that are no function's name.
+/// Keywords that may precede `(` without being the name of a function.
 const NOT_CALLED: [&str; 32] = [
     "in",
     "and",
@@ -78,7 +78,7 @@ const NOT_CALLED: [&str; 32] = [
 ];
 /// Functions of SQLite that return tables.
 const TABLES: [&str; 3] = ["json_each", "json_tree", "pg_rows"];
-/// Keywords after which no more tables follow.
+/// Keywords that end the list of tables in a `FROM` clause.
 const AFTER_TABLES: [&str; 8] =
     ["where", "group", "order", "having", "limit", "union", "select", "on"];
 
@@ -146,7 +146,8 @@ impl Translator<'_> {
         true
     }
 
-    /// Whether the token `at` is the name of a called function.
+    /// Whether the remaining tokens start with `schema.function(`. `at` is the index of the
+    /// function's name, and must be 2.
     fn calls(&self, at: usize) -> bool {
         let mut ahead = self.rest.iter().skip(1);
         at == 2
@@ -240,7 +241,8 @@ impl Translator<'_> {
         }
     }
 
-    /// Translates an operator for regular expressions, or any other in its long form.
+    /// Emits SQLite's equivalent of a regex or `LIKE` operator such as `~` or `!~~*`. Any other
+    /// operator, as from `OPERATOR(..)`, is emitted unchanged.
     fn matches(&mut self, operator: &str) {
         let (negated, rest) = operator.strip_prefix('!').map_or((false, operator), |it| (true, it));
         match rest {
@@ -274,7 +276,8 @@ impl Translator<'_> {
         self.take(length);
     }
 
-    /// The tokens inside the next parentheses, and the number of tokens with the parentheses.
+    /// Peeks at the next parenthesized group: returns the tokens inside it, and its length in
+    /// tokens including the parentheses.
     fn parenthesis(&self) -> (Vec<Token>, usize) {
         let mut depth = 0_usize;
         for (at, token) in self.rest.iter().enumerate() {
@@ -432,7 +435,7 @@ impl Translator<'_> {
     }
 }
 
-/// Whether a word after a table is no alias.
+/// Whether `token` is a keyword that may follow a table name, and so is not the table's alias.
 fn ends_table(token: &Token) -> bool {
     let joins = ["join", "left", "right", "inner", "cross", "full", "natural", "using"];
     let ends = ["offset", "fetch", "except", "intersect", "window", "for"];

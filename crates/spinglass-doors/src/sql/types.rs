@@ -33,12 +33,14 @@ pub(super) enum Holds {
     Bytes,
     Time,
     List,
-    /// Values of different types, or none so far; sent as text.
+    /// A column whose values have mixed types, or that has no values yet. Clients receive it as
+    /// text.
     Any,
 }
 
 const DAY_MICROS: i64 = 86_400_000_000;
-/// Microseconds from 1970, the table's epoch, to 2000, PostgreSQL's.
+/// Microseconds between the Unix epoch, which attribute timestamps use, and PostgreSQL's epoch of
+/// 2000-01-01.
 const EPOCH_MICROS: i64 = 946_684_800_000_000;
 
 impl Holds {
@@ -56,7 +58,7 @@ impl Holds {
         })
     }
 
-    /// The type that covers both.
+    /// The narrowest column type that can hold the values of both `self` and `other`.
     pub(super) fn or(self, other: Self) -> Self {
         match (self, other) {
             _ if self == other => self,
@@ -82,7 +84,7 @@ impl Holds {
     }
 }
 
-/// The type, for clients, of a column with this declaration.
+/// Maps the declared type of a SQLite column to the PostgreSQL type reported to clients.
 pub(super) fn typed(declared: &str) -> Option<Type> {
     Some(match declared {
         "BOOLEAN" => Type::BOOL,
@@ -118,8 +120,8 @@ pub(super) fn cell(value: &Value) -> Cell {
     }
 }
 
-/// Converts a query's result for a column of this type to a value of the table. A text with a JSON
-/// list becomes a list.
+/// Converts a SQLite cell of type `of` to an attribute value. A string that holds a JSON array
+/// becomes a list.
 pub(super) fn value(cell: &Cell, of: &Type) -> Value {
     match cell {
         Cell::Null => Value::Null,
@@ -329,7 +331,8 @@ pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
     hex::decode(text.strip_prefix("\\x")?)
 }
 
-/// Describes the columns to the client.
+/// Builds the `RowDescription` fields for result columns: name, type, size, and text or binary
+/// format.
 pub(super) fn fields(columns: &[(String, Type)], format: &Format) -> Vec<FieldInfo> {
     let field = |(at, (name, of)): (usize, &(String, Type))| {
         let format = match format {

@@ -65,10 +65,10 @@ pub(super) struct Run {
     pub(super) items_deadline: Instant,
     /// Warnings and notices for the client.
     pub(super) remarks: Vec<Remark>,
-    /// Whether functions may change something: the user may, and the statement is not only
-    /// described.
+    /// Whether SQL functions may write: true if the user has write permission and the statement is
+    /// being executed, not only described.
     pub(super) may_change: bool,
-    /// Changes that functions add to the transaction.
+    /// Writes that SQL functions such as `pg_notify` requested, to be added to the transaction.
     pub(super) changes: Vec<Change>,
     /// Attributes of the agent's own row that the transaction has set so far.
     pub(super) own: Arc<Own>,
@@ -82,12 +82,13 @@ pub(super) struct Run {
     pub(super) configured: Vec<Configured>,
     /// The time at which the statement runs, and the session's time zone.
     pub(super) clock: Clock,
-    /// A text that was compared with a time, but is not a time.
+    /// The first string that was compared with a timestamp but did not parse as one. It makes the
+    /// statement fail.
     pub(super) no_time: Option<String>,
-    /// The shapes of the connection's tables.
+    /// The definitions (name, columns and source) of the connection's virtual tables.
     pub(super) shapes: Arc<Vec<Shape>>,
-    /// Rows that were fetched for the statement: it sees one state of each table, and
-    /// [`QUESTIONS_MAX`] limits what a join asks of others.
+    /// Caches the rows fetched for this statement, so that repeated scans see the same data and
+    /// [`QUESTIONS_MAX`] can limit a join's remote queries.
     pub(super) fetched: Vec<Fetched>,
 }
 
@@ -108,7 +109,7 @@ pub(super) struct Configured {
     pub(super) is_local: bool,
 }
 
-/// The fetched rows of a table.
+/// One cached fetch: a table's rows for a given set of columns and conditions.
 #[derive(Debug)]
 pub(super) struct Fetched {
     table: String,
@@ -125,8 +126,8 @@ enum Rows {
     Items(Listing),
 }
 
-/// Maximum number of queries with conditions to other agents, for one statement and table. One more
-/// query, without conditions, then fetches everything.
+/// Maximum number of filtered remote queries per statement and table. After that, one unfiltered
+/// query fetches all rows.
 const QUESTIONS_MAX: usize = 4;
 
 impl Desk {
@@ -135,7 +136,8 @@ impl Desk {
     }
 }
 
-/// Registers the module that creates the tables.
+/// Registers the SQLite virtual table modules: `spinglass` for the live tables, `pg_rows` and
+/// `generate_series`.
 pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
     const MODULE: Module<'_, LiveTable> = Module::read_only_module();
     rows::load(connection)?;
@@ -185,8 +187,8 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
         Ok((Cow::Owned(text), Self { base, desk: Arc::clone(desk), shape: Arc::new(shape) }))
     }
 
-    /// Passes conditions on hosts to other agents, those on keys to the store, and those on the
-    /// topics of items to their index. Other tables are read completely.
+    /// Chooses the `WHERE` conditions to push down: to other agents for `hosts`, to the store for
+    /// `kv`, and to the topic index for `items`. Other tables are scanned in full.
     fn best_index(&self, info: &mut IndexInfo) -> Result<bool> {
         let is_items = self.shape.source == live::items::SOURCE;
         if !is_items
@@ -344,7 +346,8 @@ impl LiveCursor<'_> {
     }
 }
 
-/// Minimum time of a fetch. After the deadline only local rows come.
+/// The minimum timeout of a fetch, used once the statement's deadline has passed. Only local rows
+/// arrive in that time.
 const LEAST: Duration = Duration::from_millis(1);
 
 fn failed(what: &str) -> Error {

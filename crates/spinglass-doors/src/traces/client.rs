@@ -19,7 +19,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// How long the collector may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
-/// Maximum size of an answer, which only says how many spans were accepted.
+/// Maximum size of the collector's response body, which only reports how many spans were accepted.
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
 /// An HTTP client that keeps the reason of its last failure, which the exporter does not report.

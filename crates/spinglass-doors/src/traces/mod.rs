@@ -32,12 +32,12 @@ const SEND_EVERY: Duration = Duration::from_secs(2);
 const BATCH_SPANS: usize = 512;
 /// Maximum number of batches that wait for the collector: a few megabytes.
 const BATCHES_MAX: usize = 8;
-/// The pause after the collector has failed.
+/// How long to wait after a failed export before sending the next batch of spans.
 const PAUSE: Duration = Duration::from_secs(10);
 /// The collector's path for traces, by the specification.
 const TRACES_PATH: &str = "/v1/traces";
 
-/// Settings for traces.
+/// Settings for exporting the traces of sampled messages to an OTLP collector.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The collector to which spans are exported.
@@ -50,7 +50,7 @@ pub struct Settings {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Collector(Uri);
 
-/// The text is not a collector's URL.
+/// The error for a string that is not a valid `http` or `https` collector URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid collector URL {0:?}: use http://HOST:PORT, such as http://127.0.0.1:4318")]
 pub struct CollectorError(String);
@@ -130,8 +130,8 @@ fn refused(batches: &mpsc::Sender<Vec<SpanData>>, batch: &[SpanData]) -> usize {
     if batches.try_send(batch.to_vec()).is_ok() { 0 } else { batch.len() }
 }
 
-/// Sends batches until the queue ends. If the exporter's own retries all fail, the batch is lost,
-/// and the others wait for a pause.
+/// Exports batches of spans until the queue closes. If the exporter's own retries all fail, drops
+/// the batch and waits for `PAUSE` before the next.
 async fn deliver(mut queue: mpsc::Receiver<Vec<SpanData>>, collector: Collector, of: Resource) {
     let (client, exporter) = match exporter(&collector, &of) {
         Ok(both) => both,

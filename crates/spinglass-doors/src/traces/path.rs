@@ -21,13 +21,14 @@ use spinglass::{MemberId, Seen, Sequence, Sighting, StreamId};
 const MORE_WITHIN: Duration = Duration::from_secs(2);
 /// How long a span waits for the delivery of its message, which earlier losses may delay.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(15);
-/// Maximum number of spans that wait; beyond that the oldest is sent as it is.
+/// Maximum number of unfinished spans. Beyond it, the oldest is closed early and exported.
 const OPEN_MAX: usize = 4096;
 
 /// A traced message: its stream, and the packet in which it starts.
 type Followed = (StreamId, Sequence);
 
-/// Recent messages at this member whose spans are not sent yet.
+/// Builds this member's trace spans from its observations of sampled messages, and holds them until
+/// they are exported.
 #[derive(Debug)]
 pub(super) struct Paths {
     own: MemberId,
@@ -36,14 +37,16 @@ pub(super) struct Paths {
     ready: Vec<SpanData>,
 }
 
-/// The state of one message at this member.
+/// The data collected for one traced message's span at this member: its timing, its source, and
+/// whether it was delivered or lost.
 #[derive(Debug)]
 struct Stay {
     topic: Option<Arc<str>>,
     began: SystemTime,
     ended: SystemTime,
     from: Option<(MemberId, bool)>,
-    /// Messages delivered that start in the same packet, and their bytes.
+    /// The number of delivered messages that start in the traced packet. `bytes` is their total
+    /// size.
     messages: i64,
     bytes: usize,
     is_lost: bool,
@@ -57,7 +60,7 @@ impl Paths {
         Self { own, scope, open: BTreeMap::new(), ready: Vec::new() }
     }
 
-    /// Adds a sighting of a message.
+    /// Records that a traced message was sent, received, delivered or lost at this member.
     pub(super) fn note(&mut self, sighting: Sighting) {
         let Sighting { time, stream, first, topic, seen } = sighting;
         if let Seen::Made { waited } = seen {
@@ -112,7 +115,7 @@ impl Paths {
         span
     }
 
-    /// The span of a member that received a message, or gave it up.
+    /// Builds this member's span for a message that it received, relayed, or gave up as lost.
     fn came(&self, followed: Followed, stay: &Stay) -> SpanData {
         let topic = topic_of(&followed, stay.topic.as_deref());
         let (what, kind) = match stay {
@@ -196,7 +199,7 @@ impl Stay {
     }
 }
 
-/// A topic's text, or its id if the text is unknown.
+/// The topic's name, or its id if the name is unknown.
 fn topic_of<'a>((stream, _): &Followed, text: Option<&'a str>) -> Cow<'a, str> {
     text.map_or_else(|| Cow::Owned(stream.topic.to_string()), Cow::Borrowed)
 }

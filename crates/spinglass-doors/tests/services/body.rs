@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use spinglass::{Assignment, Instance, Service, SqlPolicy, usable, weighed};
 
-/// Reads the bytes as an assignment, an entry of a row, a policy, and a file of declarations.
+/// Fuzz target: parses `bytes` as a partition assignment, a service entry, a weighting policy and a
+/// file of service declarations, and checks the invariants of each.
 pub fn services(bytes: &[u8]) {
     let instance = |service| Arc::new(Instance::new(service, "a", ([10, 0, 0, 1], 80).into()));
     let all = [instance(Service::new("web", 80))];

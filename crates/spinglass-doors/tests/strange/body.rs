@@ -17,22 +17,22 @@ use tokio::sync::watch;
 
 /// The number of inputs between two checks that the listeners still accept clients.
 const LOOK_EVERY: u64 = 64;
-/// How long a server may still serve a client that sends nothing more. A statement may compute, and
-/// wait for hosts elsewhere.
+/// How long a server may stay silent, without closing, after the client stops sending. It allows
+/// for a statement that computes or waits for other agents.
 const DONE_WITHIN: Duration = Duration::from_secs(20);
 
-/// How long an HTTP client waits for an answer before it closes the connection. The server does not
-/// answer later.
+/// How long the fuzzer's HTTP client waits for a response before closing its sending side, after
+/// which the server no longer answers.
 const ANSWER_WITHIN: Duration = Duration::from_millis(2);
-/// The content type of an answer that ends only when the client goes.
+/// The content type of server-sent events, whose response ends only when the client disconnects.
 const STREAM: &[u8] = b"text/event-stream";
-/// A login under any name, by PostgreSQL's protocol 3.0.
+/// A PostgreSQL 3.0 startup message for the user `me` and the database `spinglass`.
 pub const LOGIN: &[u8] = b"\0\0\0\x24\0\x03\0\0user\0me\0database\0spinglass\0\0";
 
 struct Doors {
     http: SocketAddr,
     sql: SocketAddr,
-    /// The SQL server for users with passwords.
+    /// The address of a second SQL server, which requires a password.
     guarded: SocketAddr,
     /// The listeners are open as long as these values live.
     _serving: (Runtime, Arc<Node>),
@@ -91,7 +91,7 @@ fn doors() -> &'static Doors {
     })
 }
 
-/// A file with one user, whose password no test uses.
+/// Creates a SQL user list with the single user `me`, whose password no test supplies.
 fn users() -> Users {
     let file = std::env::temp_dir().join(format!("spinglass-strange-{}", std::process::id()));
     let verifier = sql_door::verifier("secret").expect("the OS should supply a salt");
@@ -148,12 +148,12 @@ fn look_now_and_then() {
     }
 }
 
-/// Encodes a statement as a protocol message.
+/// Encodes `sql` as a PostgreSQL simple query message.
 pub fn query(sql: &str) -> Vec<u8> {
     message(b'Q', &[sql.as_bytes(), b"\0"].concat())
 }
 
-/// A protocol message of this type.
+/// Frames `body` as a PostgreSQL protocol message with the type byte `kind`.
 pub fn message(kind: u8, body: &[u8]) -> Vec<u8> {
     let length = u32::try_from(body.len() + 4).expect("length should fit in 32 bits").to_be_bytes();
     [&[kind], &length[..], body].concat()
@@ -180,7 +180,7 @@ pub fn sql(bytes: &[u8]) {
     }
 }
 
-/// Statements with a parameter.
+/// SQL statements that take one parameter, `$1`, to which the fuzzer binds its values.
 const WITH_PARAMETER: [&str; 6] = [
     "SELECT $1",
     "SELECT count(*) FROM events WHERE at > $1",

@@ -15,16 +15,16 @@ const MUTATIONS: usize = 500;
 /// The limit for the process's peak memory, in KiB: no input may cost much.
 const PEAK_KIB_MAX: u64 = 400 << 10;
 
-/// The function that a target runs on an input.
+/// The body of a fuzz target, which is called with each input.
 type Body = fn(&[u8]);
-/// Inputs, with the names of their files.
+/// The seed inputs of a fuzz target, each with its file name in the corpus.
 type Inputs = Vec<(&'static str, Vec<u8>)>;
 
 fn corpus(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus").join(target)
 }
 
-/// Requests, one of each kind.
+/// The seed inputs of the HTTP fuzz target: one request of each kind.
 fn requests() -> Inputs {
     let request = |text: &str| text.replace('\n', "\r\n").into_bytes();
     let upgrade = "GET /v1/topics/a HTTP/1.1\nHost: localhost\nConnection: Upgrade\nUpgrade: \
@@ -48,7 +48,8 @@ fn requests() -> Inputs {
     ]
 }
 
-/// Conversations with the SQL server, one of each kind: see `body::sql`.
+/// The seed inputs of the PostgreSQL protocol fuzz target: one message sequence of each kind,
+/// encoded as `body::sql` expects.
 fn conversations() -> Inputs {
     let prepared = [
         b"\x01".to_vec(),
@@ -80,7 +81,7 @@ fn conversations() -> Inputs {
     ]
 }
 
-/// Statements, one of each kind.
+/// The seed inputs of the SQL statement fuzz target: one statement of each kind.
 fn statements() -> Inputs {
     [
         (

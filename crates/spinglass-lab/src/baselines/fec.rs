@@ -13,48 +13,49 @@ use crate::stage::{Cx, Kind, Protocol};
 
 /// Bytes of a request, and of the header before data.
 const CONTROL_BYTES: usize = 40;
-/// Time for parts on their way to arrive before a receiver asks.
+/// How long a receiver waits for packets in flight before it requests more parity packets.
 const ASK_AFTER: Duration = Duration::from_millis(5);
-/// Most additional random delay, so that another receiver may ask first.
+/// The maximum random delay added to `ASK_AFTER`, so that another receiver's request can suppress
+/// this one's.
 const ASK_WITHIN: Duration = Duration::from_millis(20);
 /// Time for which the sender collects requests before it answers.
 const GATHER: Duration = Duration::from_millis(30);
-/// Time after which a receiver asks again.
+/// How long a receiver waits before repeating its request for a block that is still incomplete.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
-/// Parameters of the protocol.
+/// Parameters of the forward error correction (FEC) baseline protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
-    /// Messages per block.
+    /// The number of data messages in each FEC block.
     pub block: u64,
     /// Parities sent with a block before any request.
     pub ahead: u64,
 }
 
-/// Messages between members.
+/// The wire messages of the forward error correction baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Message {
-    /// A message or a parity: part `index` of its block, with the messages first.
+    /// One packet of a block: a data message or a parity. Data messages have the lower indices.
     Part {
-        /// The block.
+        /// The number of the FEC block that the packet belongs to.
         block: u64,
-        /// The part.
+        /// The packet's position in its block: data messages first, then parities.
         index: u64,
-        /// Size of the content.
+        /// The payload size in bytes.
         bytes: usize,
     },
     /// A receiver lacks parts of a block.
     Lacks {
-        /// The block.
+        /// The number of the block that the receiver cannot decode yet.
         block: u64,
-        /// Number of missing parts.
+        /// How many more packets the receiver needs to decode the block.
         parts: u64,
     },
     /// The sender has finished sending parts of this block and of all before it.
     Sent(u64),
 }
 
-/// Purposes of timers.
+/// The timers of the forward error correction baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Timer {
     /// Ask for the missing parts of a block.
@@ -63,22 +64,23 @@ pub enum Timer {
     Answer(u64),
 }
 
-/// An incomplete block.
+/// A receiver's state for a block of which it has too few packets to decode.
 #[derive(Debug, Default)]
 struct Open {
     parts: BTreeSet<u64>,
-    /// Whether a timer to ask is running.
+    /// Whether the timer for requesting this block's missing packets is running.
     is_waiting: bool,
-    /// Most missing parts that another member reported since this member last asked.
+    /// The most missing packets that another receiver has reported since the request timer was set.
+    /// This member asks only if it lacks more.
     heard_lack: u64,
 }
 
-/// A member; number 0 is the sender.
+/// One group member running the forward error correction baseline. Member 0 is the sender.
 #[derive(Debug)]
 pub struct Fec {
     settings: Settings,
     bytes: usize,
-    /// Only at the sender: messages sent, and parts sent by block.
+    /// The number of data messages published so far. Used only at the sender.
     messages: u64,
     parts_sent: BTreeMap<u64, u64>,
     asked: BTreeMap<u64, u64>,
@@ -91,7 +93,7 @@ pub struct Fec {
 }
 
 impl Fec {
-    /// Makes a member.
+    /// Creates a member whose parity packets have `bytes` bytes of payload.
     #[must_use]
     pub const fn new(settings: Settings, bytes: usize) -> Self {
         Self {
@@ -149,7 +151,7 @@ impl Fec {
         }
     }
 
-    /// Opens this block and all before it that were unknown.
+    /// Starts tracking `block`, and all earlier blocks not seen yet, as incomplete.
     fn learn(&mut self, block: u64) {
         while self.next <= block {
             self.open.insert(self.next, Open::default());
@@ -157,7 +159,8 @@ impl Fec {
         }
     }
 
-    /// Sets a timer to ask after a short random delay.
+    /// Schedules a request for the missing packets of `block` after a short random delay, unless
+    /// one is already scheduled.
     fn ask_soon(&mut self, block: u64, cx: &mut Cx<'_, Self>) {
         if let Some(open) = self.open.get_mut(&block)
             && !open.is_waiting

@@ -9,17 +9,18 @@ use std::sync::Arc;
 use crate::baselines::virtual_synchrony::{self, Settings, VirtualSynchrony};
 use crate::stage::{Cx, Kind, Out, Protocol};
 
-/// Structure of the groups: member 0 heads the first one, of members 1 to `width`, and so on.
+/// The dimensions of a tree of groups. Member 0 heads the top group, of members 1 to `width`, each
+/// of which heads a group on the next level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shape {
-    /// Members of a group, without its head.
+    /// The number of receivers in each group, not counting the head that sends to them.
     pub width: usize,
-    /// Number of levels.
+    /// The depth of the tree: the number of groups between the source and a leaf.
     pub levels: u32,
 }
 
 impl Shape {
-    /// Number of members.
+    /// The total number of members in the tree, including the source.
     #[must_use]
     pub fn members(self) -> usize {
         (0..=self.levels).map(|level| self.width.pow(level)).sum()
@@ -54,7 +55,7 @@ impl Shape {
     }
 }
 
-/// A member's part in one group.
+/// A member's protocol instance and position in one virtually synchronous group of the tree.
 #[derive(Debug)]
 struct Part {
     head: usize,
@@ -63,7 +64,8 @@ struct Part {
     protocol: VirtualSynchrony,
 }
 
-/// A member of the group above and head of the group below.
+/// One member of a tree of virtually synchronous groups. It receives in its parent's group and
+/// forwards to the group that it heads.
 #[derive(Debug)]
 pub struct Hierarchy {
     shape: Shape,
@@ -74,14 +76,17 @@ pub struct Hierarchy {
     waiting_most: usize,
 }
 
-/// The number of a group's head, and a message of that group.
+/// A virtual synchrony message, tagged with the member number of its group's head to identify the
+/// group.
 pub type Message = (usize, virtual_synchrony::Message);
 
-/// Whether the timer belongs to the group below, and the group's timer.
+/// A virtual synchrony timer, tagged `true` for the group that this member heads and `false` for
+/// its parent's group.
 pub type Timer = (bool, virtual_synchrony::Timer);
 
 impl Hierarchy {
-    /// Makes a member of such a tree; messages have `bytes` bytes.
+    /// Creates member `own` of a tree of groups with the given `shape`. Messages have `bytes`
+    /// bytes.
     #[must_use]
     pub fn new(own: usize, shape: Shape, settings: Settings, bytes: usize) -> Self {
         let part = |head: usize| {

@@ -9,7 +9,8 @@ use crate::stage::{Cx, Kind, Protocol};
 /// Bytes of the header before a message.
 const HEADER_BYTES: usize = 24;
 
-/// A member.
+/// One group member running the push gossip baseline: it forwards each new message once to `fanout`
+/// random peers.
 #[derive(Debug)]
 pub struct PushGossip {
     members: usize,
@@ -27,8 +28,8 @@ impl PushGossip {
         Self { members, fanout, before: 0, heard: BTreeSet::new(), sent: 0 }
     }
 
-    /// The fan-out with which a message reaches all with probability e^(-e^-c), whatever the
-    /// group's size: ln n + c (Kermarrec and others), raised for the share `loss` of datagrams.
+    /// The fanout at which a message reaches all members with probability e^(-e^-c) at any group
+    /// size: ln n + c (Kermarrec and others), scaled up to offset the datagram loss rate `loss`.
     #[must_use]
     pub fn fanout(members: usize, c: f64, loss: f64) -> usize {
         (((members as f64).ln() + c) / (1.0 - loss)).ceil() as usize

@@ -14,58 +14,64 @@ use crate::stage::{Cx, Kind, Protocol};
 const CONTROL_BYTES: usize = 40;
 /// Time between two status messages of a receiver.
 pub const STATUS_EVERY: Duration = Duration::from_millis(100);
-/// Fewest receivers that lack a message for which a server multicasts it.
+/// A repair server multicasts a repair if at least this many receivers lack the message, and
+/// unicasts it otherwise.
 const MULTICAST_FROM: usize = 3;
 /// Most messages by which the sender may be ahead of its receivers.
 const WINDOW: u64 = 256;
 /// Most messages covered by a status: the bits of its bitmap.
 const STATUS_SPAN: u64 = 256;
 
-/// Messages between members.
+/// The wire messages of the repair tree baseline, which is modelled on RMTP.
 #[derive(Debug, Clone)]
 pub enum Message {
     /// A message of the sender's application.
     Data {
-        /// The message's number.
+        /// The message's sequence number in the sender's stream.
         sequence: u64,
-        /// The message's size.
+        /// The payload size in bytes.
         bytes: usize,
-        /// Whether this is a repair.
+        /// Whether this is a retransmission by a repair server.
         again: bool,
     },
-    /// A receiver's state.
+    /// A receiver's periodic report to its repair server of the messages that it has and lacks.
     Status {
         /// The receiver has all messages below this number.
         received: u64,
         /// Missing messages above the acknowledged prefix.
         missing: Arc<[u64]>,
     },
-    /// The number after the newest message; the sender announces it regularly.
+    /// The sender's periodic announcement of its next sequence number, which reveals losses at the
+    /// end of the stream.
     Newest(u64),
 }
 
-/// Purposes of timers.
+/// The periodic timers of the repair tree baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Timer {
-    /// Send a status.
+    /// Send a status report to the repair server or, at the sender, announce the next sequence
+    /// number.
     Status,
     /// Send the requested repairs.
     Repair,
 }
 
-/// A member; number 0 is the sender.
+/// One group member running the repair tree baseline, acting as repair server for its children.
+/// Member 0 is the sender.
 #[derive(Debug)]
 pub struct RepairTree {
     own: usize,
     children: Arc<[usize]>,
     parent: usize,
-    /// Sizes of the messages held for its receivers, by number.
+    /// The sizes of the messages buffered for retransmission to this member's children, by sequence
+    /// number.
     held: BTreeMap<u64, usize>,
     received: u64,
     known: u64,
-    /// Each of its receivers has all messages below this number.
+    /// For each child, the sequence number below which it has acknowledged all messages.
     served: BTreeMap<usize, u64>,
-    /// Receivers that lack a message, by its number, since the last repair.
+    /// For each sequence number, the children that have reported it missing since repairs were last
+    /// sent.
     asked: BTreeMap<u64, BTreeSet<usize>>,
 }
 
@@ -88,13 +94,13 @@ impl RepairTree {
         }
     }
 
-    /// Number of messages delivered to its application.
+    /// The number of messages that this member has delivered in order.
     #[must_use]
     pub const fn delivered(&self) -> u64 {
         self.received
     }
 
-    /// Number of messages held for its receivers.
+    /// The number of messages that this member buffers for retransmission to its children.
     #[must_use]
     pub fn buffered(&self) -> usize {
         self.held.len()
@@ -113,7 +119,8 @@ impl RepairTree {
         self.forget();
     }
 
-    /// Drops messages that all its receivers have.
+    /// Drops the buffered messages that this member has delivered and all of its children have
+    /// acknowledged.
     fn forget(&mut self) {
         let least = self.served.values().min().copied().unwrap_or(u64::MAX).min(self.received);
         self.held = self.held.split_off(&least);

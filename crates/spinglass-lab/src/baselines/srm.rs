@@ -20,65 +20,69 @@ use crate::stage::{Cx, Kind, Protocol};
 const CONTROL_BYTES: usize = 40;
 /// Time between session messages, +-10 %.
 const SESSION_EVERY: Duration = Duration::from_secs(1);
-/// Most times that a request's timer is increased.
+/// The maximum number of exponential backoff steps of a request timer.
 const BACKOFF_MAX: i32 = 5;
-/// Weight of a new value in an average.
+/// The weight of a new sample in the moving averages that adapt SRM's timers.
 const EWMA: f64 = 0.25;
-/// A member counts as farther away if its distance is larger by this factor.
+/// The sender of a duplicate request or repair counts as farther away if its distance exceeds this
+/// member's by this factor.
 const AFAR: f64 = 1.5;
 
-/// A member's choice of timers.
+/// Whether SRM's request and repair timers use fixed or adaptive parameters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Timers {
-    /// Always C1 = C2 = 2 and D1 = D2 = 1.
+    /// Fixed timer parameters, named as in the SRM paper: C1 = C2 = 2 for requests, and D1 = D2 = 1
+    /// for repairs.
     Plain,
     /// Adapted to the number of duplicates, and to the delay of requests and repairs.
     Adaptive,
 }
 
-/// Messages between members.
+/// The wire messages of the Scalable Reliable Multicast (SRM) baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Message {
     /// A message of the source, or a repair.
     Data {
-        /// The message's number.
+        /// The message's sequence number in the source's stream.
         sequence: u64,
-        /// The message's size.
+        /// The payload size in bytes.
         bytes: usize,
         /// For a repair, the distance between its sender and the requester.
         repair: Option<Duration>,
     },
-    /// A request for a message.
+    /// A multicast request to retransmit a missing message.
     Request {
-        /// The message's number.
+        /// The sequence number of the missing message.
         sequence: u64,
         /// Distance between the requester and the source.
         distance: Duration,
     },
-    /// A session message.
+    /// A periodic announcement of the newest message that a member knows of, which lets others
+    /// detect losses.
     Session {
-        /// One above the newest number.
+        /// One more than the highest sequence number that the announcing member knows of.
         next: u64,
     },
 }
 
-/// Purposes of timers; requests and repairs have a message's number and the timer's stamp.
+/// The timers of SRM. Request and repair timers carry a sequence number, and a stamp by which
+/// superseded timers are ignored.
 #[derive(Debug, Clone, Copy)]
 pub enum Timer {
     /// Send the next session message.
     Session,
-    /// Request a message.
+    /// Multicast a request for a missing message. Holds its sequence number and the timer's stamp.
     Request(u64, u64),
-    /// Answer a request.
+    /// Retransmit a requested message. Holds its sequence number and the timer's stamp.
     Repair(u64, u64),
 }
 
-/// A member; number 0 is the source.
+/// One group member running the Scalable Reliable Multicast (SRM) baseline. Member 0 is the source.
 #[derive(Debug)]
 pub struct Srm {
     own: usize,
     topology: Arc<Topology>,
-    /// One above the newest number known.
+    /// One more than the highest sequence number known to exist.
     next: u64,
     /// Sizes of the messages held, by number.
     held: BTreeMap<u64, usize>,
@@ -90,38 +94,40 @@ pub struct Srm {
     backoff_factor: f64,
 }
 
-/// A missing message.
+/// The request timer and backoff state for one message that this member is missing.
 #[derive(Debug, Default)]
 struct Wanted {
-    /// Time at which its loss was noticed.
+    /// The simulated time at which the message was found missing, in nanoseconds.
     since: u64,
-    /// Stamp of the valid timer; others are ignored.
+    /// Identifies the current request timer. Timers that fire with another stamp are stale and
+    /// ignored.
     stamp: u64,
-    /// Number of requests for it, by any member, for the backoff.
+    /// The backoff exponent: how many rounds of requests, by any member, there have been for this
+    /// message.
     backoff: i32,
-    /// Requests received before this time belong to the same round as its own, and cause no
-    /// backoff.
+    /// Until this time, other members' requests for the message count as duplicates of the current
+    /// round and cause no further backoff.
     ignore_until: u64,
     asked: bool,
-    /// Requests received from others.
+    /// The number of requests for this message received from other members.
     heard: u32,
 }
 
-/// A message that others requested.
+/// The repair timer and suppression state for one message that another member has requested.
 #[derive(Debug)]
 struct Answer {
     since: u64,
     asker: usize,
-    /// Stamp of the valid timer; `None` once any member has answered.
+    /// Identifies the pending repair timer. `None` once any member has retransmitted the message.
     stamp: Option<u64>,
     hold_until: u64,
     answered: bool,
-    /// Repairs received from others.
+    /// The number of retransmissions of this message received from other members.
     heard: u32,
 }
 
 impl Srm {
-    /// Makes a member of a group in this network.
+    /// Creates member `own` of an SRM group of `members`, whose distances come from `topology`.
     #[must_use]
     pub fn new(own: usize, members: usize, topology: Arc<Topology>, timers: Timers) -> Self {
         let size = (members as f64).max(2.0);
@@ -246,7 +252,8 @@ impl Srm {
         cx.multicast(CONTROL_BYTES + bytes, Message::Data { sequence, bytes, repair });
     }
 
-    /// Notes an answer by another member.
+    /// Records another member's retransmission of a message, which cancels this member's pending
+    /// one.
     fn on_repair(&mut self, sequence: u64, theirs: Duration, cx: &Cx<'_, Self>) {
         // Without an entry, this member did not receive the request.
         let Some(answer) = self.answers.get_mut(&sequence) else { return };
@@ -272,7 +279,8 @@ impl Srm {
     }
 }
 
-/// One kind of timer, evenly drawn between c1 and c1 + c2 distances, and its recent results.
+/// The parameters and recent statistics of SRM's request or repair timer, whose delay is uniform
+/// between `c1` and `c1 + c2` times the network distance.
 #[derive(Debug, Clone, Copy)]
 struct Pace {
     adaptive: bool,
@@ -280,7 +288,8 @@ struct Pace {
     c2: f64,
     c1_max: f64,
     c2_max: f64,
-    /// Moving averages of the duplicates, and of the delay in distances.
+    /// The moving average of duplicate requests or repairs. `delay` is that of their delay, in
+    /// multiples of the network distance.
     duplicates: f64,
     delay: f64,
 }
@@ -290,13 +299,13 @@ impl Pace {
         Self { adaptive, c1, c2, c1_max, c2_max, duplicates: 0.0, delay: 0.0 }
     }
 
-    /// Draws a time between c1 and c1 + c2 distances.
+    /// Samples a timer delay uniformly between `c1` and `c1 + c2` times `distance`.
     fn draw(&self, distance: Duration, cx: &mut Cx<'_, Srm>) -> Duration {
         let share = cx.rng.below(1 << 20) as f64 / f64::from(1 << 20);
         distance.mul_f64(self.c1 + self.c2 * share)
     }
 
-    /// Adds a result to the averages.
+    /// Updates the moving averages with the duplicate count and the delay of one request or repair.
     fn note(&mut self, duplicates: u32, since: u64, distance: Duration, now: u64) {
         let delay = (now - since) as f64 / nanos(distance).max(1) as f64;
         self.duplicates += EWMA * (f64::from(duplicates) - self.duplicates);
@@ -315,12 +324,14 @@ impl Pace {
         }
     }
 
-    /// Called after an own request or repair: the fastest member should stay the fastest.
+    /// Lowers `c1` after this member has sent a request or repair, so that the member that fired
+    /// first tends to fire first again.
     fn sent(&mut self) {
         self.change(-0.1, 0.0);
     }
 
-    /// After a duplicate from farther away: nearer members should win more reliably.
+    /// Lowers `c2` after a more distant member has duplicated this one's request or repair, so that
+    /// nearer members fire first more reliably.
     fn repeated_from_afar(&mut self) {
         self.change(0.0, -0.1);
     }

@@ -20,22 +20,22 @@ const SENDER: usize = 0;
 const CONTROL_BYTES: usize = 60;
 /// Time after which a member repeats a request.
 const NAK_EVERY: Duration = Duration::from_millis(50);
-/// Time after which an acknowledgement is repeated, and the most repetitions.
+/// The interval at which an acknowledgement is repeated, up to `ACKS_AGAIN` times.
 const ACK_EVERY: Duration = Duration::from_millis(50);
 const ACKS_AGAIN: u32 = 10;
-/// Time after which a member outside repeats its request to join, and a coordinator its flush.
+/// The retry interval of an excluded member's join request, and of the coordinator's flush request.
 const AGAIN_EVERY: Duration = Duration::from_millis(500);
 /// Most messages sent in answer to one request.
 const REPAIRS_MAX: u64 = 32;
 
-/// Parameters of the protocol.
+/// Flow control, stability and failure detection parameters of the virtual synchrony baseline.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Settings {
     /// Most bytes that may be unacknowledged by any member.
     pub window_bytes: usize,
     /// Bytes received after which a receiver acknowledges.
     pub ack_bytes: usize,
-    /// Bytes counted per message in addition to its own.
+    /// The overhead per message, in bytes, that flow control counts on top of the payload.
     pub overhead_bytes: usize,
     /// Most bytes that the sender's application may have queued.
     pub buffer_bytes: usize,
@@ -49,7 +49,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Ensemble's parameters.
+    /// Returns the parameters that the Ensemble group communication system uses.
     #[must_use]
     pub const fn ensemble() -> Self {
         Self {
@@ -64,36 +64,36 @@ impl Settings {
     }
 }
 
-/// A view of the group.
+/// One numbered membership of the virtually synchronous group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct View {
-    /// The view's number.
+    /// The view's sequence number, which rises by one with each membership change.
     pub number: u64,
     /// The members in order; the first one is the coordinator.
     pub members: Arc<[usize]>,
     /// Number of messages that all members have when the view begins.
     cut: u64,
-    /// A member that has all these messages.
+    /// A member that has every message below `cut`, from which the others request those they lack.
     holder: usize,
 }
 
-/// Messages between members.
+/// The wire messages of the virtual synchrony baseline.
 #[derive(Debug, Clone)]
 pub enum Message {
     /// A message of the sender's application.
     Data {
-        /// The view in which it is sent.
+        /// The number of the view in which the message is sent.
         view: u64,
         /// The message's number, counted over all views.
         sequence: u64,
-        /// The message's size.
+        /// The payload size in bytes.
         bytes: usize,
         /// Whether the message is a repair.
         again: bool,
     },
-    /// Acknowledges the bytes consumed.
+    /// A receiver's flow control acknowledgement, which advances the sender's window.
     Ack {
-        /// The member's view.
+        /// The number of the acknowledging member's current view.
         view: u64,
         /// Bytes consumed since the view began.
         bytes: u64,
@@ -102,47 +102,48 @@ pub enum Message {
     Nak {
         /// The first missing message.
         from: u64,
-        /// The number after the last one.
+        /// The exclusive end of the range of missing sequence numbers.
         until: u64,
     },
-    /// Reports the messages received.
+    /// A periodic stability report of the messages that a member has received, so that others can
+    /// drop those that all have.
     Stable {
-        /// The member's view.
+        /// The number of the reporting member's current view.
         view: u64,
         /// The member has all messages below this number.
         received: u64,
     },
     /// Shows that the member is alive.
     Ping {
-        /// The member's view.
+        /// The number of the pinging member's current view.
         view: u64,
     },
     /// Reports suspected members.
     Suspect {
-        /// The member's view.
+        /// The number of the view in which the members are suspected.
         view: u64,
-        /// The suspected members.
+        /// The indices of the members that are suspected of having failed.
         whom: Arc<[usize]>,
     },
     /// Asks all members to stop sending, because the view changes.
     Flush {
-        /// The view that ends.
+        /// The number of the view that this flush ends.
         view: u64,
     },
-    /// Confirms a flush.
+    /// A member's reply to `Flush`: it has stopped sending, and reports which messages it has.
     Flushed {
-        /// The view that ends.
+        /// The number of the view that the confirmed flush ends.
         view: u64,
         /// The member has all messages below this number.
         received: u64,
     },
     /// Installs the next view.
     Next(View),
-    /// A member outside asks to join.
+    /// A member that was excluded from the view asks to rejoin.
     Join,
 }
 
-/// Purposes of timers.
+/// The timers of the virtual synchrony baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Timer {
     /// Send a ping, and check for silent members.
@@ -151,21 +152,23 @@ pub enum Timer {
     Stability,
     /// Repeat a request for missing messages.
     Nak,
-    /// Repeat the acknowledgement of these bytes, the given number of times, unless there is a
-    /// newer one.
+    /// Resend an acknowledgement, unless a newer one was sent. Holds the acknowledged byte count
+    /// and the number of repeats left.
     Ack(u64, u32),
     /// Repeat a flush, or the request to join.
     Again,
 }
 
-/// A member.
+/// One group member running the virtually synchronous FIFO multicast baseline, which is modelled on
+/// Ensemble.
 #[derive(Debug)]
 pub struct VirtualSynchrony {
     own: usize,
     settings: Settings,
     view: View,
     is_outside: bool,
-    /// Time since which a newer view is known that has not arrived.
+    /// When this member first saw a message from a newer view whose announcement it has not
+    /// received.
     newer_since: Option<u64>,
     views: u64,
     heard: BTreeMap<usize, u64>,
@@ -175,7 +178,8 @@ pub struct VirtualSynchrony {
     is_blocked: bool,
     /// At the coordinator of a change: members that have flushed, and the messages that they have.
     flushed: Option<BTreeMap<usize, u64>>,
-    /// The next view, while messages of the current one are missing.
+    /// The announced next view, whose installation waits until all messages of the current view
+    /// have arrived.
     coming: Option<View>,
     /// Sizes of the messages held, by number.
     held: BTreeMap<u64, usize>,
@@ -186,11 +190,13 @@ pub struct VirtualSynchrony {
     is_asking: bool,
     consumed_bytes: u64,
     acked_bytes: u64,
-    /// Only at the sender: queued messages, bytes sent in this view, bytes acknowledged.
+    /// The sizes of the messages that are queued until the flow control window has room. Used only
+    /// at the sender.
     waiting: VecDeque<usize>,
     sent_bytes: u64,
     acks: BTreeMap<usize, u64>,
-    /// Messages that each member has, by its last stability report.
+    /// For each member, the sequence number below which it has all messages, according to its last
+    /// stability report.
     stable: BTreeMap<usize, u64>,
 }
 
@@ -239,7 +245,7 @@ impl VirtualSynchrony {
         self.views
     }
 
-    /// Whether the member is outside all views.
+    /// Whether this member has dropped out of the group's view and is trying to rejoin.
     #[must_use]
     pub const fn is_outside(&self) -> bool {
         self.is_outside

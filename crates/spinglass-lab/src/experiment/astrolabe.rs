@@ -12,13 +12,14 @@ use crate::report::{Bar, Plot, Report, Series};
 const MODEL: &str = "the paper's model";
 const OURS: &str = "Spinglass";
 
-/// A tree for the paper's model, and its earlier result, by the paper or by this model [FACTS 4.9].
+/// A zone tree to run in the Astrolabe paper's model, with a reference result from the paper or
+/// from an earlier run of the model [FACTS 4.9].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Known {
     /// Children per zone, by level.
     pub branching: Vec<usize>,
-    /// Contacts per zone.
+    /// The number of agents that gossip on behalf of each zone.
     pub contacts: usize,
     /// Share of messages lost.
     pub loss: f64,
@@ -26,29 +27,31 @@ pub struct Known {
     pub last: f64,
 }
 
-/// Settings of the experiment.
+/// Settings of the experiment that reproduces the Astrolabe paper's figures 6 to 9: the gossip
+/// rounds until an update reaches all agents.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Astrolabe {
-    /// Trees for the paper's model.
+    /// The zone trees to run in the Astrolabe paper's model, each with its reference result.
     pub known: Vec<Known>,
     /// Numbers of agents to run with Spinglass.
     pub agents: Vec<usize>,
-    /// Numbers of children per zone, which run with the second-largest number of agents.
+    /// The branching factors (children per zone) to simulate, each with the second-largest fleet
+    /// size in `agents`.
     pub branching: Vec<usize>,
     /// Numbers of representatives per zone.
     pub representatives: Vec<usize>,
-    /// Shares of datagrams lost.
+    /// The datagram loss rates to simulate, as fractions.
     pub loss: Vec<f64>,
-    /// Shares of agents that crash.
+    /// The fractions of crashed agents to simulate.
     pub crash: Vec<f64>,
-    /// Updates per run.
+    /// The number of attribute updates whose spread is timed in each run.
     pub updates: usize,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
 }
 
-/// Children and representatives per zone when another parameter varies, as in the paper.
+/// The number of children per zone while another parameter is varied, as in the Astrolabe paper.
 const BRANCHING: usize = 25;
 const REPRESENTATIVES: usize = 3;
 

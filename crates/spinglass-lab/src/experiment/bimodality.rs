@@ -12,34 +12,37 @@ use crate::report::{Bar, Plot, Report, Series};
 const DRAWN: &str = "gossip once, drawn";
 const PULL: &str = "pull repair, the core";
 const CORE: &str = "the core";
-/// The analysis' own settings: probability of loss, share of failed members, number of rounds.
+/// The message loss probability that the Bimodal Multicast paper's analysis assumes, along with
+/// `FAILURE` and `ROUNDS`.
 const LOSS: f64 = 0.05;
 const FAILURE: f64 = 0.001;
 const ROUNDS: u32 = 10;
-/// Counts with fewer expected messages are ignored.
+/// Histogram bins with a lower expected count are left out when simulated and computed
+/// distributions are compared.
 const EXPECTED_MIN: f64 = 5.0;
 
-/// Settings of the experiment.
+/// Settings of the experiment that checks that a message reaches either almost all members or
+/// almost none.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Bimodality {
-    /// The group's size.
+    /// The number of members in the group whose delivery distribution is measured.
     pub members: usize,
-    /// Fan-outs for the analysis.
+    /// The gossip fanouts for which the analytical model is computed and sampled.
     pub fanouts: Vec<f64>,
-    /// Messages drawn per fan-out.
+    /// The number of messages in the Monte Carlo simulation of each fanout.
     pub drawn_messages: u64,
     /// Group sizes for the computed probability that a message reaches some members, but not most.
     pub computed_members: Vec<usize>,
-    /// Messages sent with the core.
+    /// The number of messages sent in each simulation of the real Spinglass protocol.
     pub messages: u64,
-    /// Members of the groups in which the core repairs only by pull.
+    /// The size of the groups in which Spinglass runs with only pull-based repair enabled.
     pub pull_members: usize,
     /// Number of groups that repair only by pull.
     pub pull_groups: usize,
     /// Rounds to run in each group that repairs only by pull.
     pub pull_rounds: usize,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
 }
 
@@ -191,7 +194,8 @@ impl Bimodality {
     }
 }
 
-/// Share of members that miss a message at first, and loss afterwards, in the groups with pull.
+/// The loss rates of the runs with only pull repair. Each applies both to the initial multicast and
+/// to the repair traffic.
 const PULL_LOSSES: [f64; 2] = [0.05, 0.2];
 
 impl Experiment for Bimodality {

@@ -13,36 +13,41 @@ use super::{Experiment, Job, Measured, Point, Results, SettingError, jobs, named
 use crate::models::buffers::{nobody, nobody_counted, nobody_left};
 use crate::report::{Bar, Plot, Report, Series};
 
-/// A member holds a message if its hash is below `C / n`; drawn at random.
+/// The label of the Monte Carlo runs in which each of n members buffers a message if its hash is
+/// below `C / n`.
 const HASHED: &str = "by hash, drawn";
-/// Spinglass: number of members that hold a message after all others dropped it.
+/// The label of the Spinglass runs that count the members that still buffer a message after all
+/// others have dropped it.
 const HOLDERS: &str = "Spinglass, holders";
-/// Spinglass: bytes held per member under load.
+/// The label of the Spinglass runs that measure the bytes buffered per member under load.
 const LOAD: &str = "Spinglass, load";
-/// Members of the group in which holders are counted: one region.
+/// The size of the group in which the members that buffer a message are counted. It fits in one
+/// region (leaf zone).
 const HOLDERS_MEMBERS: usize = 64;
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures how many members buffer a message long-term, and the
+/// bytes that each buffers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Buffers {
     /// Mean numbers of members that should hold a message.
     pub bufferers: Vec<f64>,
-    /// Group size for the drawn messages.
+    /// The group size in the Monte Carlo simulation of hash-based buffering.
     pub drawn_members: usize,
-    /// Number of messages drawn.
+    /// The number of messages in each Monte Carlo simulation of hash-based buffering.
     pub drawn_messages: u64,
-    /// Spinglass messages whose holders are counted; each has its own seed.
+    /// The number of Spinglass runs that count the members buffering one message. Each run has its
+    /// own random seed.
     pub counted_messages: u64,
     /// Group sizes for the measurement under load.
     pub members: Vec<usize>,
-    /// Seconds under load.
+    /// The duration of each measurement under load, in simulated seconds.
     pub seconds: u64,
     /// Messages per second.
     pub rate: u64,
     /// Bytes per message.
     pub bytes: usize,
-    /// Seeds.
+    /// The random seeds of the Monte Carlo runs. The runs under load use only the first.
     pub seeds: Vec<u64>,
 }
 

@@ -10,7 +10,8 @@ use super::{SettingError, within};
 use crate::baselines::virtual_synchrony::{Settings, VirtualSynchrony};
 use crate::stage::{Audience, Costs, Stage, Wires};
 
-/// Most time by which a blocked application may lag behind its pace and still catch up.
+/// The largest backlog, measured in sending time, that a blocked sender catches up on. Messages
+/// beyond it are skipped.
 const ARREARS_MAX: Duration = Duration::from_secs(1);
 
 /// The load on a group, and the hosts' processing times.
@@ -21,10 +22,10 @@ pub struct Load {
     pub rate: u64,
     /// Bytes per message.
     pub bytes: usize,
-    /// Microseconds that a host of the paper's time takes per datagram. The cost of
-    /// acknowledgements makes the classic protocol's knee move with the group's size.
+    /// The processing time per datagram, in microseconds, on hosts of the paper's era. This cost of
+    /// acknowledgements makes virtual synchrony's saturation point depend on the group size.
     pub datagram_us: u64,
-    /// Additional microseconds per KiB.
+    /// A host's processing time per KiB, in microseconds, in addition to `datagram_us`.
     pub kibibyte_us: u64,
 }
 
@@ -46,16 +47,18 @@ impl Load {
     }
 }
 
-/// Parameters of a run.
+/// Parameters of one throughput run of a virtually synchronous group in which some members are
+/// intermittently paused.
 #[derive(Debug, Clone)]
 pub(super) struct Classic {
     /// The group's size. Member 0 sends; the throughput of the last one is measured.
     pub members: usize,
-    /// The protocol's settings.
+    /// The parameters of the virtual synchrony protocol that every member runs.
     pub settings: Settings,
     /// The hosts' processing times.
     pub costs: Costs,
-    /// Sleeping members, and the share of slots in which each sleeps.
+    /// The intermittently paused members: each one's index, and the fraction of time slots in which
+    /// it is paused.
     pub sleepers: Vec<(usize, f64)>,
     /// Share of datagrams lost.
     pub loss: f64,
@@ -65,20 +68,20 @@ pub(super) struct Classic {
     pub rate: u64,
     /// Bytes per message.
     pub bytes: usize,
-    /// Number of samples.
+    /// The number of throughput samples to take after the warm-up.
     pub samples: usize,
-    /// The seed.
+    /// The seed of the simulation's random number generator.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// The throughput and membership changes measured in one run of a virtually synchronous group.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Seen {
     /// Messages per second at the measured member.
     pub throughput: Summary,
     /// Number of view changes at the sender.
     pub views: u64,
-    /// Mean share of members outside their group.
+    /// The mean fraction of members that were excluded from the group's view.
     pub outside: f64,
 }
 
@@ -107,7 +110,8 @@ impl Classic {
         stage
     }
 
-    /// Runs the group. The sender's application keeps its pace, or catches up.
+    /// Simulates the group and samples its throughput. The sender publishes at `rate`, and catches
+    /// up after being blocked.
     pub(super) fn run(&self) -> Seen {
         let mut stage = self.stage();
         let mut listener = Listener { member: self.members - 1, heard: 0 };

@@ -19,24 +19,27 @@ const OURS: &str = "Spinglass";
 const SWIM: &str = "SWIM";
 const LIFEGUARD: &str = "SWIM with Lifeguard";
 
-/// Bytes per second that each member may send in Middleware 1998.
+/// The bandwidth of each member, in bytes per second, assumed by the paper on gossip-style failure
+/// detection (Middleware 1998).
 const BYTES_PER_SECOND: f64 = 250.0;
-/// Share of drawn runs in which a counter may be late: large enough to be counted.
+/// The target probability that a gossiped heartbeat counter arrives too late. It is high enough to
+/// be measured by Monte Carlo runs.
 const LATE: f64 = 0.02;
-/// Time for which the agent is gone: longer than any detector takes.
+/// How long the failed agent stays unreachable, in milliseconds: longer than any detector needs.
 const GONE_MS: u64 = 60_000;
 
-/// Settings of the experiment.
+/// Settings of the experiment that compares the failure detection of Spinglass, SWIM and Lifeguard.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Detector {
-    /// Group sizes for the closed forms.
+    /// The group sizes at which the papers' closed-form results are checked against Monte Carlo
+    /// runs.
     pub computed_members: Vec<usize>,
-    /// Runs drawn per size.
+    /// The number of Monte Carlo runs for each group size.
     pub runs: u32,
-    /// Group sizes for the detectors.
+    /// The group sizes at which the failure detectors are simulated.
     pub members: Vec<usize>,
-    /// Seeds.
+    /// The random seeds of the detector simulations. The Monte Carlo runs use only the first.
     pub seeds: Vec<u64>,
 }
 
@@ -68,7 +71,8 @@ impl Detector {
         ])
     }
 
-    /// The largest deviation of drawn results from computed ones, as a share of the latter.
+    /// The largest relative deviation of `protocol`'s Monte Carlo results from the closed-form
+    /// values of `computed`.
     fn off(&self, results: &Results, protocol: &str, computed: impl Fn(usize) -> f64) -> f64 {
         let points = results.along_members(protocol, "drawn");
         let off = |point: &Point| (point.mean / computed(point.x as usize) - 1.0).abs();

@@ -21,24 +21,27 @@ const OURS: &str = "Spinglass";
 
 /// Time before the Spinglass measurement, in which members measure their distances.
 const WARM_UP: Duration = Duration::from_secs(10);
-/// Share of blocks that must be complete everywhere if all parities are sent ahead.
+/// The required probability that every receiver can decode a block when all parity packets are sent
+/// proactively.
 const AHEAD_TARGET: f64 = 1.0 - 1e-6;
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures how the redundancy of forward error correction grows
+/// with the group size.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Fec {
-    /// Group sizes that are run.
+    /// The group sizes to simulate.
     pub members: Vec<usize>,
-    /// Further group sizes, only computed.
+    /// Additional group sizes for which the redundancy is only computed analytically, not
+    /// simulated.
     pub computed_members: Vec<usize>,
-    /// Messages per block.
+    /// The number of data messages in each FEC block.
     pub block: u64,
-    /// Blocks per run.
+    /// The number of FEC blocks sent in each run.
     pub blocks: u64,
     /// Share of datagrams lost.
     pub loss: f64,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
     /// Messages per second.
     pub rate: u64,

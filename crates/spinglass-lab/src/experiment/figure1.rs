@@ -13,47 +13,52 @@ use crate::baselines::virtual_synchrony::Settings;
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::Costs;
 
-/// The classic protocol, Spinglass, and Spinglass with a quarter of the members asleep.
+/// The label of the virtual synchrony baseline in jobs and plots. The labels of the other protocol
+/// variants follow.
 const CLASSIC: &str = "virtual synchrony";
 const CLASSIC_FAST: &str = "virtual synchrony, ten times the processor";
 const OURS: &str = "Spinglass";
 const OURS_QUARTER: &str = "Spinglass, a quarter sleeps";
 
-/// Share of the offered rate below which a curve has fallen.
+/// The fraction of the offered message rate that a group must deliver to count as keeping up.
 const HOLDS: f64 = 0.98;
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures throughput at a healthy member while others are
+/// intermittently paused (figure 1 of the Spinglass paper).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Figure1 {
-    /// Group sizes for both protocols.
+    /// The group sizes at which both virtual synchrony and Spinglass are run.
     pub members: Vec<usize>,
-    /// Shares of 100 ms slots in which a sleeper sleeps.
+    /// The values of the x axis: fractions of 100 ms time slots in which a perturbed member is
+    /// paused.
     pub asleep: Vec<f64>,
-    /// Further sizes, only for Spinglass and the first seed.
+    /// Additional group sizes at which only Spinglass is run, with only the first random seed.
     pub more: Vec<More>,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Number of samples, of 500 ms each.
+    /// The number of 500 ms throughput samples per run.
     pub samples: usize,
     /// The load, and the hosts' processing times.
     pub load: Load,
 }
 
-/// A further group size.
+/// An additional group size at which only Spinglass is run, with its own pause fractions and sample
+/// count.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct More {
-    /// The size.
+    /// The number of members in the group.
     pub members: usize,
-    /// Shares of slots in which a sleeper sleeps.
+    /// The fractions of time slots in which a perturbed member is paused, one per data point.
     pub asleep: Vec<f64>,
-    /// Number of samples, of 500 ms each.
+    /// The number of 500 ms throughput samples per run at this group size.
     pub samples: usize,
 }
 
 impl Figure1 {
-    /// Group sizes for Spinglass, or for both protocols.
+    /// The group sizes that all protocols run at, plus the sizes that only Spinglass runs at if
+    /// `is_ours`.
     fn sizes(&self, is_ours: bool) -> Vec<usize> {
         let more = self.more.iter().filter(|_| is_ours).map(|more| more.members);
         self.members.iter().copied().chain(more).collect()
@@ -94,7 +99,8 @@ impl Figure1 {
         measured(&report.throughput, &repairs)
     }
 
-    /// The lowest share of sleep at which a group no longer keeps up.
+    /// The lowest fraction of paused time at which the group's throughput falls below `HOLDS` of
+    /// the offered rate.
     fn knee(&self, results: &Results, protocol: &str, members: usize) -> Option<f64> {
         let points = results.along_x(protocol, members, "throughput");
         let falls = |mean: f64| mean < HOLDS * self.load.rate as f64;

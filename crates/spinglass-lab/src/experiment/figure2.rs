@@ -24,7 +24,7 @@ use crate::stage::{Audience, Stage, Wires};
 
 const CLASSIC: &str = "groups in a hierarchy";
 const OURS: &str = "Spinglass";
-/// The source's pattern, appended to the protocol's name.
+/// The label suffix of runs whose source publishes at fixed intervals, as opposed to random ones.
 const STEADY: &str = ", steady source";
 const RANDOM: &str = ", random source";
 
@@ -32,21 +32,23 @@ const RANDOM: &str = ", random source";
 const WARM_UP: Duration = Duration::from_secs(5);
 /// Time for the last messages to arrive.
 const SETTLE: Duration = Duration::from_secs(5);
-/// Most levels between a member and the source: a tree that has changed may have a loop.
+/// The limit on hops when following a member's parents to the source. It ends the walk if a tree
+/// that changed mid-run has a cycle.
 const LEVELS_MAX: u32 = 64;
 /// The sampling interval for tracing Spinglass messages, to find the trees' shape.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).unwrap();
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures how bursty a stream becomes as it is forwarded down a
+/// hierarchy (figure 2 of the Spinglass paper).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Figure2 {
-    /// Members of each group, without its head. Spinglass has the same number of members in all,
-    /// and per region.
+    /// The receivers in each group of the hierarchy, not counting its head. Spinglass runs with the
+    /// same total size, in regions as large as these groups.
     pub width: usize,
-    /// Number of levels.
+    /// The depth of the hierarchy: the number of groups between the source and a leaf.
     pub levels: u32,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
     /// Seconds per run.
     pub seconds: u64,
@@ -58,10 +60,11 @@ pub struct Figure2 {
     pub asleep: f64,
 }
 
-/// Measures the stream at every member.
+/// Records the intervals between deliveries at every member, and the peers from which its packets
+/// came.
 struct Watch {
     gaps: Vec<Gaps>,
-    /// Followed packets that each member received, by sending member.
+    /// For each member, how many traced packets it received from each peer, not counting repairs.
     from: BTreeMap<usize, BTreeMap<MemberId, u64>>,
 }
 
@@ -91,7 +94,7 @@ impl Observer for Watch {
     }
 }
 
-/// The times at which the application publishes.
+/// Generates the intervals between the source's messages: constant, or exponentially distributed.
 struct Source {
     mean: Duration,
     is_random: bool,
@@ -196,8 +199,8 @@ impl Figure2 {
         self.by_level(&watch, |member| above.get(&member).copied())
     }
 
-    /// The members' mean variation by level below the source: once for members that neither sleep
-    /// nor receive through sleepers, and once for all that do not sleep.
+    /// Averages the variation of delivery intervals by hop count from the source: once over all
+    /// members that never pause, and once over those that also have no pausing member upstream.
     fn by_level(&self, watch: &Watch, above: impl Fn(usize) -> Option<usize>) -> Measured {
         let mut sums: BTreeMap<String, (f64, f64)> = BTreeMap::new();
         for (member, gaps) in watch.gaps.iter().enumerate().filter(|(it, _)| !self.sleeps(*it)) {

@@ -16,22 +16,23 @@ use crate::stage::{Costs, Counts, Nobody, Stage, Wires};
 const SRM: &str = "SRM";
 const ADAPTIVE: &str = "adaptive SRM";
 const OURS: &str = "Spinglass";
-/// The suffix for a star instead of a tree.
+/// The label suffix of runs on a star topology instead of a tree.
 const STAR: &str = ", star";
 
 /// Time before the measurement, in which members measure their distances.
 const WARM_UP: Duration = Duration::from_secs(60);
 
-/// A counter and its name.
+/// A metric's name, and the function that reads it from a member's `Stats`.
 type Counted = (&'static str, fn(&Stats) -> u64);
 
-/// Settings of the experiment.
+/// Settings of the experiment that compares the repair traffic of SRM and Spinglass as the group
+/// grows (figure 3 of the Spinglass paper).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Figure3 {
-    /// Group sizes.
+    /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
     /// Seconds per run.
     pub seconds: u64,

@@ -18,11 +18,12 @@ const OURS: &str = "Spinglass";
 /// Missing pings after which a member is suspected.
 const MISSING_PINGS: u32 = 3;
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures throughput and view changes of virtual synchrony as its
+/// failure detection gets more aggressive.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Micropartitions {
-    /// Group sizes.
+    /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
     /// Seconds of silence after which a member is suspected.
     pub patience: Vec<f64>,
@@ -30,9 +31,9 @@ pub struct Micropartitions {
     pub slow_asleep: f64,
     /// Share of slots in which the other members sleep, except the sender and the measured member.
     pub others_asleep: f64,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Number of samples, of 500 ms each.
+    /// The number of 500 ms throughput samples per run.
     pub samples: usize,
     /// The load, and the hosts' processing times.
     pub load: Load,

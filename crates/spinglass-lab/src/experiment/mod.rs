@@ -27,18 +27,18 @@ use crate::report::Report;
 pub struct Job {
     /// The protocol and its variant.
     pub protocol: String,
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
-    /// The position on the figure's x axis.
+    /// The value of the parameter that the experiment varies, which is plotted on the x axis.
     pub x: f64,
-    /// The seed.
+    /// The random seed, which makes the run reproducible.
     pub seed: u64,
 }
 
 /// A run's results, by name.
 pub type Measured = BTreeMap<String, f64>;
 
-/// Collects results with their names.
+/// Builds a run's `Measured` map from pairs of metric name and value.
 fn named(all: &[(&str, f64)]) -> Measured {
     all.iter().map(|(name, value)| ((*name).to_owned(), *value)).collect()
 }
@@ -50,12 +50,12 @@ pub struct Results {
 }
 
 impl Results {
-    /// Adds a run.
+    /// Records the measurements of a finished job.
     pub fn add(&mut self, job: Job, measured: Measured) {
         self.runs.push((job, measured));
     }
 
-    /// The runs.
+    /// Iterates over all finished jobs and their measurements.
     pub fn runs(&self) -> impl Iterator<Item = &(Job, Measured)> {
         self.runs.iter()
     }
@@ -66,14 +66,16 @@ impl Results {
         self.runs.iter().find(|(done, _)| done == job).map(|(_, measured)| measured)
     }
 
-    /// A result of one protocol and group size against x, over all seeds.
+    /// The plot points of metric `measure` for one protocol and group size: one per x value,
+    /// aggregated over all random seeds.
     #[must_use]
     pub fn along_x(&self, protocol: &str, members: usize, measure: &str) -> Vec<Point> {
         let is_it = |job: &Job| job.protocol == protocol && job.members == members;
         self.points(is_it, |job| job.x, measure)
     }
 
-    /// A result of one protocol against the group's size, over all seeds.
+    /// The plot points of metric `measure` for one protocol: one per group size, aggregated over
+    /// all random seeds.
     #[must_use]
     pub fn along_members(&self, protocol: &str, measure: &str) -> Vec<Point> {
         self.points(|job| job.protocol == protocol, |job| job.members as f64, measure)
@@ -101,14 +103,14 @@ pub struct Point {
     pub x: f64,
     /// The mean over all seeds.
     pub mean: f64,
-    /// The lowest and the highest value.
+    /// The minimum and maximum of the values that `mean` averages, drawn as an error bar.
     pub range: (f64, f64),
-    /// Number of seeds.
+    /// The number of runs, one per random seed, that this point aggregates.
     pub seeds: usize,
 }
 
 impl Point {
-    /// A computed point.
+    /// Creates a point from a single exact value, which has no error bar.
     #[must_use]
     pub const fn exact(x: f64, mean: f64) -> Self {
         Self { x, mean, range: (mean, mean), seeds: 1 }
@@ -124,10 +126,10 @@ impl Point {
     }
 }
 
-/// An invalid setting.
+/// An error from validating an experiment's settings.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum SettingError {
-    /// The list is empty.
+    /// The named setting is an empty list, but needs at least one value.
     #[error("{0} is empty: give at least one value")]
     Empty(&'static str),
     /// A value is too small or too large.
@@ -160,9 +162,10 @@ const fn some<T>(name: &'static str, values: &[T]) -> Result<(), SettingError> {
     if values.is_empty() { Err(SettingError::Empty(name)) } else { Ok(()) }
 }
 
-/// An experiment with its settings.
+/// A configured experiment that can list its jobs, run each one, and build a report from the
+/// results.
 pub trait Experiment: Sync {
-    /// Checks the settings.
+    /// Checks that every setting is within its bounds and that no required list is empty.
     ///
     /// # Errors
     /// Fails at the first invalid setting, with its bounds.
@@ -171,14 +174,15 @@ pub trait Experiment: Sync {
     /// All runs of the experiment.
     fn jobs(&self) -> Vec<Job>;
 
-    /// Executes one run.
+    /// Runs one job and returns its measurements, which depend only on the job and the settings.
     fn run(&self, job: &Job) -> Measured;
 
     /// Makes the report from the results.
     fn report(&self, results: &Results) -> Report;
 }
 
-/// All combinations, small groups first: the best order to run them.
+/// Builds a job for every combination of protocol, group size, x value and seed, in the order of
+/// `members`, so that small groups run first.
 fn jobs(protocols: &[&str], members: &[usize], xs: &[f64], seeds: &[u64]) -> Vec<Job> {
     let mut jobs = Vec::new();
     for members in members {

@@ -16,45 +16,50 @@ use crate::report::{Bar, Plot, Report, Series};
 const DRAWN: &str = "gravitational gossip";
 /// Gravitational gossip with a controller (Adaptive Gravitational Gossip).
 const ADAPTIVE: &str = "adaptive gravitational gossip";
-/// The core, in which a packet's number decides who takes it.
+/// The label of the runs with the real Spinglass protocol, in which a packet's sequence number
+/// determines which members receive it.
 const OURS: &str = "Spinglass";
 /// Time between two messages in Spinglass, long enough for each to get its own packet.
 const GAP: Duration = Duration::from_millis(5);
-/// Names of the shares received, at first and with the higher loss.
+/// The metric name for the fraction of messages received in the first phase. `LATER` names it in
+/// the second phase, with higher loss.
 const RECEIVED: &str = "received";
 const LATER: &str = "later";
-/// Longer than any repair takes.
+/// How long to keep simulating after the last message: longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(5);
-/// The class for which gossip is fitted: the second one, because the first receives nearly all.
+/// The index of the member class used to calibrate the gossip rate. It is the second, because the
+/// first receives nearly every message.
 const FITTED: usize = 1;
 
-/// Settings of the experiment.
+/// Settings of the gravitational gossip experiment, in which each class of members should receive a
+/// given fraction (rating) of all messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ratings {
-    /// Shares that the classes should receive, below one, in descending order.
+    /// The fraction of all messages that each class of members should receive: below 1, in
+    /// descending order.
     pub ratings: Vec<f64>,
-    /// Members of each class.
+    /// The number of members in each rating class.
     pub members_each: usize,
     /// Rounds of gossip about a message.
     pub rounds: u32,
-    /// Messages used to fit the gossip.
+    /// The number of messages simulated in each step of calibrating the gossip rate.
     pub fit_messages: u32,
-    /// Messages followed afterwards.
+    /// The number of messages simulated to measure the gossip model once it is calibrated.
     pub messages: u32,
-    /// Messages sent with Spinglass.
+    /// The number of messages that the Spinglass run publishes in each of its two phases.
     pub ours_messages: u32,
     /// Share of datagrams lost, in Spinglass.
     pub loss: f64,
-    /// Share of gossip and datagrams lost in the second part.
+    /// The loss rate in the second phase of each run, for both the gossip model and Spinglass.
     pub later_loss: f64,
     /// Messages between two corrections by the controller.
     pub window_messages: u32,
-    /// Number of corrections.
+    /// The number of times that the adaptive controller corrects the gossip rates.
     pub windows: u32,
     /// Share of the error that one correction removes.
     pub gain: f64,
-    /// Seeds.
+    /// The random seeds with which each protocol is run.
     pub seeds: Vec<u64>,
 }
 
@@ -79,7 +84,8 @@ impl Observer for Got {
 }
 
 impl Ratings {
-    /// Runs the same classes with the core; member 0 only sends.
+    /// Simulates Spinglass with the configured rating classes, and measures the fraction of
+    /// messages that each receives. Member 0 only sends.
     fn ours(&self, job: &Job) -> Measured {
         let members = job.members + 1;
         let network = Network { loss_ppm: (self.loss * 1e6) as u32, ..Network::default() };
@@ -120,7 +126,8 @@ impl Ratings {
         measured
     }
 
-    /// Runs the mechanism, fitted without loss; then with loss, with or without the controller.
+    /// Simulates the gravitational gossip model: calibrates and measures it without loss, then
+    /// measures it with loss, using the adaptive controller if the job asks for it.
     fn drawn(&self, job: &Job) -> Measured {
         let class = |rating: &f64| Class { members: self.members_each, rating: *rating };
         let classes = self.ratings.iter().map(class).collect();

@@ -24,28 +24,32 @@ const TREE: &str = "repair servers in a tree";
 const FEC: &str = "FEC, parities on request";
 const PUSH: &str = "push gossip";
 
-/// Time before the measurement of the older protocols, whose members know each other at the start.
+/// The warm-up time before a baseline protocol is measured. Its members know each other from the
+/// start.
 const WARM_UP: Duration = Duration::from_secs(10);
 /// Receivers that each repair server serves.
 const SERVED_EACH: usize = 32;
 /// Messages per block of FEC.
 const BLOCK: u64 = 20;
-/// Certainty that push gossip reaches everybody: e^(-e^-3), 95 % of messages.
+/// The constant c in push gossip's fanout of ln n + c. With 3, a message reaches all members with
+/// probability e^(-e^-3), or 95 %.
 const PUSH_CERTAINTY: f64 = 3.0;
 /// One-way delay of a link.
 const LINK_DELAY: Duration = Duration::from_micros(100);
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures each protocol's traffic per member as the group grows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scaling {
     /// Group sizes for Spinglass.
     pub members: Vec<usize>,
-    /// Group sizes for baselines in which members receive from only some others.
+    /// The group sizes for the repair tree, FEC and push gossip baselines, in which a member
+    /// receives from only some of the others.
     pub tree_members: Vec<usize>,
     /// Group sizes for baselines in which every member receives from all others.
     pub classic_members: Vec<usize>,
-    /// Seeds.
+    /// The random seeds with which each configuration is run. Groups of over 2,000 members use only
+    /// the first.
     pub seeds: Vec<u64>,
     /// Seconds per run.
     pub seconds: u64,

@@ -14,27 +14,29 @@ use crate::report::{Bar, Plot, Report, Series};
 
 const CLASSIC: &str = "virtual synchrony";
 const OURS: &str = "Spinglass";
-/// The trouble, appended to the protocol's name.
+/// The label suffix of runs in which a quarter of the members pause intermittently. Those for delay
+/// and loss follow.
 const SLEEPERS: &str = ", a quarter sleeps";
 const DELAYS: &str = ", delays";
 const LOSSES: &str = ", losses";
 const TROUBLES: [&str; 3] = [SLEEPERS, DELAYS, LOSSES];
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures throughput with several paused members, with packet
+/// delay, and with packet loss.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Troubles {
-    /// Group sizes.
+    /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
     /// Shares of 100 ms slots in which a quarter of the members sleep.
     pub asleep: Vec<f64>,
     /// Largest additional delays of datagrams, in milliseconds.
     pub delay_ms: Vec<f64>,
-    /// Shares of datagrams lost.
+    /// The datagram loss rates to simulate, as fractions.
     pub loss: Vec<f64>,
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Number of samples, of 500 ms each.
+    /// The number of 500 ms throughput samples per run.
     pub samples: usize,
     /// The load, and the hosts' processing times.
     pub load: Load,
@@ -49,7 +51,8 @@ impl Troubles {
         }
     }
 
-    /// The share of sleep, the delay and the loss of a job.
+    /// The faults that `job` injects: the fraction of time paused, the extra delay in milliseconds,
+    /// and the loss rate. At most one is nonzero.
     fn of(job: &Job) -> (f64, f64, f64) {
         if job.protocol.ends_with(SLEEPERS) {
             (job.x, 0.0, 0.0)

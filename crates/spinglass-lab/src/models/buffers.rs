@@ -20,9 +20,8 @@ pub fn nobody_counted(members: usize, bufferers: f64, messages: u64, seed: u64) 
     lost as f64 / messages as f64
 }
 
-/// The probability that no holder of a message is left when a share `gone` of the members are gone:
-/// for independent holders as above, and for the `bufferers` members with the highest hashes, whose
-/// number is fixed.
+/// The probability that no copy of a message survives when the fraction `gone` of members fail:
+/// first if each buffers it independently, then if exactly the `bufferers` highest hashes do.
 #[must_use]
 pub fn nobody_left(members: usize, bufferers: u32, gone: f64) -> (f64, f64) {
     let stay = f64::from(bufferers) * (1.0 - gone);

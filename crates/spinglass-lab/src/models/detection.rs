@@ -6,7 +6,7 @@ use spinglass_core::Prng;
 /// Bytes of a member's entry in a gossip message.
 const ENTRY_BYTES: f64 = 8.0;
 
-/// Parameters of gossip about counters.
+/// Parameters of the model of a failure detector that gossips heartbeat counters.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Gossip {
     /// Number of members, including failed ones.
@@ -15,7 +15,7 @@ pub struct Gossip {
     pub failed: usize,
     /// The probability that a message arrives.
     pub arrives: f64,
-    /// The accepted probability of a mistake.
+    /// The accepted probability that a live member is falsely declared failed.
     pub mistake: f64,
 }
 
@@ -27,8 +27,9 @@ impl Gossip {
         know as f64 / n * (alive - know as f64) / (n - 1.0) * self.arrives
     }
 
-    /// Rounds until a counter is known to all living members, except for a mistake: the paper's
-    /// recurrence. There are `members` gossip messages per round.
+    /// The rounds until all live members know a heartbeat counter, except with probability
+    /// `mistake`, by the recurrence of van Renesse and others. A round has `members` gossip
+    /// messages.
     #[must_use]
     pub fn rounds(&self) -> f64 {
         let alive = self.members - self.failed;
@@ -50,7 +51,8 @@ impl Gossip {
         }
     }
 
-    /// Share of drawn runs in which not all members know a counter after these rounds.
+    /// The fraction of `runs` Monte Carlo runs in which some live member still lacks a heartbeat
+    /// counter after `rounds` rounds.
     #[must_use]
     pub fn late_drawn(&self, rounds: f64, runs: u32, seed: u64) -> f64 {
         let mut rng = Prng::new(seed).fork("detection");
@@ -85,7 +87,8 @@ impl Gossip {
     }
 }
 
-/// Seconds after which every member certainly broadcasts.
+/// The seconds without a received broadcast after which a member's probability of sending a
+/// recovery broadcast reaches 1.
 const BROADCAST_BOUND: u32 = 20;
 
 /// Mean time of the first broadcast after a catastrophe, in seconds. Each of `members` broadcasts
@@ -102,7 +105,8 @@ pub fn first_broadcast(members: usize, a: f64) -> f64 {
     mean
 }
 
-/// The exponent with which the first broadcast comes after ten seconds on average.
+/// Finds the exponent `a` of the broadcast probability `(t / 20)^a` for which the group's first
+/// recovery broadcast comes after 10 s on average.
 #[must_use]
 pub fn broadcast_exponent(members: usize) -> f64 {
     let (mut low, mut high) = (0.0, 40.0);

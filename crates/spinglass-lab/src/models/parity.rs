@@ -6,7 +6,8 @@ use super::{binomial, log_factorials};
 /// More parities than any group in these experiments needs.
 const PARITIES_MAX: u64 = 400;
 
-/// For each number of parities, the probability that it is enough for one receiver.
+/// For each count of parity packets, the probability that one receiver can decode a block of
+/// `block` messages at the given loss rate.
 fn enough(block: u64, loss: f64) -> Vec<f64> {
     let logs = log_factorials(block + PARITIES_MAX);
     // It needs exactly m if packet number block + m completes the block: a negative binomial.

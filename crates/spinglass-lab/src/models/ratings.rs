@@ -13,57 +13,61 @@ use spinglass_core::Prng;
 
 use crate::gaps::Gaps;
 
-/// A class of members.
+/// A set of members that should all receive the same fraction of messages.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Class {
-    /// Number of members.
+    /// The number of members in this class.
     pub members: usize,
-    /// Share of messages that they should receive; below one.
+    /// The fraction of all messages that each member of the class should receive. Must be below 1.
     pub rating: f64,
 }
 
-/// Results of a class.
+/// The measurements of a gossip simulation for one class of members, averaged per member.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Seen {
     /// Share of messages received.
     pub received: f64,
-    /// Gossip received per message.
+    /// The mean number of gossip messages that a member received per published message.
     pub heard: f64,
-    /// Gossip sent per message.
+    /// The mean number of gossip messages that a member sent per published message.
     pub sent: f64,
     /// Standard deviation of the gaps between received messages, over their mean.
     pub variation: f64,
 }
 
-/// A group, and its gossip.
+/// A model of gravitational gossip: classes of members with target fractions of messages, and the
+/// gossip parameters meant to achieve them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ratings {
     /// The group's classes; members of the first one send the messages.
     pub classes: Vec<Class>,
-    /// Weight with which a member of each class is chosen.
+    /// For each class, the relative weight with which its members are chosen as gossip targets.
     pub susceptibility: Vec<f64>,
     /// Rounds of gossip about a message.
     pub rounds: u32,
-    /// Gossip messages per round from a member with share 1.
+    /// The gossip messages per round that a member with rating 1 would send. Each member sends in
+    /// proportion to its rating.
     pub gossip: f64,
     /// Share of gossip lost.
     pub loss: f64,
 }
 
-/// The susceptibility of members that should receive this share.
+/// The weight as a gossip target, `-ln(1 - share)`, of a member that should receive the fraction
+/// `share` of all messages.
 fn susceptibility(share: f64) -> f64 {
     -(-share).ln_1p()
 }
 
 impl Ratings {
-    /// A group without gossip or loss.
+    /// Creates the model with a gossip rate and a loss rate of zero. Use `fitted` to calibrate the
+    /// gossip rate.
     #[must_use]
     pub fn new(classes: Vec<Class>, rounds: u32) -> Self {
         let susceptibility = classes.iter().map(|class| susceptibility(class.rating)).collect();
         Self { classes, susceptibility, rounds, gossip: 0.0, loss: 0.0 }
     }
 
-    /// Follows this many messages.
+    /// Simulates the spread of `messages` messages, and returns the measurements of each class.
     #[must_use]
     pub fn drawn(&self, messages: u32, seed: u64) -> Vec<Seen> {
         let mut rng = Prng::new(seed).fork("ratings");
@@ -102,7 +106,8 @@ impl Ratings {
         classes.flat_map(|(at, class)| std::iter::repeat_n(at, class.members)).collect()
     }
 
-    /// The members that have one message at the end.
+    /// Simulates the spread of one message and adds its counts to `seen`. Returns, for each member,
+    /// whether it was reached.
     fn message(
         &self,
         class_of: &[usize],
@@ -136,9 +141,9 @@ impl Ratings {
         has
     }
 
-    /// Reacts to the shares that the classes received of `messages` messages. All members gossip
-    /// more if all classes received too little; a class is chosen more often if it did worse than
-    /// the others. Each step corrects only the part `gain` of the error, because both act together.
+    /// Runs one controller step from the fractions `seen` of `messages` messages: adjusts the
+    /// overall gossip rate and each class's weight. As these interact, it corrects only `gain` of
+    /// the error.
     #[must_use]
     pub fn corrected(mut self, seen: &[Seen], messages: u32, gain: f64) -> Self {
         let wanted = |(class, seen): (&Class, &Seen)| {
@@ -156,8 +161,8 @@ impl Ratings {
         self
     }
 
-    /// Finds by bisection the gossip per round at which one class receives its share, with
-    /// `messages` messages per step.
+    /// Calibrates the gossip rate by bisection until `class` receives its target fraction of
+    /// messages, simulating `messages` messages per step.
     #[must_use]
     pub fn fitted(mut self, class: usize, messages: u32, seed: u64) -> Self {
         let (mut low, mut high) = (0.0, 8.0);

@@ -4,10 +4,11 @@
 
 use spinglass_core::Prng;
 
-/// The model's settings.
+/// Parameters of the bimodal multicast model, in which each member gossips a message only once, on
+/// first receiving it.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct GossipOnce {
-    /// Number of members.
+    /// The number of members in the group, including the sender.
     pub members: usize,
     /// Mean number of members to which one gossips.
     pub fanout: f64,
@@ -15,12 +16,13 @@ pub struct GossipOnce {
     pub loss: f64,
     /// The probability that a member has failed.
     pub failure: f64,
-    /// Number of rounds.
+    /// The number of gossip rounds for which a message spreads.
     pub rounds: u32,
 }
 
 impl GossipOnce {
-    /// The number of drawn messages that reached each count of members, from 0 to all.
+    /// Simulates `messages` messages and returns a histogram: entry k counts the messages that
+    /// reached exactly k members.
     #[must_use]
     pub fn drawn(&self, messages: u64, seed: u64) -> Vec<u64> {
         let mut rng = Prng::new(seed).fork("gossip once");

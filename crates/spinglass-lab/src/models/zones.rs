@@ -4,12 +4,13 @@
 
 use spinglass_core::Prng;
 
-/// A tree of zones.
+/// The zone hierarchy and loss rate of the Astrolabe paper's gossip model.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tree {
     /// Children per zone by level, from the root; the last ones are agents.
     pub branching: Vec<usize>,
-    /// Contacts per zone; an agent is its own only contact.
+    /// The number of agents that gossip on behalf of each zone. At the leaves, an agent is its own
+    /// only contact.
     pub contacts: usize,
     /// Share of messages lost, in parts per million.
     pub loss_ppm: u32,
@@ -28,13 +29,14 @@ pub struct Rounds {
 const ROUNDS_MAX: u32 = 400;
 
 impl Tree {
-    /// Number of agents.
+    /// The total number of agents, which are the leaves of the tree.
     #[must_use]
     pub fn agents(&self) -> usize {
         self.branching.iter().product()
     }
 
-    /// Follows one update by a random agent.
+    /// Simulates the spread of one update from a random agent, and returns how many gossip rounds
+    /// it took.
     #[must_use]
     pub fn update(&self, seed: u64) -> Rounds {
         let mut rng = Prng::new(seed).fork("zones");

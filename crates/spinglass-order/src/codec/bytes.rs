@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-/// The bytes are not a message.
+/// The error for bytes that are not a valid encoding of an ordered group's message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Malformed;
 
@@ -15,15 +15,15 @@ impl fmt::Display for Malformed {
 
 impl core::error::Error for Malformed {}
 
-/// A value with an encoding.
+/// A type that can be encoded to and decoded from the ordering protocol's binary format.
 pub(super) trait Wire: Sized {
-    /// Appends its bytes.
+    /// Appends the encoding of `self` to `bytes`.
     fn put(&self, bytes: &mut Vec<u8>);
     /// Reads a value from the front of the remaining bytes.
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed>;
 }
 
-/// Reads from the front of some bytes.
+/// A cursor that decodes values from the front of a byte slice.
 #[derive(Debug)]
 pub(super) struct Reader<'a> {
     rest: &'a [u8],
@@ -49,7 +49,7 @@ impl<'a> Reader<'a> {
         self.array().map(|[byte]| byte)
     }
 
-    /// A byte that is 0 or 1.
+    /// Reads a boolean, encoded as the byte 0 or 1.
     pub(super) fn flag(&mut self) -> Result<bool, Malformed> {
         match self.u8()? {
             0 => Ok(false),
@@ -58,7 +58,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A number in its shortest LEB128 form, at most `max`.
+    /// Reads a LEB128 integer. Fails if it exceeds `max` or is not in its shortest form.
     pub(super) fn varint(&mut self, max: u64) -> Result<u64, Malformed> {
         let mut value = 0_u64;
         for shift in (0..64).step_by(7) {
@@ -80,7 +80,7 @@ impl<'a> Reader<'a> {
         u32::try_from(self.varint(u64::from(u32::MAX))?).map_err(|_| Malformed)
     }
 
-    /// A list of at most `max` values behind their count.
+    /// Reads a count-prefixed list of at most `max` values.
     pub(super) fn list<T: Wire>(&mut self, max: usize) -> Result<Vec<T>, Malformed> {
         let count = self.varint(max as u64)?;
         (0..count).map(|_| T::take(self)).collect()

@@ -10,7 +10,7 @@ use crate::message::Intent;
 use crate::roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member, Roster};
 use crate::settings::SLICE_MAX;
 
-/// Marks an entry's kind if its term is later than that of the entry before.
+/// The flag set in an encoded entry's kind byte if its term is higher than the previous entry's.
 const LATER_TERM: u8 = 0x80;
 
 impl Wire for Life {

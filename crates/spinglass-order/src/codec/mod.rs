@@ -68,10 +68,11 @@ pub use self::bytes::Malformed;
 /// reaches it after nine years.
 pub const NUMBER_MAX: u64 = (1 << 48) - 1;
 
-/// Opens each signed text, so that no other signature of a member passes for one of these.
+/// The domain separation prefix of signed votes, so that no other signature by a member can pass
+/// for one.
 const LABEL: &[u8] = b"spinglass order v1";
 
-/// The bytes of a member's message.
+/// Encodes `message` for the wire, prefixed with the incarnation of its sender.
 #[must_use]
 pub fn encode(from: Life, message: &Message) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -80,8 +81,8 @@ pub fn encode(from: Life, message: &Message) -> Vec<u8> {
     bytes
 }
 
-/// Reads a member's message, and in which incarnation the member sent it. A restarted member that
-/// continues from its log speaks for its former incarnation.
+/// Decodes a message from `member`, and the incarnation that it was sent as. A restarted member
+/// that resumes from its log sends as its former incarnation.
 ///
 /// # Errors
 /// The bytes are not a message's encoding.
@@ -106,19 +107,19 @@ pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
     text
 }
 
-/// A vote that a message contains.
+/// A vote from an election certificate, in the form needed to verify its signature.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedVote {
-    /// The member that must have signed it.
+    /// The voter, whose key must have produced `signature`.
     pub by: Life,
-    /// The signed text.
+    /// The bytes that the signature must cover, as built by `signed_text`.
     pub text: Vec<u8>,
     /// The voter's signature.
     pub signature: Signature,
 }
 
-/// The votes in a message's election certificates. The host gives the message to the protocol only
-/// if all of them are signed.
+/// Extracts the votes from a message's election certificates. The caller must verify all their
+/// signatures before passing the message to the protocol.
 #[must_use]
 pub fn votes(topic: [u8; 8], message: &Message) -> Vec<SignedVote> {
     let slice = match &message.body {

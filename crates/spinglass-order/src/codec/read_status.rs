@@ -12,7 +12,7 @@ use crate::ids::{Generation, Index, Term};
 use crate::protocol::ReadStatus;
 
 impl ReadStatus {
-    /// The bytes of this status.
+    /// Encodes this response to a read request for the wire.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -24,7 +24,7 @@ impl ReadStatus {
         bytes
     }
 
-    /// Reads a status.
+    /// Decodes a `ReadStatus` from the bytes that `encode` produced.
     ///
     /// # Errors
     /// The bytes are not the encoding of one.

@@ -22,7 +22,7 @@ use crate::ids::{Life, Term};
 use crate::message::Intent;
 use crate::roster::Roster;
 
-/// The first byte of a record.
+/// The magic byte that starts every record in the log file.
 const MARK: u8 = 0xa5;
 
 /// A member's current term and vote, which must survive a restart.
@@ -32,24 +32,25 @@ pub(crate) struct HardState {
     pub(crate) voted_for: Option<(Life, Intent)>,
 }
 
-/// The content of a record.
+/// The payload of one record in a member's on-disk log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Note {
-    /// The log begins behind the roster's entry.
+    /// The member's identity, term, vote and group membership at the start of the log, which begins
+    /// after the entry `roster.at`.
     Start { life: Life, attempt: u32, promise: HardState, roster: Box<Roster> },
     /// The member will vote for no other candidate in this term, nor in an earlier one.
     HardState(HardState),
-    /// Entries of the log. They replace all after the one before them.
+    /// Log entries, which overwrite any stored entries after the slice's `before` position.
     Entries(Slice),
     /// The member is out of the group.
     Out,
-    /// The member has been in a group, so it must not found one.
+    /// Records that the member has belonged to a group, so it must not bootstrap a new one.
     Bound,
-    /// Packets came that entries before refer to.
+    /// Records that packets referenced by earlier log entries have arrived.
     Ready,
 }
 
-/// A record as it was read.
+/// A record decoded from the log file, with its sequence number and size.
 #[derive(Debug)]
 pub(crate) struct Read {
     pub(crate) number: u64,
@@ -59,7 +60,8 @@ pub(crate) struct Read {
     pub(crate) bytes: usize,
 }
 
-/// Encodes a record.
+/// Encodes log record `number` with its length and checksum. `stored` is the number of the last
+/// record known to be on disk.
 pub(crate) fn write(number: u64, stored: u64, note: &Note) -> Vec<u8> {
     let mut body = Vec::new();
     put_varint(&mut body, number);
@@ -73,7 +75,7 @@ pub(crate) fn write(number: u64, stored: u64, note: &Note) -> Vec<u8> {
     record
 }
 
-/// Reads the record at the front of some bytes, if it is whole.
+/// Decodes the log record at the start of `bytes`. Returns `None` if it is truncated or corrupt.
 pub(crate) fn read(bytes: &[u8]) -> Option<Read> {
     let mut reader = Reader::new(bytes);
     if reader.u8().ok()? != MARK {

@@ -75,8 +75,8 @@ impl Protocol {
         }
     }
 
-    /// Makes room for a sender's stream, if there is none, by forgetting those of other groups'
-    /// members, and of members that are gone.
+    /// If the stream table has no room for `sender`, evicts the streams of all senders that are not
+    /// members of this group.
     pub(super) fn evict_streams(&mut self, sender: Life) {
         if self.streams.has_capacity(sender) {
             return;
@@ -87,7 +87,7 @@ impl Protocol {
         self.streams.forget(|life| !is_member(life));
     }
 
-    /// Forgets verdicts about members that are out of the view.
+    /// Drops the failure detector's verdicts on members that are no longer in the latest view.
     fn forget_absent(&mut self) {
         let latest = &self.latest;
         self.downs.retain(|life| latest.with_sender(*life).is_some());

@@ -25,7 +25,7 @@ use crate::quorum::majority;
 use crate::roster::Roster;
 use crate::settings::SLICE_MAX;
 
-/// A member's part in the group's order.
+/// A member's Raft role: follower, candidate or leader (sequencer).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Role {
     /// The member follows a sequencer, or waits for one.
@@ -45,8 +45,8 @@ pub(super) struct Candidate {
 }
 
 impl Protocol {
-    /// The members whose votes make this one the sequencer: the keepers, or the founders once all
-    /// of them are known.
+    /// The members of which a majority must elect this one: the voting replicas or, before the
+    /// group exists, the founders once all are known.
     ///
     /// They are those as of the last entry whose packets are here. What follows it is dropped when
     /// this member becomes the sequencer, since no other member may have those packets either.
@@ -71,8 +71,8 @@ impl Protocol {
         is_free && may_found && !self.is_learner() && self.electorate().contains(&self.own)
     }
 
-    /// The time for the votes of this term. It doubles with each term that has elected no leader,
-    /// until it is enough for the voters' disks and links.
+    /// How long to wait for this term's votes. The timeout doubles with each term that elects no
+    /// leader, until it is long enough for the voters' disks and links.
     fn vote_wait(&self) -> Duration {
         let failed = self.term.0.saturating_sub(self.latest.opened.0.0).saturating_sub(1);
         let wait = self.timeouts.claim_wait * (1 << failed.min(16));
@@ -250,7 +250,7 @@ impl Protocol {
         }
     }
 
-    /// The proof of the election that this member has won.
+    /// Ends this member's candidacy and returns the collected votes as its election certificate.
     pub(super) fn take_certificate(&mut self) -> ElectionCertificate {
         let (generation, view, candidate) = (self.ready.generation, self.ready.view, self.own);
         let role = core::mem::replace(&mut self.role, Role::Follower);
@@ -266,15 +266,16 @@ impl Protocol {
         matches!(&self.role, Role::Candidate(Candidate { intent: Intent::Recover, .. }))
     }
 
-    /// Asks all members whether they are left, and have no sequencer either. They then take part in
-    /// no later election by the old rules, unless its term is greater.
+    /// Starts a forced recovery by asking which members survive and also have no leader. Those that
+    /// agree then vote in an ordinary election only if its term is higher.
     pub(super) fn recall(&mut self, out: &mut Outbox) -> Result<(), Reject> {
         self.check_lost()?;
         self.campaign(Intent::Recover, out);
         Ok(())
     }
 
-    /// Asks the same as a recall, without an effect on any member, and reports the answers so far.
+    /// A dry run of a forced recovery: probes which members would take part, without changing their
+    /// state, and reports the answers so far.
     ///
     /// The request is that of a recall in term 0. Members of all releases refuse it as stale, and
     /// those that would have joined a recall answer with their term.
@@ -304,7 +305,7 @@ impl Protocol {
         }
     }
 
-    /// The members that have answered a recall, this one included.
+    /// The members that have agreed to this member's forced recovery, including itself.
     fn survivors(&self) -> Vec<Life> {
         let Role::Candidate(candidate) = &self.role else { return Vec::new() };
         let lives = self.latest.members.iter().map(|member| member.life);
@@ -324,7 +325,8 @@ impl Protocol {
         out.notify(Notice::Survivors { lives, members, is_complete });
     }
 
-    /// Founds a new generation with the members that are left.
+    /// Completes a forced recovery by starting a new generation of the group with the surviving
+    /// members.
     pub(super) fn recover(&mut self, out: &mut Outbox) -> Result<(), Reject> {
         if !self.is_recalling() {
             return Err(Reject::Unasked);

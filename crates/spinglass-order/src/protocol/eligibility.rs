@@ -12,14 +12,15 @@ use crate::message::{Body, Intent, Join};
 use crate::placement::{Profile, keeper_count};
 use crate::roster::{MEMBERS_MAX, Member};
 
-/// Ineligible members that are remembered: all of a group, and as many that want to join.
+/// The size at which the set of members barred from voting is pruned: enough for a full group and
+/// as many joiners.
 const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
 
-/// The host's description of the members.
+/// The placement profile of each member, and the number of voters that follows from them.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Profiles {
     members: BTreeMap<MemberId, Profile>,
-    /// The desired number of keepers.
+    /// The number of voting replicas (keepers) that a group with these profiles should have.
     pub(super) keepers: usize,
 }
 
@@ -78,7 +79,8 @@ impl Protocol {
         self.profile(member).is_some_and(|profile| profile.keeps_vote)
     }
 
-    /// Whether the profiles, if there are any, give a member as much claim to a vote as this one.
+    /// Whether `member`'s placement profile ranks at least as high as this member's when voters are
+    /// chosen. Always true without profiles.
     pub(super) fn ranks_like_own(&self, member: &Member) -> bool {
         let rank = |member: &Member| {
             self.profile(member).map(|it| (!it.is_excluded, !it.is_fallback, it.is_preferred))
@@ -90,17 +92,19 @@ impl Protocol {
         self.retains_keepers = retains;
     }
 
-    /// Whether the rules let a member keep the log.
+    /// Whether the access rules allow a member to be a voting replica (keeper).
     pub(super) fn may_keep(&self, life: Life) -> bool {
         !self.ineligible.contains(&life.member)
     }
 
-    /// How many keepers these members should have.
+    /// The desired number of voters for `members`, counting only those that the access rules allow
+    /// to vote.
     pub(super) fn keepers_for<'a>(&self, members: impl Iterator<Item = &'a Member>) -> usize {
         self.settings.keepers_of(members.filter(|it| self.may_keep(it.life)).count())
     }
 
-    /// Whether an ineligible member acts as a keeper or a founder, and is none.
+    /// Whether `body` is an attempt to lead or create the group by a member that is barred from
+    /// voting and is not a current voter.
     pub(super) fn is_unauthorized(&self, from: Life, body: &Body) -> bool {
         let leads = match body {
             Body::Append(_) | Body::Join(Join { founders: 1.., .. }) => true,

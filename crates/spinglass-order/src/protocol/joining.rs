@@ -23,13 +23,15 @@ use crate::message::{Body, Join};
 use crate::outbox::Timer;
 use crate::roster::{KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
 
-/// Requests to join that a founder sends before it founds a group: an existing one answers earlier.
+/// The number of unanswered join retries after which a founder may create the group. An existing
+/// group would have answered by then.
 const QUIET_JOINS: u8 = 3;
 /// Requests to join after which the host is notified that nobody answers.
 const UNANSWERED_JOINS: u8 = 40;
 
 impl Protocol {
-    /// Begins to join.
+    /// Starts multicasting join requests, as a founder if that is requested and allowed. For a
+    /// learner, requests promotion to member.
     pub(super) fn join(&mut self, join: Join, out: &mut Outbox) -> Result<(), Reject> {
         let is_inside = self.is_inside();
         if let Some(learner) = self.learner.as_mut().filter(|_| is_inside) {
@@ -67,9 +69,9 @@ impl Protocol {
         }
     }
 
-    /// Keeps the generation of a new group distinct from those that this member has founded before,
-    /// which may live on without it. Else the groups would accept each other's messages, and
-    /// neither would yield. The attempt is added to the founder's name, so the later one does.
+    /// Gives a new group a generation distinct from those this member created earlier, which may
+    /// still run and would otherwise accept its messages. Adding the attempt count to the founder's
+    /// id makes the newer group yield.
     ///
     /// The log does not show that, so it suits only a sole founder of a group that is never stored:
     /// all other members take the generation from their welcome.
@@ -87,7 +89,7 @@ impl Protocol {
         }
     }
 
-    /// Whether this member asks to join a group that others found.
+    /// Whether this member is waiting to join an existing group, and is not one of its founders.
     pub(crate) fn waits_for_welcome(&self) -> bool {
         self.pending_join.is_some_and(|pending_join| pending_join.founders == 0)
     }
@@ -119,8 +121,8 @@ impl Protocol {
         }
     }
 
-    /// Announces this founder, if it does not know whether the group was founded: they may have
-    /// restarted before they knew of it, and wait for all founders.
+    /// Repeats this founder's join request while the first view is uncommitted. Other founders may
+    /// have restarted before learning of that view, and be waiting for all founders.
     pub(super) fn announce_founder(&self, out: &mut Outbox) {
         let Some(own) = self.latest.member(self.own) else { return };
         if self.latest.view != 1 || self.log.committed() > Index(0) {
@@ -132,12 +134,14 @@ impl Protocol {
         out.send_all(self.latest.generation, Body::Join(join));
     }
 
-    /// Whether no group has answered for long enough to found one.
+    /// Whether join requests have gone unanswered for long enough that this member may create the
+    /// group.
     pub(super) const fn is_quiet(&self) -> bool {
         self.quiet >= QUIET_JOINS
     }
 
-    /// The founders, once all are known.
+    /// The members that together create the group, or an empty list unless exactly the expected
+    /// number is known.
     pub(super) fn all_founders(&self) -> Vec<Life> {
         let wanted = self.pending_join.map_or(0, |pending_join| usize::from(pending_join.founders));
         if wanted == 0 || self.founders.len() != wanted {
@@ -151,7 +155,8 @@ impl Protocol {
         lives.map(life).collect()
     }
 
-    /// Notes a member that wants to join.
+    /// Processes a join request: the leader queues the sender for the next view, and a member that
+    /// is still creating the group records a fellow founder.
     pub(super) fn on_join(
         &mut self,
         from: Life,
@@ -225,7 +230,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Begins to follow a group: from its first entry, or from that of a roster.
+    /// Ends the join phase and starts following the log: from the position of `roster` if given,
+    /// otherwise from the first entry.
     pub(super) fn begin(&mut self, roster: Option<Roster>, out: &mut Outbox) {
         out.stop(Timer::Join);
         if let Some(roster) = roster {
@@ -250,7 +256,8 @@ impl Protocol {
         self.follow_streams(out);
     }
 
-    /// Has the host report which packets it has, and waits for a sequencer.
+    /// Asks the runtime to report packet arrivals for every member's stream, and starts the
+    /// heartbeat and leader timeout timers.
     pub(super) fn follow_streams(&self, out: &mut Outbox) {
         let next = self.delivered.members.iter().map(|member| (member.sender(), member.next));
         out.notify(Notice::Following(next.collect()));
@@ -258,7 +265,8 @@ impl Protocol {
         out.set(Timer::Trust, self.timeouts.idle_silence);
     }
 
-    /// Takes the group as of an entry from which this member can follow it.
+    /// Processes a `Welcome`: adopts its membership and starts following the log at its position,
+    /// unless this member's log already reaches that far.
     pub(super) fn on_welcome(
         &mut self,
         from: Life,
@@ -291,7 +299,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Begins to leave.
+    /// Starts asking the leader to remove this member from the group. A sole member or a learner
+    /// leaves at once.
     pub(super) fn leave(&mut self, out: &mut Outbox) {
         let is_alone = self.latest.members.iter().all(|member| member.life == self.own);
         if !self.is_inside() || is_alone || self.is_learner() {
@@ -318,7 +327,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Forgets the group. This member's vote remains binding.
+    /// Discards the group's log and membership, and emits `Notice::Out`. Keeps the term and vote,
+    /// which remain binding.
     pub(super) fn forget_group(&mut self, out: &mut Outbox) {
         let was_witness = self.is_witness();
         if self.is_inside() {

@@ -26,32 +26,35 @@ use crate::message::{Body, Join, StateName};
 use crate::outbox::Timer;
 use crate::roster::{MEMBERS_MAX, Roster};
 
-/// Learners that wait while a state is made. Further ones ask another member.
+/// Maximum number of learners that may wait while this member takes a snapshot. Further ones must
+/// ask another member.
 const WAITING_MAX: usize = 256;
 
-/// The state of a learner beyond that of a member.
+/// The extra state of a learner, which follows the log without being a member of the group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Learner {
-    /// The sequencer that the learner asks next, while it is outside.
+    /// The leader that the learner will ask for the group's membership, until it has begun to
+    /// follow the log.
     sequencer: Option<Life>,
-    /// The member that the learner has asked for the first state.
+    /// The member that the learner has asked for its initial snapshot.
     provider: Option<Life>,
     /// The learner's join request, if it wants to become a member.
     pub(super) pending_join: Option<Join>,
 }
 
-/// The state that a member has lately made for learners.
+/// A recent snapshot of the application's state, shared among the learners that ask for one.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct LearnerSnapshot {
-    /// The group as of its entry.
+    /// The group's membership at the snapshot's log index.
     roster: Roster,
-    /// `None` while the host makes it.
+    /// The snapshot's hash and size, or `None` while it is still being taken.
     state: Option<StateName>,
     waiting: Vec<Life>,
 }
 
 impl Protocol {
-    /// Begins to follow the group, once a message from its sequencer arrives.
+    /// Makes this member a learner, which starts to follow the group once a message from its leader
+    /// arrives.
     pub(super) fn become_learner(&mut self) -> Result<(), Reject> {
         if self.is_inside() || self.pending_join.is_some() {
             return Err(Reject::Unasked);
@@ -69,7 +72,8 @@ impl Protocol {
         self.learner.is_some()
     }
 
-    /// Notes a sequencer while this learner is outside. A crowd asks it one after the other.
+    /// Records the leader that this new learner will contact after a random delay, so that many
+    /// learners do not all ask at once.
     pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
         if learner.sequencer.replace(sequencer).is_none() {
@@ -79,7 +83,8 @@ impl Protocol {
         }
     }
 
-    /// Repeats what this learner asks for.
+    /// Sends or retries this learner's pending requests: for the membership, for promotion to
+    /// member, or for a snapshot.
     pub(super) fn on_learner_timer(&mut self, out: &mut Outbox) {
         let is_inside = self.is_inside();
         let Some(learner) = &mut self.learner else { return };
@@ -99,8 +104,8 @@ impl Protocol {
         }
     }
 
-    /// Asks a member of a group for its state, unless this learner has asked the sender for one.
-    /// Returns whether it did.
+    /// Makes a new learner request a snapshot from a member of `roster`. Returns `false` and does
+    /// nothing if `from` is already its provider, or if this is no new learner.
     pub(super) fn choose_provider(
         &mut self,
         from: Life,
@@ -130,8 +135,8 @@ impl Protocol {
         }
     }
 
-    /// Sends a learner the roster, and gives it a state as of the entry `state_from` or a later
-    /// one.
+    /// Sends a learner the group's membership and, if `state_from` is set, offers it a snapshot
+    /// taken at that log index or later.
     pub(super) fn on_follow(
         &mut self,
         from: Life,
@@ -168,8 +173,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Offers a state that the host made to the learners that wait for it. Returns whether it was
-    /// made for them.
+    /// Offers the finished snapshot at index `at` to the learners that wait for it. Returns whether
+    /// it was taken for learners.
     pub(super) fn offer_to_learners(
         &mut self,
         at: Index,
@@ -187,7 +192,7 @@ impl Protocol {
 }
 
 impl LearnerSnapshot {
-    /// Offers the state to all that wait, if it is made.
+    /// Sends an offer of the snapshot to every waiting learner, if it has been taken by now.
     fn offer(&mut self, out: &mut Outbox) {
         let Some(state) = self.state else { return };
         for learner in self.waiting.drain(..) {

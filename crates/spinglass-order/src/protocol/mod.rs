@@ -54,98 +54,109 @@ use crate::settings::Settings;
 use crate::streams::Streams;
 use crate::timeouts::{RoundTrips, Timeouts};
 
-/// One member's part in an ordered group, without a clock.
+/// The Raft-like consensus state machine of one member of an ordered group. It has no clock and
+/// does no I/O.
 ///
 /// A host gives it [`Input`]s and then empties the [`Outbox`] and
 /// [`poll_delivery`](Self::poll_delivery). [`Member`](crate::Member) adds the timers.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Protocol {
     own: Life,
-    /// The incarnation that this member's packets are of: a later one if it was restored.
+    /// The incarnation that identifies this member's packet stream. After a restore from disk, it
+    /// is later than the one in `own`.
     stream: Incarnation,
     settings: Settings,
     timeouts: Timeouts,
     is_healthy: bool,
-    /// Members that must not keep the log.
+    /// The members that the access rules forbid to be voting replicas.
     ineligible: BTreeSet<MemberId>,
-    /// Members without a disk, if the host reports that. Keepers are then also rebalanced.
+    /// The members known to have no disk. If this is `Some`, the leader also replaces healthy
+    /// voters to improve their placement.
     volatile: Option<BTreeSet<MemberId>>,
-    /// Whether a lost keeper of three stays one until another member can replace it.
+    /// Whether, in a group with three voters, a failed one stays a voter until another member can
+    /// replace it.
     retains_keepers: bool,
     /// Whether this member gives up its paused group when it discovers another one that works.
     yields_when_paused: bool,
-    /// The host's description of the members, if it gives one.
+    /// The members' profiles for choosing voters, if `set_profiles` was called.
     profiles: Option<Profiles>,
-    /// The members that have answered the last survey.
+    /// The members that have answered the latest dry run of a forced recovery.
     surveyed: Option<BTreeSet<Life>>,
 
     /// The term in which this member last voted, or whose sequencer it followed.
     term: Term,
-    /// The latest term that it left for an earlier one while it was no keeper. It may have voted
-    /// there, so it votes only in later terms, and as a keeper acknowledges no earlier leader.
+    /// The highest term that this member, as a non-voter, left for an earlier one. It may have
+    /// voted in it, so it votes only in later terms, and as a voter acknowledges no earlier leader.
     abandoned_term: Term,
     /// The candidate that this member voted for in `term`.
     voted_for: Option<(Life, Intent)>,
-    /// A vote that waits until it is on disk.
+    /// An outgoing vote and its recipient, held back until the vote has been synced to disk.
     withheld: Option<(Life, Message)>,
     journal: Journal,
     role: Role,
     following: Option<Following>,
     /// Whether a message from a sequencer has arrived recently.
     has_leader: bool,
-    /// Whether the sequencer made no progress for too long. Then its heartbeats are not enough.
+    /// Whether the leader has made no progress for too long. If so, its heartbeats alone no longer
+    /// prevent an election.
     is_stuck: bool,
     is_paused: bool,
 
     log: Log,
-    /// The group as of the last entry of the log.
+    /// The membership and stream positions after the last log entry, which may be uncommitted.
     latest: Roster,
-    /// The group as of the last entry up to which the host has all packets.
+    /// The membership and stream positions after the last log entry up to which all packets have
+    /// arrived.
     ready: Roster,
-    /// The group as of the last entry that the application got.
+    /// The membership and stream positions after the last entry delivered to the application.
     delivered: Roster,
     streams: Streams,
-    /// Why nothing is delivered: the application needs a state first.
+    /// The progress of a pending snapshot transfer. Nothing is delivered while this is `Some`.
     loading: Option<Loading>,
-    /// The last entry as of which the application got a state. It must not go back behind that.
+    /// The log index of the last snapshot that the application loaded. It must never load an older
+    /// one.
     given: Index,
-    /// The group as of the last entry of which the host was asked for a state, until it is made.
+    /// The membership at the snapshot that the application is currently taking for other members,
+    /// if any.
     making: Option<Roster>,
-    /// The state for learners, until this member's next heartbeat.
+    /// The snapshot shared among learners, cached until this member's next heartbeat.
     learner_snapshot: Option<Box<LearnerSnapshot>>,
-    /// Deliveries that belong to the last entry, too.
+    /// Deliveries that are queued for `poll_delivery`, since one log entry can produce several.
     due: VecDeque<Delivery>,
     /// The number of the last view that the application got.
     delivered_view: u64,
     /// The packets that the host was last asked to fetch.
     wanted: Option<(Life, Packets)>,
-    /// Packets of the entries after this one and earlier ones are overdue.
+    /// The missing packets of all log entries up to the one after this index are overdue, so they
+    /// are fetched without further waiting.
     late: Option<Index>,
 
     /// How often this member was in a group before.
     attempt: u32,
-    /// How this member joins, while it is outside.
+    /// The join request that this member repeats until it is admitted to the group.
     pending_join: Option<Join>,
-    /// Present while this is a learner.
+    /// The learner's state, while this node follows the log without being a member.
     learner: Option<Learner>,
-    /// The known possible founders, while this member is one.
+    /// The founding members discovered so far, with their join requests, while this member takes
+    /// part in creating the group.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
     /// Whether this member was restored, and has not [resumed](Input::Resume) yet.
     is_waiting_to_resume: bool,
-    /// The first of its packets that a restarted member has ordered, until the group knows.
+    /// After a restart, the first packet of this member's new stream to be ordered. Cleared once
+    /// the delivered log names that stream.
     resumed: Option<u64>,
-    /// Requests to join since a group was last seen.
+    /// The number of join retries since a message from an existing group's leader last arrived.
     quiet: u8,
     is_leaving: bool,
-    /// Members that the failure detector gave up.
+    /// The members that the failure detector has declared dead.
     downs: BTreeSet<Life>,
-    /// The member to ask for entries.
+    /// The round-robin position for choosing the member to ask for missing log entries.
     entry_source: Rotation,
-    /// The member to ask for a state. With one rotation for both, alternating requests could always
-    /// get the state from the same stale member.
+    /// The round-robin position for choosing the member to ask for a snapshot. If shared with
+    /// `entry_source`, alternating requests could always pick the same stale member.
     state_source: Rotation,
     is_asking: bool,
-    /// Requests for missing entries since one was answered.
+    /// The number of consecutive requests for missing log entries that have gone unanswered.
     unanswered: u8,
     /// A sequencer that this member can't verify, and the host trusts.
     trusted: Option<Life>,
@@ -222,7 +233,8 @@ impl Protocol {
         self.attempt
     }
 
-    /// Handles an input.
+    /// Applies one input to the state machine, and adds the resulting messages, timer changes,
+    /// notices and log records to `out`.
     ///
     /// # Errors
     /// The input is of no use. Nothing changed, but this member may ask others for what it lacks.
@@ -329,8 +341,8 @@ impl Protocol {
         }
     }
 
-    /// Notifies the host once of another group whose sequencer was seen. An attempt to found one
-    /// does not count before it is committed.
+    /// Reports, once, a rival group on the same topic whose leader sent `body`. A group that has
+    /// committed nothing yet does not count.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
         let is_lost =
@@ -385,26 +397,26 @@ impl Protocol {
         self.latest.view > 0
     }
 
-    /// This member.
+    /// The id and incarnation under which this member takes part in the group.
     #[must_use]
     pub const fn own(&self) -> Life {
         self.own
     }
 
-    /// The group as of the last entry that this member has. Later entries may replace those that
-    /// are not [committed](Self::committed).
+    /// The membership after the last entry of this member's log. Entries that are not
+    /// [committed](Self::committed) may still be replaced.
     #[must_use]
     pub const fn latest(&self) -> &Roster {
         &self.latest
     }
 
-    /// The times and bounds of this member.
+    /// The timeouts and limits with which this member was configured.
     #[must_use]
     pub const fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// The round trips that the host has last reported.
+    /// The round-trip times from which the current timeouts are derived.
     #[must_use]
     pub const fn round_trips(&self) -> RoundTrips {
         self.timeouts.round_trips
@@ -423,8 +435,8 @@ impl Protocol {
         self.timeouts = Timeouts::new(&self.settings, round_trips);
     }
 
-    /// The group as of the last entry that the application got. The host may drop the packets of a
-    /// member before its `next` once [`oldest`](Self::oldest) has passed their entries.
+    /// The membership and stream positions after the last delivered entry. A member's packets below
+    /// its `next` may be dropped once [`oldest`](Self::oldest) has passed their entries.
     #[must_use]
     pub const fn delivered(&self) -> &Roster {
         &self.delivered
@@ -436,19 +448,20 @@ impl Protocol {
         self.log.committed()
     }
 
-    /// The last entry that this member no longer holds.
+    /// The index of the last entry that was compacted out of this member's log.
     #[must_use]
     pub const fn oldest(&self) -> Index {
         self.log.start()
     }
 
-    /// Whether the application needs a state to continue.
+    /// Whether deliveries are suspended until the application has loaded a snapshot.
     #[must_use]
     pub const fn needs_state(&self) -> bool {
         self.loading.is_some()
     }
 
-    /// Whether this member was restored, and the group does not order its present packets yet.
+    /// Whether this member has restarted from its log, and the group has not yet begun to order
+    /// packets from its new stream.
     #[must_use]
     pub const fn is_returning(&self) -> bool {
         self.is_waiting_to_resume || self.resumed.is_some()
@@ -480,7 +493,8 @@ impl Protocol {
         keepers.saturating_sub(majority(keepers))
     }
 
-    /// Checks what must always be true.
+    /// Asserts that the delivered, committed and last log indices, and the current term, are
+    /// consistent with each other.
     ///
     /// # Panics
     /// Something else is true: the program is wrong.

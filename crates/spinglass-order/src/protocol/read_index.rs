@@ -28,7 +28,8 @@ use crate::message::To;
 use crate::quorum::majority;
 use crate::roster::Member;
 
-/// A member's response to a reader.
+/// A member's reply to a read-index request: its term and view, and the commit index if it is the
+/// leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReadStatus {
     pub(crate) generation: Generation,
@@ -39,7 +40,8 @@ pub struct ReadStatus {
     pub(crate) committed: Option<Index>,
 }
 
-/// One confirmation of leadership. It serves all reads that began before it.
+/// One round of the read-index protocol, in which a quorum confirms the leader. It serves all
+/// linearizable reads that began before it.
 #[derive(Debug, Clone)]
 pub struct ReadRound {
     /// The reader's status when the round began.
@@ -49,12 +51,14 @@ pub struct ReadRound {
     awaited: Vec<Member>,
     /// The confirmations that a quorum still needs.
     missing: usize,
-    /// The leader's commit index, or `None` if it has refused.
+    /// The leader's commit index: pending until the leader replies, and `None` if its reply does
+    /// not confirm the read.
     index: Poll<Option<Index>>,
 }
 
 impl Protocol {
-    /// This member's response to a reader. `None` if it is in no view.
+    /// Builds this member's reply to a read-index request. `None` if it is not a member of the
+    /// group.
     #[must_use]
     pub fn read_status(&self) -> Option<ReadStatus> {
         let committed = self.log.committed();
@@ -68,8 +72,9 @@ impl Protocol {
         })
     }
 
-    /// Begins a round, and returns whom to ask for their [status](Self::read_status). `None` if
-    /// reads must go through the log, as during an election or a view change.
+    /// Starts a linearizable read, and returns its round and the members to ask for their
+    /// [status](Self::read_status). `None` if reads must go through the log, as in an election or
+    /// view change.
     #[must_use]
     pub fn begin_read(&self) -> Option<(ReadRound, Vec<To>)> {
         let begun = self.read_status().filter(|_| self.may_read())?;
@@ -98,7 +103,8 @@ impl Protocol {
 }
 
 impl ReadRound {
-    /// Counts a response; a duplicate has no effect. `sender` is its member's present incarnation.
+    /// Counts a voter's reply towards the read quorum, ignoring duplicates. `sender` must carry
+    /// that voter's current incarnation.
     ///
     /// The host must pass only responses to this round's requests. An earlier one proves nothing.
     pub fn record(&mut self, sender: Life, status: ReadStatus) {
@@ -113,9 +119,9 @@ impl ReadRound {
         }
     }
 
-    /// Whether the reader's application is up to date, once it has applied all deliveries so far.
-    /// `false` means that the reads must go through the log. If responses are lost or do not
-    /// confirm the term, the round stays pending, so the host needs a timeout.
+    /// `Ready(true)` if the read is linearizable once all deliveries so far are applied,
+    /// `Ready(false)` if it must go through the log. Stays pending without a confirming quorum, so
+    /// use a timeout.
     pub fn poll(&self, reader: &Protocol) -> Poll<bool> {
         // After a recovery or a new join, the index may be that of another log.
         let is_same = (reader.latest.generation, reader.term, reader.attempt)

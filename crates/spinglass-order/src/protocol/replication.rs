@@ -21,13 +21,13 @@ use crate::streams::Missing;
 /// Requests for missing entries that go unanswered before the host is notified.
 const UNANSWERED_MAX: u8 = 30;
 
-/// The sequencer that a member follows.
+/// A follower's record of its current leader, and of how far it has replicated that leader's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Following {
     life: Life,
     /// The local log matches the leader's up to this entry.
     matched: Index,
-    /// The last entry that this member acknowledged to it.
+    /// The highest log index that this member has acknowledged to the leader.
     acknowledged: Index,
 }
 
@@ -46,7 +46,8 @@ impl Rotation {
 }
 
 impl Protocol {
-    /// Takes entries from a sequencer.
+    /// Processes a leader's `Append`: verifies the leader, appends its entries, advances the commit
+    /// index and acknowledges.
     pub(super) fn on_append(
         &mut self,
         from: Life,
@@ -97,8 +98,9 @@ impl Protocol {
         Ok(())
     }
 
-    /// Goes back to an earlier term, if this member is no keeper in a committed view: it could
-    /// not make the leader step down. It may be one in a view that it lacks, so its votes stand.
+    /// Reverts to the earlier `term` if this member is a non-voter in a committed view, and so
+    /// cannot depose that leader. Its votes stay binding, as a newer view may make it a voter.
+    /// Returns whether it reverted.
     fn may_go_back(&mut self, term: Term) -> bool {
         let is_committed = self.latest.since <= self.log.committed();
         let is_keeper = self.latest.is_keeper(self.own);
@@ -131,8 +133,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Notifies the host of a member that is further along, if no keeper that this one knows
-    /// answers: all of them may have been replaced.
+    /// Emits `Notice::Estranged` for a leader or candidate that cannot be verified, once no known
+    /// voter answers: they may all have been replaced.
     pub(super) fn report_unverifiable(&mut self, from: Life, out: &mut Outbox) {
         if self.unanswered == UNANSWERED_MAX {
             self.unanswered = 0;
@@ -140,7 +142,7 @@ impl Protocol {
         }
     }
 
-    /// Moves on to a term that others are in.
+    /// If `term` is higher than the current one, adopts it, clears the vote and becomes a follower.
     pub(super) fn enter(&mut self, term: Term) {
         if term > self.term {
             self.term = term;
@@ -167,7 +169,8 @@ impl Protocol {
         }
     }
 
-    /// Whether a majority voted for a candidate, and this member knows one of them.
+    /// Whether `certificate` holds the votes of a majority, including at least one member that this
+    /// one already knows as a voter.
     ///
     /// The majority is that of the keepers as of the certificate's position, which the slice itself
     /// may have changed. Keepers don't lie, so one that is known vouches for the others.
@@ -198,8 +201,8 @@ impl Protocol {
             && self.electors().into_iter().any(has_voted)
     }
 
-    /// The group as of the entry before a position in a slice. `None` if this member lacks entries
-    /// before the slice.
+    /// Computes the membership just before the entry at offset `position` in `slice`. `None` if
+    /// this member lacks entries before the slice.
     fn roster_before(&self, slice: &Slice, position: usize) -> Option<Roster> {
         let mut roster = self.delivered.clone();
         let from = slice.before.index;
@@ -216,8 +219,8 @@ impl Protocol {
         Some(roster)
     }
 
-    /// Takes the entries of a slice from the position `new` on, which follow the entry `keep`.
-    /// Returns whether there are any.
+    /// Replaces the log after index `keep` with the entries of `slice` from offset `new` on.
+    /// Returns `false` and changes nothing if there are none.
     fn replace_behind(
         &mut self,
         keep: Index,
@@ -250,8 +253,8 @@ impl Protocol {
         self.log.push(entry);
     }
 
-    /// Finds how far the host has all packets of the log, and asks for the next ones if the
-    /// multicast gave them up.
+    /// Advances `ready` over the log entries whose packets have all arrived, and requests the next
+    /// packets if the multicast layer has lost them.
     pub(super) fn note_ready(&mut self, out: &mut Outbox) {
         let before = self.ready.at.index;
         self.pass_ready(out);
@@ -326,7 +329,8 @@ impl Protocol {
         })
     }
 
-    /// Asks for packets that the next entry has been waiting for since the last time.
+    /// Marks the packets that the next log entry is still waiting for as overdue, and requests
+    /// them.
     pub(super) fn on_fetch_timer(&mut self, out: &mut Outbox) {
         // A member that was away lacks packets of all senders, and must not wait for each in turn.
         let last_committed = Index(self.log.committed().0.saturating_sub(1));
@@ -334,7 +338,8 @@ impl Protocol {
         self.note_ready(out);
     }
 
-    /// Continues without packets that no other member has.
+    /// Reacts to a failed fetch of packets: retries if some arrived, and otherwise requests a
+    /// snapshot if their entry is committed.
     pub(super) fn on_unfetched(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
         if self.wanted != Some((sender, packets)) {
             return;
@@ -357,7 +362,8 @@ impl Protocol {
         }
     }
 
-    /// Notes that entries are committed, and drops the oldest if there are too many.
+    /// Advances the commit index, and compacts the log to `log_entries_max`. Requests a snapshot if
+    /// that drops undelivered entries.
     pub(super) fn commit(&mut self, index: Index, out: &mut Outbox) {
         if !self.log.commit(index) {
             return;
@@ -382,7 +388,8 @@ impl Protocol {
         }
     }
 
-    /// Packets came, or will not come.
+    /// Reacts to packets that arrived or were lost: the leader orders them, and a follower
+    /// acknowledges the entries that are now complete.
     pub(super) fn on_packets(&mut self, out: &mut Outbox) {
         self.note_ready(out);
         if self.is_sequencer() {
@@ -396,7 +403,8 @@ impl Protocol {
         self.report(false, out);
     }
 
-    /// Whether packets wait to be ordered, or entries for a majority.
+    /// Whether the leader has work outstanding: packets that are not ordered yet, or entries that
+    /// are not committed.
     pub(super) fn is_waiting(&self) -> bool {
         let waits = |member: &Member| self.streams.reaches_beyond(member.sender(), member.next);
         self.log.uncommitted() > 0 || self.latest.members.iter().any(waits)
@@ -434,8 +442,8 @@ impl Protocol {
         }
     }
 
-    /// Gives up the sequencer: this member starts an election after a while, and may vote for
-    /// others.
+    /// Treats the leader as failed: schedules an election after a random delay, and allows votes
+    /// for other candidates.
     pub(super) fn on_leader_lost(&mut self, out: &mut Outbox) {
         if !self.is_inside() || self.is_sequencer() {
             return;
@@ -463,7 +471,8 @@ impl Protocol {
         }
     }
 
-    /// The last entry that this member holds with all packets and the state.
+    /// The highest log index that this member can acknowledge, having all its packets and, if
+    /// required, having synced it. 0 while it needs a snapshot.
     ///
     /// An application that is far behind holds it back, so that a majority of keepers always has a
     /// state to give.
@@ -540,7 +549,8 @@ impl Protocol {
         }
     }
 
-    /// Notes that this member lacks no entries, or was given some.
+    /// Stops retrying the request for missing log entries, because it was answered or is no longer
+    /// needed.
     pub(super) fn note_answer(&mut self) {
         self.is_asking = false;
         self.unanswered = 0;
@@ -554,7 +564,7 @@ impl Protocol {
         }
     }
 
-    /// The keeper to ask next: each time another one.
+    /// Picks the next voter or leader, in round-robin order, to ask for missing log entries.
     fn next_keeper(&mut self) -> Option<Life> {
         let keepers = self.latest.keepers().map(|keeper| keeper.life);
         let sequencer = self.following.map(|following| following.life);
@@ -585,7 +595,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Takes entries from a keeper.
+    /// Appends the catch-up entries that a voting replica has sent, and advances the commit index.
     ///
     /// Committed ones are always taken. Others are only if the log then reaches further than
     /// before: such a log has every committed entry that this one has.

@@ -16,85 +16,95 @@ use crate::quorum::{majority, quorum_index};
 use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 use crate::streams::Next;
 
-/// The state of a sequencer beyond that of every member.
+/// The state that only the leader (sequencer) has: replication progress, send pacing and pending
+/// membership changes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Sequencer {
-    /// The first entry of its term. Older ones commit only together with it: Raft, section 5.4.2.
+    /// The index of the first entry of this leader's term. Older entries commit only together with
+    /// it (Raft, section 5.4.2).
     pub(super) opened: Index,
-    /// The last entry that it sent.
+    /// The index of the last entry that the leader has multicast.
     sent: Index,
-    /// The commit index that it last sent.
+    /// The commit index in the leader's last `Append` message.
     sent_commit: Index,
-    /// Messages with news since the last pause.
+    /// The number of `Append` messages sent in the current pacing interval.
     in_a_row: u8,
-    /// Whether new entries waited at the end of the last pause.
+    /// Whether unsent entries were waiting when the last pacing interval ended.
     is_busy: bool,
-    /// Packets ordered since the last pause began.
+    /// The number of packets ordered since the last pacing interval ended.
     ordered: u64,
-    /// How often the usual pause is doubled.
+    /// How many times the pacing interval between `Append` messages is currently doubled because of
+    /// load.
     doublings: u32,
     /// The replication progress of each member.
     pub(super) progress: BTreeMap<Life, Progress>,
-    /// The last committed entry at the last sweep. Keepers should hold it by the next one.
+    /// The commit index at the leader's last liveness check. A voter that has not reached it by the
+    /// next check counts as lagging.
     pub(super) mark: Index,
     /// Members that want to join.
     pub(super) joins: BTreeMap<Life, Join>,
-    /// Members that leave.
+    /// The indices of the members that are waiting to be removed from the view.
     pub(super) leaving: BTreeSet<Seat>,
-    /// How many state providers the sequencer has named, so that it names a different one next.
+    /// A counter that rotates the choice of the member that provides the snapshot to new members.
     pub(super) providers: usize,
 }
 
-/// A sequencer's knowledge of a member.
+/// The leader's record of one member's replication progress and liveness.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(super) struct Progress {
-    /// The last entry that it holds.
+    /// The highest log index that the member has acknowledged, like Raft's match index.
     pub(super) held: Index,
-    /// The last entry that it knew to be committed, if it is a keeper.
+    /// The highest commit index that the member has reported. Tracked only for voters.
     committed: Index,
-    /// Sweeps since the member was last seen.
+    /// The number of the leader's periodic liveness checks since the member's last acknowledgment.
     pub(super) missed: u8,
-    /// Sweeps in a row at which it was unheard or behind, as far as they are tolerated.
+    /// The number of consecutive liveness checks at which the member was silent or lagging, capped
+    /// at `lagging_sweeps`.
     pub(super) lagged: u8,
 }
 
-/// Log messages that may leave without a pause while little happens: for each of two messages in a
-/// row, one with its entry, and one that says that it is committed.
+/// The `Append` messages allowed per pacing interval under light load: enough to send the entry and
+/// the commit of two consecutive application messages.
 const IN_A_ROW: u8 = 4;
-/// Members for which the usual pause is long enough. Each log message wakes them all.
+/// The pacing interval grows by one `log_gap` for each this many members, because every `Append`
+/// wakes all of them.
 const MEMBERS_PER_GAP: usize = 8;
-/// Packets per log message that are worth a longer pause: to wake a member costs as much as a few
-/// dozen packets do.
+/// The number of packets per `Append` at which the pacing interval is doubled. Waking a member
+/// costs as much as a few dozen packets.
 const PACKETS_PER_MESSAGE: u64 = 32;
-/// How often a pause may be doubled.
+/// The maximum number of times that the leader's pacing interval is doubled under load.
 const DOUBLINGS_MAX: u32 = 3;
-/// The part of the time between two heartbeats that a longer pause may take.
+/// Load can stretch the pacing interval to at most the heartbeat interval divided by this.
 const BEAT_PART: u32 = 8;
-/// Sweeps that most keepers may miss before their sequencer steps down.
+/// The liveness checks that a voter may miss before it counts as silent. The leader steps down if
+/// silent voters leave it without a quorum.
 const MISSED_MAX: u8 = 2;
-/// Missed sweeps of a member that was not seen since this sequencer opened its term, or woke up.
+/// The initial count of missed liveness checks for a member that has not responded to this leader
+/// yet. Above it, a member counts as inactive.
 const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
-    /// Whether a member was seen since the last sweep but one.
+    /// Whether the member has responded since the leader's second-to-last liveness check.
     pub(super) fn is_active(&self, life: Life) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
 
-    /// Whether a member has missed more sweeps than a keeper may.
+    /// Whether the member has missed more than `MISSED_MAX` of the leader's liveness checks in a
+    /// row.
     pub(super) fn is_silent(&self, life: Life) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed > MISSED_MAX)
     }
 
-    /// The pause after a log message.
+    /// The pacing interval between `Append` messages, which grows with the group's size and with
+    /// the load.
     fn pause(&self, members: usize, settings: &Settings) -> Duration {
         let times = members.div_ceil(MEMBERS_PER_GAP).max(1);
         let usual = settings.log_gap * u32::try_from(times).unwrap_or(u32::MAX);
         usual.max((usual * (1 << self.doublings)).min(settings.beat / BEAT_PART))
     }
 
-    /// Makes pauses longer while many packets come in each, so that a busy group is woken less
-    /// often, and shorter again afterwards.
+    /// Doubles the pacing interval if many packets were ordered in the last one, so that a busy
+    /// group is woken less often, and halves it if few were.
     fn stretch(&mut self) {
         let ordered = core::mem::take(&mut self.ordered);
         let enough = PACKETS_PER_MESSAGE << self.doublings;
@@ -121,7 +131,8 @@ impl Protocol {
         self.work(out);
     }
 
-    /// Writes the first entry of this term, and perhaps another one.
+    /// Takes the leader role, and appends the election certificate as the term's first entry,
+    /// followed by `next` if given.
     pub(super) fn open_with(&mut self, next: Option<Kind>, out: &mut Outbox) {
         let certificate = self.take_certificate();
         self.log.truncate(self.ready.at.index);
@@ -139,7 +150,7 @@ impl Protocol {
         out.set(Timer::Sweep, self.timeouts.sweep);
     }
 
-    /// Writes an entry.
+    /// Appends an entry in the current term to the leader's log, and queues it for persistence.
     pub(super) fn write(&mut self, kind: Kind, out: &mut Outbox) {
         assert!(self.is_sequencer(), "only the sequencer writes");
         let before = self.latest.at.index;
@@ -148,8 +159,8 @@ impl Protocol {
         self.note_ready(out);
     }
 
-    /// Orders what has arrived, commits what a majority holds, and sends both to all. Packets that
-    /// arrive in a pause are ordered at its end, so that one entry is enough for all of a sender.
+    /// As leader, orders new packets, commits what a quorum holds, and multicasts both. Packets
+    /// that arrive in a pacing interval are ordered at its end, in one entry per sender.
     pub(super) fn work(&mut self, out: &mut Outbox) {
         // A sole member sends no log messages.
         if !self.pauses() || self.latest.members.len() <= 1 {
@@ -162,13 +173,14 @@ impl Protocol {
         }
     }
 
-    /// Whether the next log message waits for the end of a pause.
+    /// Whether the leader must hold back its next `Append` until the current pacing interval ends.
     fn pauses(&self) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
         sequencer.in_a_row >= if sequencer.is_busy { 1 } else { IN_A_ROW }
     }
 
-    /// Writes a run of each sender's packets that have arrived since its last one.
+    /// Appends log entries that order each sender's newly arrived packets, and that skip its lost
+    /// ones.
     fn order(&mut self, out: &mut Outbox) {
         if !self.is_sequencer() {
             return;
@@ -193,7 +205,8 @@ impl Protocol {
         }
     }
 
-    /// The former keepers, while the latest view is not committed and stands after this entry.
+    /// The previous view's voters, if the latest view change is uncommitted and comes after index
+    /// `entry`. Otherwise empty.
     pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
         if self.latest.since > self.log.committed().max(entry) {
             &self.latest.outgoing
@@ -237,7 +250,7 @@ impl Protocol {
         }
     }
 
-    /// Ends this member's term, since it is not a keeper any more.
+    /// Sends a final `Append` and steps down as leader, because this member is no longer a voter.
     fn retire(&mut self, out: &mut Outbox) {
         self.send_log(out);
         self.role = Role::Follower;
@@ -267,7 +280,7 @@ impl Protocol {
         out.set(Timer::Beat, if is_busy { self.settings.beat } else { self.settings.idle_beat });
     }
 
-    /// Whether others do not know all entries, or which are committed.
+    /// Whether the leader has entries or a commit index that it has not sent yet.
     fn has_news(&self, sequencer: &Sequencer) -> bool {
         sequencer.sent < self.latest.at.index || sequencer.sent_commit < self.log.committed()
     }
@@ -291,7 +304,8 @@ impl Protocol {
         self.send_log(out);
     }
 
-    /// Notes what a member holds.
+    /// Processes an acknowledgment: records the member's liveness and progress, and commits what a
+    /// quorum now holds. Steps down if a voter reports a higher term.
     pub(super) fn on_held(
         &mut self,
         from: Life,
@@ -355,8 +369,8 @@ impl Protocol {
         self.probe_members(|_| true, out);
     }
 
-    /// Asks the keepers for a heartbeat before one of three leaves or becomes ineligible. If
-    /// another one has just died, the two that remain could never commit anything.
+    /// Probes the other two voters before one of three leaves or becomes ineligible. If one of them
+    /// has just died, the remaining pair could never commit anything.
     pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
@@ -364,7 +378,8 @@ impl Protocol {
         }
     }
 
-    /// Counts some members as unheard until they speak again.
+    /// Marks the members that `is_meant` selects as inactive until they respond, and sends a
+    /// heartbeat to prompt them.
     fn probe_members(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
@@ -374,7 +389,8 @@ impl Protocol {
         self.send_heartbeat(out);
     }
 
-    /// Looks for members that are silent, and steps down if most keepers are.
+    /// Runs the leader's periodic liveness check: steps down if no quorum responds, and otherwise
+    /// updates the membership.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
         let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &self.role else { return };
@@ -393,7 +409,8 @@ impl Protocol {
         out.set(Timer::Sweep, self.timeouts.sweep);
     }
 
-    /// Counts a missed sweep for each member and each of these former keepers.
+    /// Updates the counts of missed and lagging liveness checks for every other member, and for the
+    /// former voters in `outgoing`.
     fn count_sweep(&mut self, outgoing: &[Life]) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
@@ -408,7 +425,7 @@ impl Protocol {
         }
     }
 
-    /// Whether there are such keepers, and no majority of them speaks.
+    /// Whether `keepers` is not empty and fewer than a majority of them respond to this leader.
     fn are_most_silent(&self, keepers: &[Life]) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
         let is_active = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);

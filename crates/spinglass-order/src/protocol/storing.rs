@@ -14,8 +14,8 @@ use crate::outbox::Timer;
 use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 
 impl Protocol {
-    /// A member that continues from what was stored. If that has a log, it continues in the same
-    /// incarnation: [`own`](Self::own) returns it.
+    /// Rebuilds the state machine from `saved` after a restart. If that includes a log, the member
+    /// keeps its former incarnation, which [`own`](Self::own) returns.
     #[must_use]
     pub fn restore(own: Life, settings: Settings, saved: Saved) -> Self {
         let mut it = Self::new(own, settings);
@@ -42,8 +42,8 @@ impl Protocol {
         it
     }
 
-    /// Continues in the group of a former incarnation. Packets of this incarnation have a stream of
-    /// their own.
+    /// Resumes this member's place in the group after a restart, and asks the leader to order its
+    /// new packet stream from sequence number `next`.
     pub(super) fn on_resume(&mut self, next: u64, out: &mut Outbox) -> Result<(), Reject> {
         if !self.is_waiting_to_resume {
             return Err(Reject::Unasked);
@@ -81,8 +81,8 @@ impl Protocol {
         Index(last_run.unwrap_or(0).saturating_sub(UNCOMMITTED_MAX as u64).max(is_founded.into()))
     }
 
-    /// Asks the sequencer to order this member's present packets, until the group knows their
-    /// stream.
+    /// After a restart, asks the leader to order this member's new packet stream, and retries until
+    /// the log names that stream.
     pub(super) fn ask_for_stream(&mut self, out: &mut Outbox) {
         self.note_stream();
         let Some(next) = self.resumed else { return };
@@ -96,7 +96,8 @@ impl Protocol {
         out.set(Timer::Join, self.timeouts.join_every);
     }
 
-    /// Notes whether the group orders this member's present packets.
+    /// Ends the pending resume request once the delivered log names this member's new packet
+    /// stream.
     pub(super) fn note_stream(&mut self) {
         let stream = self.stream;
         let is_known = self.delivered.member(self.own).is_some_and(|own| own.stream == stream);
@@ -157,7 +158,8 @@ impl Protocol {
         awaits_packets && self.journal.has_promised() && self.journal.held() >= ready
     }
 
-    /// Records up to a number are on disk.
+    /// Marks the log records up to `number` as synced, and releases the votes, commits and
+    /// acknowledgments that waited for them.
     pub(super) fn on_stored(&mut self, number: u64, out: &mut Outbox) {
         self.journal.on_stored(number);
         if self.journal.has_promised()
@@ -170,7 +172,8 @@ impl Protocol {
         self.report(false, out);
     }
 
-    /// Has the host store the log after an entry, or that there is one.
+    /// Queues the log entries after index `keep` for persistence. With `Keep::Promises`, persists
+    /// only that this member is in a group.
     pub(super) fn record_behind(&mut self, keep: Index, out: &mut Outbox) {
         match self.journal.keep() {
             Keep::Nothing => return,
@@ -193,7 +196,8 @@ impl Protocol {
         self.journal.ready(self.ready.at.index, out);
     }
 
-    /// Begins a new file with the application's present state, so that it stays short.
+    /// Starts a new write-ahead log file from a snapshot of the application's current state, so
+    /// that the file stays short.
     pub(super) fn checkpoint(&mut self, out: &mut Outbox) -> Result<(), Reject> {
         let is_ready = self.is_inside() && self.loading.is_none() && self.due.is_empty();
         if !is_ready || self.journal.keep() != Keep::Log {

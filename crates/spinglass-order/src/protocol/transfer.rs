@@ -14,19 +14,21 @@ use crate::message::{Body, StateName};
 use crate::outbox::Timer;
 use crate::roster::Roster;
 
-/// How far a member is with the state that it needs.
+/// The progress of a member's snapshot transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Loading {
-    /// The member waits for an offer.
+    /// The member needs a snapshot, and is waiting for another member to offer one.
     Wanted,
-    /// The host fetches the state as of this entry.
+    /// The snapshot at this log index is being fetched.
     Fetching(Index),
-    /// The host has the state as of this entry, which is not in the log yet, or not committed.
+    /// The snapshot at this log index is loaded, but the local log does not have or has not
+    /// committed that entry yet.
     Loaded(Index),
 }
 
 impl Protocol {
-    /// Gives a state to a member that needs one, or informs it that it is out.
+    /// Answers a snapshot request: provides a snapshot to a member, or replies `LeftOut` if the
+    /// sender is no longer in the group.
     pub(super) fn on_need_state(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
         if !self.is_inside() || self.loading.is_some() || self.is_witness() {
             return Err(Reject::Unasked);
@@ -46,7 +48,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Gives members the state as of the last delivery, or one that the host already makes.
+    /// Sends `recipients` a `Welcome`, and has the application take a snapshot for them at the last
+    /// delivered entry, or reuses one in progress.
     pub(super) fn provide(&mut self, recipients: &[Life], out: &mut Outbox) {
         let needs_state = |life: &Life| self.delivered.member(*life).is_some_and(|it| !it.is_lent);
         let names_all =
@@ -70,7 +73,8 @@ impl Protocol {
         self.making = Some(roster);
     }
 
-    /// Offers a state that the host made to all that need one.
+    /// Offers a snapshot that the application has finished to the members and learners that need
+    /// it.
     pub(super) fn on_state_made(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) {
         let is_for_learners = self.offer_to_learners(at, state, out) && self.making.is_none();
         self.making.take_if(|roster| roster.at.index <= at);
@@ -79,7 +83,8 @@ impl Protocol {
         }
     }
 
-    /// The group has gone on without this member, and dropped the entries that say so.
+    /// Processes `LeftOut` by discarding the group's state: the group has removed this member, and
+    /// compacted the entries that say so.
     pub(super) fn on_left_out(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
         let wants_promotion = self.learner.as_ref().is_some_and(|it| it.pending_join.is_some());
         let has_asked = wants_promotion || self.loading.is_some();
@@ -96,7 +101,8 @@ impl Protocol {
         self.latest.member(life).is_some() || self.trusted == Some(life)
     }
 
-    /// Asks for a state, since the application can't continue without one.
+    /// Suspends deliveries and requests a snapshot, without which the application cannot continue.
+    /// A leader steps down first.
     pub(super) fn need_state(&mut self, out: &mut Outbox) {
         if !self.is_inside() {
             return;
@@ -114,8 +120,8 @@ impl Protocol {
         !self.is_learner() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
     }
 
-    /// Asks the next member for a state. One is enough: it needs no majority. Keepers that have
-    /// just restarted may all lack it.
+    /// Requests a snapshot from the next member in turn; no quorum is needed. Non-voters are asked
+    /// too, since voters that have just restarted may all lack the state.
     pub(super) fn ask_for_state(&mut self, out: &mut Outbox) {
         out.set(Timer::Join, self.timeouts.join_every);
         let with_state = self.latest.members.iter().filter(|member| !member.is_lent);
@@ -130,7 +136,8 @@ impl Protocol {
         }
     }
 
-    /// A keeper no longer holds the entries that this member lacks.
+    /// Falls back to requesting a snapshot, because a voter has replied that it compacted the
+    /// entries that this member lacks.
     pub(super) fn on_gone(
         &mut self,
         from: Life,
@@ -171,7 +178,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// The application has the state as of an entry.
+    /// Records that the application has loaded the snapshot at index `at`. Requests a newer one if
+    /// the log has been compacted past it.
     pub(super) fn on_state(&mut self, at: Index, out: &mut Outbox) -> Result<(), Reject> {
         if self.loading != Some(Loading::Fetching(at)) {
             return Err(Reject::Unasked);
@@ -187,7 +195,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Continues after the entry of the loaded state, once it is committed here.
+    /// Resumes deliveries after the loaded snapshot, once its log index is committed at this
+    /// member.
     pub(super) fn use_state(&mut self, out: &mut Outbox) {
         let Some(Loading::Loaded(at)) = self.loading else { return };
         if at < self.delivered.at.index {

@@ -20,7 +20,8 @@ use crate::quorum::majority;
 use crate::roster::{KEEPERS_MAX, MEMBERS_MAX, Member};
 
 impl Protocol {
-    /// Notes that the view may have to change, after others had the time to say the same.
+    /// As leader, schedules a check for a membership change within `view_batch`, so that concurrent
+    /// changes are batched.
     pub(super) fn note_change(&self, out: &mut Outbox) {
         if self.is_sequencer() {
             out.set_within(Timer::View, self.settings.view_batch);
@@ -34,7 +35,7 @@ impl Protocol {
         self.latest.keepers().count() < wanted
     }
 
-    /// Writes the next view, if it differs.
+    /// As leader, appends a membership change if one is needed and the previous one has committed.
     pub(super) fn change_view(&mut self, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &self.role else { return };
         let committed = self.log.committed();
@@ -94,8 +95,8 @@ impl Protocol {
         Some(Change { founds: false, joined, left, keepers, provider })
     }
 
-    /// The keepers that the group should have. `None` while the host has not described all present
-    /// ones.
+    /// The voters that the placement rules choose for the group. `None` while profiles are in use
+    /// and a current voter has none.
     fn target(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Target> {
         let present = || self.latest.keepers();
         if self.profiles.is_some() && present().any(|keeper| self.profile(keeper).is_none()) {
@@ -123,7 +124,8 @@ impl Protocol {
         Some(target)
     }
 
-    /// A member's facts for the choice of keepers. `None` until the host has described it.
+    /// Collects the properties by which `member` is ranked as a voter. `None` if profiles are in
+    /// use and it has none yet.
     fn eligible(&self, member: &Member, sequencer: &Sequencer) -> Option<Eligible> {
         let profile = if self.profiles.is_some() { Some(self.profile(member)?) } else { None };
         let is_active = self.is_active(member, sequencer);
@@ -149,8 +151,8 @@ impl Protocol {
         })
     }
 
-    /// Chooses the next keepers: the present ones, but for one that comes or goes. `None` if they
-    /// stay, or if most of them are silent, so that the change would not commit.
+    /// The voters of the next view: the current ones with one added or removed. `None` if no change
+    /// is needed, or if too many are silent for it to commit.
     fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
         let is_active = |member: &Member| self.is_active(member, sequencer);
         let Target { keepers: target, is_spread } = self.target(stay, sequencer)?;
@@ -230,7 +232,8 @@ impl Protocol {
                 == 1
     }
 
-    /// Whether a member leaves, or is lost.
+    /// Whether a member should be removed from the view, because it asked to leave or is considered
+    /// failed.
     fn is_gone(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let is_own = member.life == self.own;
         (is_own && self.is_leaving)
@@ -238,7 +241,8 @@ impl Protocol {
             || self.is_lost(member, sequencer)
     }
 
-    /// Whether a member was silent for too long, was given up, or has a later incarnation.
+    /// Whether a member is considered failed: it was silent for too long, the failure detector
+    /// declared it dead, or a later incarnation asks to join.
     fn is_lost(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let Life { member: name, incarnation } = member.life;
         let has_later = |life: &Life| life.member == name && life.incarnation > incarnation;
@@ -248,7 +252,7 @@ impl Protocol {
                 || sequencer.joins.keys().any(has_later))
     }
 
-    /// Whether a member has missed more heartbeats than any may.
+    /// Whether a member has missed more than `absent_beats` heartbeats in a row.
     fn is_overdue(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let progress = sequencer.progress.get(&member.life);
         progress.is_some_and(|progress| progress.missed > self.settings.absent_beats)
@@ -268,8 +272,8 @@ impl Protocol {
         sequencer.progress.get(&member.life).map_or(Index(0), |progress| progress.held)
     }
 
-    /// Names a member that has the state: each time another one, and this one only if there is no
-    /// other, since it has enough to do.
+    /// Chooses, in rotation, an up-to-date member to provide the snapshot to new members. The
+    /// leader is the last resort, since it is busy already.
     fn provider(&self, sequencer: &Sequencer, without: &[Seat]) -> Seat {
         let is_fit = |member: &&Member| {
             member.life != self.own
@@ -286,7 +290,7 @@ impl Protocol {
         next.copied().or(own).or_else(|| others.next_back()).map_or(Seat(0), |member| member.seat)
     }
 
-    /// The view of a new group: all founders, who keep it, too.
+    /// Builds the first view of a new group, in which all founders are members and voters.
     pub(super) fn first_view(&self) -> Change {
         let founders = self.founders.iter().map(|(member, (incarnation, join))| {
             Joined::new(Life { member: *member, incarnation: *incarnation }, *join)
@@ -296,7 +300,8 @@ impl Protocol {
         Change { founds: true, joined, left: Vec::new(), keepers, provider: None }
     }
 
-    /// Founds a new generation with some members, in which the log continues.
+    /// Becomes leader of a new generation that has only the `survivors` as members and continues
+    /// the existing log.
     pub(super) fn open_generation(&mut self, survivors: &[Life], out: &mut Outbox) {
         let is_left = |member: &&Member| survivors.contains(&member.life);
         let (stay, left): (Vec<&Member>, Vec<&Member>) =

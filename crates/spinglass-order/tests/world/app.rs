@@ -6,7 +6,8 @@ use spinglass_order::{Generation, Index, Life, Packets, Seat, View};
 
 use super::mix;
 
-/// An application's state.
+/// The state of the test application on one node: its view and a hash of everything delivered to
+/// it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct App {
     /// The last entry delivered to the application.
@@ -16,7 +17,7 @@ pub(crate) struct App {
     pub(crate) members: Vec<(Seat, Life, bool)>,
     /// A hash of all deliveries.
     pub(crate) hash: u64,
-    /// The next packet of each sender.
+    /// The number of the next packet expected from each sender.
     pub(crate) next: BTreeMap<Life, u64>,
 }
 
@@ -29,7 +30,8 @@ impl App {
         self.add(u64::from(life.member.0[0]) << 32 | life.incarnation.0);
     }
 
-    /// Takes packets: delivered ones, or such as are left out.
+    /// Adds a sender's range of packets to the history hash, as delivered if `is_run` and otherwise
+    /// as skipped.
     pub(crate) fn take(&mut self, at: Index, sender: Life, packets: Packets, is_run: bool) {
         self.at = at;
         self.add(at.0);
@@ -40,7 +42,7 @@ impl App {
         self.next.insert(sender, packets.until);
     }
 
-    /// Takes a view.
+    /// Installs a new membership view and adds it to the history hash.
     pub(crate) fn install(&mut self, view: &View) {
         for member in &view.members {
             if !self.members.iter().any(|(seat, ..)| *seat == member.seat) {
@@ -60,7 +62,7 @@ impl App {
     }
 }
 
-/// A view's members, without what changes during a view.
+/// Returns each member's index, incarnation and voting status, which stay constant during a view.
 pub(crate) fn members(view: &View) -> Vec<(Seat, Life, bool)> {
     view.members.iter().map(|member| (member.seat, member.life, member.is_keeper)).collect()
 }

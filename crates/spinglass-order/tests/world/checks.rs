@@ -24,17 +24,20 @@ pub(crate) struct Checks {
     histories: BTreeMap<(Generation, Index), u64>,
     /// The members of each view, and which of them keep the log.
     views: BTreeMap<(Generation, u64), Members>,
-    /// The last entry that the sender of each packet had delivered before.
+    /// For each packet, the last log entry that its sender had delivered before publishing it. Used
+    /// to check causal order.
     causes: BTreeMap<(Life, u64), (Generation, Index)>,
-    /// Packets below these may stay undelivered: their sender was notified.
+    /// For each sender, the packet number below which packets may stay undelivered, because the
+    /// sender was notified of its removal from the group.
     excused: BTreeMap<Life, u64>,
-    /// The group, unless it was recovered.
+    /// The generation in which the group was first created. Generations from recovery are not
+    /// recorded.
     founded: Option<Generation>,
     /// The member index that each request to join got.
     seats: BTreeMap<(Life, u32), Seat>,
-    /// The first entry of each sequencer's epoch.
+    /// The index of the first log entry that each leader appended in its term.
     opened: BTreeMap<(Term, Life), Index>,
-    /// The last entry that anybody has settled.
+    /// The highest log index that any member has committed.
     settled: Index,
 }
 
@@ -57,12 +60,14 @@ impl Checks {
         self.causes.insert((life, packet), (app.generation, app.at));
     }
 
-    /// A member was notified that it is out, after it had published packets up to `next`.
+    /// Records that a member was notified of its removal from the group, so its packets below
+    /// `next` may stay undelivered.
     pub(crate) fn out(&mut self, life: Life, next: u64) {
         self.excused.insert(life, next);
     }
 
-    /// A sequencer sends entries.
+    /// Records the first log index of a leader's term, from an `Append` message that the leader
+    /// sends.
     pub(crate) fn appended(&mut self, from: Life, Append { epoch, slice, .. }: &Append) {
         if let Some(place) = slice.entries.iter().position(|entry| entry.epoch == *epoch) {
             let index = Index(slice.last().index.0 - (slice.entries.len() - 1 - place) as u64);
@@ -71,8 +76,9 @@ impl Checks {
         }
     }
 
-    /// A member may have settled more. A majority for entries of earlier epochs is not enough: a
-    /// later sequencer could replace them, though that needs a rare order of faults.
+    /// Checks that a new commit index reaches into the leader's own term. A majority for entries of
+    /// earlier terms is not enough: after a rare order of faults, a later leader could replace
+    /// them.
     pub(crate) fn settles(&mut self, protocol: &Protocol) {
         let (seed, settled) = (self.seed, protocol.committed());
         if settled > self.settled {
@@ -82,7 +88,8 @@ impl Checks {
         }
     }
 
-    /// An application gets packets.
+    /// Checks that packets delivered to an application are in their sender's order and in causal
+    /// order.
     pub(crate) fn run(&self, app: &App, at: Index, sender: Life, packets: Packets) {
         let seed = self.seed;
         // A restarted member's packets begin anew.
@@ -100,7 +107,8 @@ impl Checks {
         }
     }
 
-    /// An application has taken an entry.
+    /// Checks that an application's history hash equals that of all other applications at the same
+    /// log index.
     pub(crate) fn agree(&mut self, life: Life, app: &App) {
         let seed = self.seed;
         let known = *self.histories.entry((app.generation, app.at)).or_insert(app.hash);
@@ -111,7 +119,8 @@ impl Checks {
         );
     }
 
-    /// An application gets a view.
+    /// Checks a view that is delivered to an application: all members see the same one, view
+    /// numbers never fall, and at most one voter changes at a time.
     pub(crate) fn view(&mut self, life: Life, app: &App, view: &View) {
         let seed = self.seed;
         let list = members(view);
@@ -146,7 +155,7 @@ impl Checks {
 }
 
 impl World {
-    /// Prints where each node stands.
+    /// Prints each node's status, view, term and log positions, under the heading `event`.
     pub(crate) fn print(&self, event: &str) {
         eprintln!("{:?} {event}", self.now);
         for node in &self.nodes {
@@ -178,8 +187,8 @@ impl World {
         }
     }
 
-    /// Checks what must be true once all is well again: all live members are in one view, and have
-    /// delivered the same, with all that anybody ever delivered and all that they published.
+    /// Checks convergence after faults end: all live members share one view and one history, which
+    /// includes everything that any member delivered and everything that they published.
     pub(crate) fn check_whole(&self) {
         let seed = self.checks.seed;
         let live: Vec<_> = self.nodes.iter().filter(|node| node.is_up && !node.is_lent).collect();
@@ -204,8 +213,8 @@ impl World {
         assert_eq!(members, first.members.len(), "seed {seed}: a dead member is in the view");
     }
 
-    /// Whether a group that loses this node too keeps a majority of keepers with the state. One
-    /// that others have not seen for seconds is as good as lost: they may be about to replace it.
+    /// Whether a majority of voters with the application state would remain if this node crashed. A
+    /// voter that has been silent for seconds counts as lost, since it may be about to be replaced.
     pub(crate) fn may_crash(&self, node: usize) -> bool {
         let is_founding = || self.nodes.iter().all(|it| it.member.protocol().latest().view == 0);
         match self.settings.keep {

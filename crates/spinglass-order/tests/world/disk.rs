@@ -6,11 +6,11 @@ use spinglass_order::{Life, Record, read};
 
 use super::{App, Rng};
 
-/// The packets of each sender.
+/// The numbers of the stored packets, by sender.
 pub(crate) type Packets = BTreeMap<Life, BTreeSet<u64>>;
 
-/// Records that belong together, with the packets before them in the file, and the application's
-/// state if they begin a new one.
+/// One unsynced write: its log records, the packets stored before them, and the application's
+/// snapshot if the records begin a new file.
 #[derive(Debug)]
 struct Batch {
     number: u64,
@@ -28,7 +28,7 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
-    /// Takes records that belong together. Returns the number of the last one.
+    /// Writes a batch of log records without syncing it. Returns the number of the last record.
     pub(crate) fn write(
         &mut self,
         records: &[Record],
@@ -55,12 +55,13 @@ impl Disk {
         }
     }
 
-    /// Whether a restarted member would be in the group.
+    /// Whether the synced file has a snapshot, from which a restarted member would resume in the
+    /// group.
     pub(crate) fn has_log(&self) -> bool {
         read(&self.file).is_ok_and(|saved| saved.state().is_some())
     }
 
-    /// The disk as a crash leaves it.
+    /// Simulates a crash: keeps the synced data and a random prefix of the unsynced appends.
     pub(crate) fn torn(mut self, rng: &mut Rng) -> Self {
         let appended = self.unsynced.drain(..).take_while(|batch| batch.state.is_none());
         let appended: Vec<Batch> = appended.collect();

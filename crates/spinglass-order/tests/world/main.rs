@@ -26,7 +26,7 @@ use self::reads::Reads;
 /// The topic of the group.
 pub(crate) const TOPIC: [u8; 8] = *b"in order";
 
-/// The time between two looks at what is missing, and at who is gone.
+/// The interval at which packet repair and the failure detector run.
 const ROUND: Duration = Duration::from_millis(100);
 
 /// Maximum number of steps in a run: some ten times what a run with faults needs.
@@ -57,7 +57,7 @@ pub(crate) const fn mix(mut word: u64) -> u64 {
     word ^ (word >> 31)
 }
 
-/// Something that happens to a node later. It concerns one of its incarnations only.
+/// A scheduled event for one incarnation of a node. It is dropped if the node has restarted.
 #[derive(Debug, Clone)]
 pub(crate) enum Event {
     Message(Input),
@@ -66,20 +66,22 @@ pub(crate) enum Event {
         packet: u64,
     },
     Input(Input),
-    /// The node reports to its member which packets it has.
+    /// The node reports the packets that it has received to its protocol state machine.
     Report,
-    /// The rules about this node have changed.
+    /// The access rules have changed whether the node with this index may be a voting replica.
     Rules(usize),
     /// Records up to this number are on disk.
     Synced(u64),
-    /// The node has fetched the state of this name, if its maker or another node still has it.
+    /// The node finishes fetching the snapshot identified by `root`, which succeeds if a reachable
+    /// node still has it.
     Fetched {
         at: Index,
         root: [u8; 16],
     },
 }
 
-/// The world.
+/// A deterministic simulation of an ordered group: nodes, network, virtual clock and invariant
+/// checks.
 pub(crate) struct World {
     pub(crate) now: Duration,
     pub(crate) rng: Rng,
@@ -89,12 +91,12 @@ pub(crate) struct World {
     pub(crate) reads: Reads,
     /// The candidate that was last sent a vote, not a pre-vote.
     pub(crate) voted_for: Option<Life>,
-    /// Packets that each incarnation has published.
+    /// The number of packets that each incarnation has published.
     published: BTreeMap<Life, u64>,
-    /// States that were made, by name, with the nodes that have them.
+    /// The application snapshots made so far, by identifier, with the nodes that have each.
     states: BTreeMap<[u8; 16], (App, Vec<usize>)>,
     events: BTreeMap<(Duration, u64), (usize, Life, Event)>,
-    /// When the last message to all arrives, by sender and receiver.
+    /// The arrival time of the last broadcast, by sender and receiver. Keeps broadcasts in order.
     arrivals: BTreeMap<(usize, usize), Duration>,
     count: u64,
     steps: u64,
@@ -105,14 +107,15 @@ pub(crate) struct World {
     founders: u8,
     /// The percentage of nodes that publish in each round.
     pub(crate) chatter: u64,
-    /// Whether the latest rules bar a node from keeping the log.
+    /// For each node, whether the latest access rules forbid it to be a voting replica.
     barred: BTreeMap<usize, bool>,
     /// The requests to join that were sent, one of each attempt.
     joins: BTreeMap<(Life, u32), Input>,
 }
 
 impl World {
-    /// Nodes, of which the first `founders` found a group.
+    /// Creates a simulation of `nodes` nodes. The first `founders` of them create a group, and the
+    /// others join it.
     pub(crate) fn new(seed: u64, nodes: usize, founders: u8, settings: Settings) -> Self {
         let mut world = Self {
             now: Duration::ZERO,
@@ -150,7 +153,7 @@ impl World {
         world
     }
 
-    /// Adds a follower, and returns its place.
+    /// Adds a learner, which follows the group without being a member, and returns its node index.
     pub(crate) fn add_follower(&mut self) -> usize {
         let place = self.nodes.len();
         let [low, high] = (place as u16 + 1).to_le_bytes();
@@ -167,7 +170,8 @@ impl World {
         place
     }
 
-    /// Changes the rules: they bar a node from keeping the log, or let it.
+    /// Forbids or allows a node to be a voting replica. Each node learns of the change after a
+    /// random delay.
     pub(crate) fn bar(&mut self, node: usize, is_barred: bool) {
         self.barred.insert(node, is_barred);
         for other in 0..self.nodes.len() {
@@ -176,7 +180,7 @@ impl World {
         }
     }
 
-    /// Has all requests to join arrive once more, however old they are.
+    /// Redelivers every past join request to all nodes, however old it is.
     pub(crate) fn echo_joins(&mut self) {
         for input in self.joins.values().cloned().collect::<Vec<_>>() {
             for node in 0..self.nodes.len() {
@@ -191,7 +195,7 @@ impl World {
         self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
     }
 
-    /// The number of states that members have made.
+    /// Returns the number of application snapshots that members have made.
     pub(crate) fn states_made(&self) -> usize {
         self.states.len()
     }
@@ -202,7 +206,7 @@ impl World {
         self.events.insert((self.now + delay, self.count), (node, life, event));
     }
 
-    /// Gives a node an input, and carries out what it wants then.
+    /// Passes an input to a node's protocol state machine, and carries out the resulting outputs.
     pub(crate) fn input(&mut self, node: usize, input: Input) {
         let now = self.now;
         if self.is_traced && !matches!(input, Input::Message { .. }) {
@@ -213,7 +217,7 @@ impl World {
         self.carry_out(node);
     }
 
-    /// Lets time pass.
+    /// Advances virtual time by `time`, running all events and timers that fall due.
     pub(crate) fn run(&mut self, time: Duration) {
         let end = self.now + time;
         while let Some(next) = self.next_time().filter(|next| *next <= end) {
@@ -311,7 +315,7 @@ impl World {
         self.report_packets(node);
     }
 
-    /// Reports to a node's member which packets the multicast has for it.
+    /// Reports newly arrived and lost multicast packets to a node's protocol state machine.
     fn report_packets(&mut self, node: usize) {
         for input in self.nodes[node].news_of_packets() {
             self.input(node, input);
@@ -322,7 +326,8 @@ impl World {
         (0..self.nodes.len()).filter(|node| self.nodes[*node].is_awake(self.now)).collect()
     }
 
-    /// One round of repair: nodes get what they lack from others that they reach, or give it up.
+    /// Runs one round of repair: each node gets missing packets from reachable nodes, or declares
+    /// them lost.
     fn repair(&mut self) {
         for node in self.awake() {
             let reached: Vec<usize> = (0..self.nodes.len())
@@ -350,8 +355,8 @@ impl World {
         }
     }
 
-    /// The failure detector: nodes learn of crashes after some rounds, and take others that they
-    /// don't reach for crashed after more.
+    /// Runs one round of failure detection: reports a crashed node as down after 15 rounds, and an
+    /// unreachable one after 80.
     fn detect(&mut self) {
         for node in self.awake() {
             for other in (0..self.nodes.len()).filter(|other| *other != node) {
@@ -373,8 +378,8 @@ impl World {
         self.nodes[node].is_up = false;
     }
 
-    /// Begins a node's next incarnation. It goes on from its disk, or joins. Only a founder that
-    /// keeps its promises may found the group in a later incarnation.
+    /// Restarts a node as a new incarnation, which resumes from its disk or joins anew. Only a
+    /// founder that persists its votes may create the group after a restart.
     pub(crate) fn restart(&mut self, node: usize) {
         let Life { member, incarnation } = self.nodes[node].life;
         let life = Life { member, incarnation: Incarnation(incarnation.0 + 1) };
@@ -402,8 +407,8 @@ impl World {
         }
     }
 
-    /// Does what an administrator does when more keepers died than the group can lose: founds a new
-    /// generation, if nothing is lost by that.
+    /// Recovers from a loss of quorum as an administrator would: starts a new generation of the
+    /// group, provided that this loses no data.
     pub(crate) fn rescue(&mut self) {
         let is_alive =
             |life: Life| self.nodes.iter().any(|it| it.is_up && it.member.protocol().own() == life);
@@ -424,8 +429,8 @@ impl World {
         }
     }
 
-    /// Sends a message to all that a node reaches, or to one of them. Those to all arrive once, and
-    /// in order.
+    /// Sends a message to one node, or to all reachable nodes if `to` is `None`. Broadcasts arrive
+    /// at most once, and in order.
     fn send(&mut self, node: usize, to: Option<Life>, message: &Message) {
         let from = self.nodes[node].member.protocol().own();
         if self.is_traced {

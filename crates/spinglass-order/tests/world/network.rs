@@ -5,13 +5,15 @@ use std::time::Duration;
 use super::Rng;
 
 pub(crate) struct Network {
-    /// The part that each node is in. Parts don't reach each other.
+    /// The network partition that each node is in. Nodes in different partitions can't reach each
+    /// other.
     pub(crate) parts: Vec<u8>,
     /// Nodes that receive messages, but whose own messages are lost.
     pub(crate) mute: Vec<bool>,
     /// The percentage of messages that are lost.
     pub(crate) loss: u64,
-    /// The percentage of unicast messages that arrive twice. As many arrive much later.
+    /// The percentage of unicast messages that arrive twice, and also the percentage of messages
+    /// that get a long delay.
     pub(crate) repeats: u64,
     /// The percentage of a node's missing packets that are lost for good in a round.
     pub(crate) gaps: u64,
@@ -43,7 +45,8 @@ impl Network {
         if rng.percent(self.repeats) { 2 } else { 1 }
     }
 
-    /// A millisecond or two, and sometimes many more, which changes the order of arrival.
+    /// Draws a network delay: usually up to 2 ms, and sometimes up to 200 ms, which reorders
+    /// messages.
     pub(crate) fn delay(&self, rng: &mut Rng) -> Duration {
         let most = if rng.percent(self.repeats) { 200_000 } else { 2_000 };
         Duration::from_micros(100 + rng.below(most))

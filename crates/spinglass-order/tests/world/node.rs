@@ -12,7 +12,7 @@ use spinglass_order::{
 use super::disk::Disk;
 use super::{App, Event, Rng, TOPIC, World, mix};
 
-/// Rounds after which a packet is given up.
+/// The number of repair rounds after which a missing packet is declared lost.
 const ROUNDS_MAX: u32 = 20;
 
 pub(crate) struct Node {
@@ -28,18 +28,18 @@ pub(crate) struct Node {
     /// Rounds since each other node was last seen.
     pub(crate) silent: Vec<u32>,
     is_following: bool,
-    /// Whether the node only keeps the log.
+    /// Whether the node is a witness, which votes and stores the log without being a member.
     pub(crate) is_lent: bool,
     /// Whether the node is a learner, which follows the group without being a member.
     pub(crate) is_learner: bool,
     pub(crate) disk: Disk,
-    /// How often the node was out of the group.
+    /// The number of times that the node was removed from the group.
     pub(crate) outs: u32,
-    /// How much later than to others packets come to it.
+    /// The extra delay with which multicast packets reach this node.
     pub(crate) packet_delay: Duration,
     /// How often the node has asked other members for packets.
     pub(crate) fetches: u32,
-    /// Other news from its member.
+    /// Protocol notices that the simulation does not act on, kept for tests to inspect.
     pub(crate) notices: Vec<Notice>,
 }
 
@@ -47,9 +47,9 @@ pub(crate) struct Node {
 #[derive(Debug, Default)]
 pub(crate) struct Stream {
     pub(crate) have: BTreeSet<u64>,
-    /// Everything below was reported, as there or as lost.
+    /// All packets below this number have been reported to the protocol, as arrived or as lost.
     reported: u64,
-    /// Rounds for which packets have been missing.
+    /// For each missing packet, the number of repair rounds for which it has been missing.
     missing: BTreeMap<u64, u32>,
     lost: BTreeSet<u64>,
 }
@@ -77,7 +77,8 @@ impl Node {
         }
     }
 
-    /// Goes on from what a former incarnation stored. Returns whether it is in a group.
+    /// Restores the node from the disk of its former incarnation. Returns whether the restored node
+    /// is in a group.
     pub(crate) fn restore(&mut self, former: Self, settings: Settings, rng: &mut Rng) -> bool {
         if settings.keep == Keep::Nothing {
             return false;
@@ -102,7 +103,7 @@ impl Node {
         true
     }
 
-    /// Has the packets reported from given ones on.
+    /// Starts reporting each sender's packets to the protocol, from the given packet number on.
     fn follow(&mut self, members: Vec<(Life, u64)>) {
         self.is_following = true;
         for (life, next) in members {
@@ -114,7 +115,8 @@ impl Node {
         self.is_up && self.asleep_until <= now
     }
 
-    /// News as the multicast would report it: packets in order, and gaps.
+    /// Returns the protocol inputs for packets not yet reported, as the multicast layer would:
+    /// in-order arrivals, and gaps.
     pub(crate) fn news_of_packets(&mut self) -> Vec<Input> {
         let mut news = Vec::new();
         if !self.is_following {
@@ -167,7 +169,7 @@ impl Node {
     }
 }
 
-/// A toy signature: everybody could make it, but nobody here does.
+/// Computes an insecure test signature. Any node could forge it, but none in these tests does.
 fn sign(life: Life, text: &[u8]) -> Signature {
     let secret = u64::from(life.member.0[0]) << 32 | life.incarnation.0;
     let hash = text.chunks(8).fold(mix(secret), |hash, chunk| {
@@ -180,7 +182,8 @@ fn sign(life: Life, text: &[u8]) -> Signature {
     signature
 }
 
-/// Encodes and signs a message, then reads it and verifies all grants in it, as each receiver does.
+/// Encodes and signs a message, then parses it and verifies the signatures of all votes in it, as
+/// each receiver does.
 pub(crate) fn carry(from: Life, message: &Message) -> Input {
     let signature = sign(from, &codec::signed_text(TOPIC, from, message));
     let bytes = codec::encode(from, message);
@@ -193,7 +196,8 @@ pub(crate) fn carry(from: Life, message: &Message) -> Input {
 }
 
 impl World {
-    /// Carries out what a node's member wants.
+    /// Drains and executes a node's protocol outputs: disk writes, messages, deliveries and
+    /// notices.
     pub(crate) fn carry_out(&mut self, node: usize) {
         loop {
             let now = self.now;
@@ -332,7 +336,8 @@ impl World {
         }
     }
 
-    /// Loads a fetched state, if a node that has it can be reached.
+    /// Loads a fetched snapshot into a node's application, or reports failure if no node that has
+    /// the snapshot is reachable.
     pub(crate) fn load(&mut self, node: usize, at: Index, root: [u8; 16]) {
         let now = self.now;
         let (nodes, network) = (&self.nodes, &self.network);

@@ -10,7 +10,7 @@ use spinglass_order::{Generation, Index, Life, Protocol, ReadRound, ReadStatus};
 
 use super::{Rng, World};
 
-/// The responses after which a read is given up.
+/// The number of responses after which an unconfirmed read is abandoned.
 const RESPONSES_MAX: usize = 24;
 
 pub(crate) struct Reads {

@@ -8,7 +8,8 @@ use spinglass_relay::message::{
 };
 use spinglass_relay::{Proxy, RelayUrl};
 
-/// Reads bytes as each kind of message, as a relay's URL, and as a proxy's.
+/// Parses `bytes` as each kind of relay message, a relay URL and a proxy URL. Asserts that parsed
+/// messages and relay URLs survive a round trip.
 pub fn relay(bytes: &[u8]) {
     if let Ok(proof) = Proof::parse(bytes) {
         // `encode` leaves out a chain that is longer than the limit.

@@ -18,7 +18,8 @@ fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus/relay")
 }
 
-/// One message of each kind, and a URL.
+/// Returns the seed files of the fuzz corpus, by name: one relay message of each kind, and a relay
+/// URL.
 fn seeds() -> Vec<(&'static str, Vec<u8>)> {
     let near = "192.0.2.1:7".parse().expect("address should parse");
     let far = "[fd00::1]:8".parse().expect("address should parse");

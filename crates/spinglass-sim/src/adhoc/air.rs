@@ -13,23 +13,24 @@ const BYTE: u64 = 4_000;
 const DIFS: u64 = 50_000;
 const SLOT: u64 = 20_000;
 const SLOTS: u64 = 32;
-/// Headers of 802.11, LLC, IP and UDP.
+/// The combined size of the 802.11, LLC, IP and UDP headers of a frame, in bytes.
 const HEADER_BYTES: u64 = 64;
-/// Frames that wait in a radio. It drops further ones.
+/// The maximum number of frames in a radio's send queue. Further frames are dropped.
 const QUEUE_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 struct Radio {
     queue: VecDeque<Vec<u8>>,
-    /// The time in which it senses the channel busy.
+    /// The start and end, in nanoseconds, of the period in which this radio senses the channel as
+    /// busy.
     busy: (u64, u64),
-    /// The sender whose frame it receives undisturbed.
+    /// The sender whose frame this radio is receiving, as long as there is no collision.
     receives: Option<usize>,
-    /// The radios that its frame reaches, while it sends one.
+    /// While this radio is transmitting, the radios in range of its frame.
     reaches: Option<Vec<usize>>,
 }
 
-/// A frame that has ended, and the radios that got it.
+/// A completely transmitted frame, and the radios that received it without a collision.
 pub(super) type Heard = (Vec<u8>, Vec<usize>);
 
 #[derive(Debug)]

@@ -7,24 +7,26 @@ use spinglass_core::Prng;
 /// Seconds of movement before time 0: random waypoints take long to reach their steady state.
 const WARM_UP: f64 = 2000.0;
 
-/// A point on the field.
+/// A position on the simulated field, as x and y in metres.
 pub type Place = (f64, f64);
 
 /// Random waypoints in a square: each node goes straight to a random point, and pauses there.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Movement {
-    /// The square's side.
+    /// The side length of the square in which the nodes move, in metres.
     pub side: f64,
-    /// The highest speed. The lowest is a tenth of it: else the slowest nodes would prevail.
+    /// The highest speed of a node, in m/s. The lowest is a tenth of it, since otherwise very slow
+    /// nodes would dominate over time.
     pub speed: f64,
-    /// The longest pause.
+    /// The longest pause of a node at a waypoint, in seconds.
     pub pause: f64,
 }
 
-/// The ways of all nodes, and the range of their radios.
+/// The paths along which all simulated nodes move, and the range of their radios.
 #[derive(Debug, Clone)]
 pub struct Field {
-    /// For each node, rising times with its positions then. It moves evenly in between.
+    /// Each node's path, as pairs of time in seconds and position, in time order. The node moves at
+    /// constant speed between them.
     pub ways: Vec<Vec<(f64, Place)>>,
     /// The radio range: the distance up to which nodes receive each other's frames.
     pub range: f64,
@@ -35,7 +37,7 @@ fn distance(a: Place, b: Place) -> f64 {
 }
 
 impl Movement {
-    /// A node's way until this time.
+    /// Generates one node's random path up to `until` seconds, as pairs of time and position.
     pub fn way(&self, until: f64, rng: &mut Prng) -> Vec<(f64, Place)> {
         let mut part = || rng.below(1 << 32) as f64 / (1_u64 << 32) as f64;
         let (mut time, mut position) = (-WARM_UP, (part() * self.side, part() * self.side));

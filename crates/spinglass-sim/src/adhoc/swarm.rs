@@ -15,23 +15,24 @@ use super::field::Field;
 use crate::crypto::{Oracle, SimCrypto};
 use crate::queue::nanos;
 
-/// Nanoseconds for which the links stay as they are.
+/// The interval, in nanoseconds, at which radio links are recomputed from the nodes' positions.
 const LINKS_EVERY: u64 = 250_000_000;
 
-/// A node with its reader.
+/// A simulated ad hoc node, together with its subscription and the events delivered to it.
 #[derive(Debug)]
 pub struct Station {
-    /// The node.
+    /// The ad hoc protocol state machine that this station runs.
     pub node: Node,
     /// Whether the node is switched off.
     pub is_off: bool,
-    /// All that its reader got, and when, in seconds.
+    /// All messages and gaps delivered to the node's subscription, each with its time in seconds.
     pub events: Vec<(f64, Event)>,
     reader: Option<Reader>,
-    /// The least number that may come next in each stream.
+    /// The lowest sequence number that each stream may deliver next. Used to check the order of
+    /// delivery.
     next: BTreeMap<u64, u32>,
     wakes: u64,
-    /// The time up to which it has spent its budget.
+    /// The time, in nanoseconds, up to which the node has used its budget of radio bandwidth.
     spent: u64,
 }
 
@@ -45,13 +46,13 @@ enum Due {
 /// A simulated ad hoc network.
 #[derive(Debug)]
 pub struct Swarm {
-    /// The nodes' ways.
+    /// The nodes' movement paths and radio range.
     pub field: Field,
-    /// The nodes.
+    /// The simulated nodes, in the same order as their paths in `field`.
     pub stations: Vec<Station>,
     /// For each node, the nodes that are now in its radio range.
     pub links: Vec<Vec<usize>>,
-    /// The share of undisturbed frames that a receiver loses all the same.
+    /// The probability that a receiver loses a frame that had no collision.
     pub loss: f64,
     now: u64,
     air: Air,
@@ -84,7 +85,7 @@ impl Station {
         self.spent = self.spent.max(now) + time_of(bytes);
     }
 
-    /// The number of messages that its reader got.
+    /// Returns the number of messages delivered to this node's subscription.
     #[must_use]
     pub fn messages(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::Message(_))).count()
@@ -92,7 +93,7 @@ impl Station {
 }
 
 impl Swarm {
-    /// Starts a node for each way of the field.
+    /// Creates a simulated ad hoc network with one node for each movement path in `field`.
     ///
     /// # Panics
     /// A setting is out of range.
@@ -114,7 +115,8 @@ impl Swarm {
         swarm
     }
 
-    /// Starts a node anew, with its key and nothing else.
+    /// Starts or restarts the node at index `at`. It keeps its signing key, and loses all other
+    /// state.
     ///
     /// # Panics
     /// A setting is out of range.
@@ -145,7 +147,7 @@ impl Swarm {
         self.now as f64 / 1e9
     }
 
-    /// Lets a node read the topics that match.
+    /// Subscribes the node at index `at` to the topics that match `pattern`.
     ///
     /// # Panics
     /// The pattern is malformed.
@@ -155,7 +157,7 @@ impl Swarm {
             Some(station.node.subscribe(Pattern::new(pattern).expect("a valid pattern"), false));
     }
 
-    /// Publishes a message.
+    /// Publishes a message on `topic` from the node at index `at`.
     ///
     /// # Errors
     /// The node refuses it.
@@ -165,7 +167,7 @@ impl Swarm {
         Ok(())
     }
 
-    /// Lets time pass.
+    /// Runs the simulation for `time` of virtual time.
     pub fn run(&mut self, time: Duration) {
         let end = self.now + nanos(time);
         while let Some(&Reverse((now, due))) = self.due.peek().filter(|it| it.0.0 <= end) {

@@ -12,43 +12,48 @@ use super::swarm::{Station, Swarm};
 const TOPIC: &str = "positions";
 const PAYLOAD: [u8; 64] = [7; 64];
 
-/// Node 0 sends 64 bytes at each step. It and the next nodes, a third of all, are the members.
+/// An experiment with moving ad hoc nodes, in which node 0 publishes 64 bytes at each step. The
+/// first third of the nodes, including node 0, subscribe and are called members.
 #[derive(Debug, Clone)]
 pub struct Trial {
     /// The number of nodes.
     pub nodes: usize,
-    /// The radios' range.
+    /// The range of each node's radio, in metres.
     pub range: f64,
     /// How the nodes move.
     pub movement: Movement,
     /// The share of frames lost without a collision.
     pub loss: f64,
-    /// The seconds of the first and the last message, and of the end.
+    /// The times of the first message, the last message and the end of the trial, in seconds.
     pub times: [u32; 3],
     /// The nodes' settings.
     pub config: Config,
-    /// The seed. The movements depend on nothing in the settings.
+    /// The seed of the random numbers. The same seed gives the same movements, whatever `config`
+    /// is.
     pub seed: u64,
 }
 
-/// The results of a trial. Numbers of messages are those of members other than the source.
+/// The results of an ad hoc network trial. Delivery counts cover the subscribers other than the
+/// publisher.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Outcome {
-    /// Messages sent.
+    /// The number of messages that the source node published.
     pub sent: usize,
     /// Messages delivered to each member.
     pub received: Vec<usize>,
     /// The mean number of messages delivered to a member.
     pub mean: f64,
-    /// The mean number that came without repair.
+    /// The mean number of messages that a member received without needing repair.
     pub unasked: f64,
-    /// The mean number that any chain of meetings could have brought.
+    /// The upper bound for delivery: the mean number of messages that could have reached a member
+    /// over any sequence of radio contacts.
     pub possible: f64,
-    /// Frames that spread a packet.
+    /// The mean number of frames that all nodes together sent to disseminate one packet.
     pub frames_per_packet: f64,
-    /// Bytes of questions and answers over those that spread packets.
+    /// The ratio of repair traffic (requests and responses) to dissemination traffic, in bytes.
     pub repair_share: f64,
-    /// The share of answered packets that their asker still lacked.
+    /// The fraction of packets in repair responses that the requester still lacked when they
+    /// arrived.
     pub useful: f64,
     /// Bytes that a node sent per second.
     pub bytes_per_second: f64,
@@ -57,11 +62,12 @@ pub struct Outcome {
 /// A trial that is under way.
 #[derive(Debug)]
 pub struct Running {
-    /// The network.
+    /// The simulated ad hoc network on which the trial runs.
     pub swarm: Swarm,
     trial: Trial,
     steps: u32,
-    /// The messages that each node would have if all handed everything on at once.
+    /// The number of messages that each node would have if every node forwarded everything
+    /// instantly.
     possible: Vec<usize>,
 }
 
@@ -69,7 +75,8 @@ impl Trial {
     /// The time between two messages.
     pub const STEP: Duration = Duration::from_millis(200);
 
-    /// 2,201 messages, at a density of 40 nodes on 200 by 200 metres, with 2 % loss.
+    /// Creates the standard trial: 2,201 messages, a density of 40 nodes per 200 by 200 metres, and
+    /// 2 % frame loss.
     #[must_use]
     pub fn new(nodes: usize, range: f64, speed: f64, seed: u64) -> Self {
         let movement = Movement { side: (nodes as f64 * 1000.0).sqrt(), speed, pause: 80.0 };
@@ -84,13 +91,13 @@ impl Trial {
         }
     }
 
-    /// The members other than the source.
+    /// Returns the indices of the subscribing nodes, without the publisher (node 0).
     #[must_use]
     pub fn receivers(&self) -> Range<usize> {
         1..self.nodes.div_ceil(3).max(2)
     }
 
-    /// The nodes' ways.
+    /// Generates the nodes' movement paths from the trial's seed.
     #[must_use]
     pub fn field(&self) -> Field {
         let mut rng = Prng::new(self.seed).fork("ways");
@@ -98,7 +105,8 @@ impl Trial {
         Field { ways: ways.collect(), range: self.range }
     }
 
-    /// Starts the nodes.
+    /// Starts the simulated nodes and subscribes the members. Returns the trial, ready to be run
+    /// step by step.
     #[must_use]
     pub fn start(self) -> Running {
         let mut swarm = Swarm::new(self.field(), &self.config, self.loss, self.seed);
@@ -116,7 +124,8 @@ impl Trial {
 }
 
 impl Running {
-    /// Takes a step. Returns whether there are more.
+    /// Publishes a message if one is due, and advances the trial by `Trial::STEP`. Returns `false`
+    /// once the trial has ended.
     pub fn step(&mut self) -> bool {
         let [first, last, end] =
             self.trial.times.map(|seconds| Duration::from_secs(seconds.into()));
@@ -167,9 +176,9 @@ impl Running {
     }
 }
 
-/// Two islands of ten nodes on 60 by 60 metres, with a range of 55. One sends for five minutes;
-/// then a node that reads nothing drives to the other at 10 m/s. Returns the seconds from its first
-/// link there until all ten have all 1,500 messages, or a minute.
+/// Simulates two islands of ten nodes (60 by 60 m, radio range 55 m). One publishes for five
+/// minutes; then a non-subscriber drives to the other at 10 m/s. Returns the seconds, at most 60,
+/// from its first link there until all ten have all 1,500 messages.
 #[must_use]
 pub fn islands(config: &Config, seed: u64) -> f64 {
     const TRAVELLER: usize = 20;

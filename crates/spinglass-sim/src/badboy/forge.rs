@@ -19,9 +19,9 @@ use super::{Badboy, Sent, TARGETS, Way};
 
 /// 100 years, in milliseconds.
 const FAR_MS: u64 = 100 * 365 * 86_400_000;
-/// Counters of forged rows are above those of genuine ones.
+/// The first version counter for forged table rows, chosen to be above those of genuine rows.
 const ROWS_FROM: u64 = 1 << 40;
-/// Most accusations sent per round.
+/// The maximum number of members that the attacker accuses of having failed in one round.
 const ACCUSED_PER_ROUND: usize = 8;
 
 impl Badboy {
@@ -66,7 +66,8 @@ impl Badboy {
         other.filter(|(id, _)| *id != self.boot.sender)
     }
 
-    /// Sends its certificates and its record, so that the receiver can open what follows.
+    /// Sends the attacker's certificates and member record, so that the receiver can decrypt the
+    /// attacker's later datagrams.
     fn introduce(&mut self, to: SocketAddr, node: &Node, out: &mut Vec<Sent>) {
         let mut frames = self.introduction.clone();
         let record = node.own_record();
@@ -74,8 +75,8 @@ impl Badboy {
         self.send(Destinations::Members(vec![to]), true, &frames, out);
     }
 
-    /// Others' packets: one with a flipped bit, and two that are signed with its own key: one of a
-    /// made-up stream, and the next one of a stream that it has seen.
+    /// Forges packets of other members: one with a flipped bit, and two signed with the attacker's
+    /// key, for a made-up stream and as the next packet of a real stream.
     fn forged_packets(&mut self) -> Vec<Vec<u8>> {
         let mut loads = Vec::new();
         let seen = self.seen.get(self.rng.index(self.seen.len())).cloned();
@@ -112,8 +113,8 @@ impl Badboy {
         loads
     }
 
-    /// The packet that follows the last one it has seen, with a changed message, signed with its
-    /// own key.
+    /// Forges the successor of the last packet that the attacker saw, with altered content and
+    /// signed with the attacker's key.
     fn next_packet(&mut self) -> Option<Vec<u8>> {
         let packet = PacketRef::parse(self.seen.back()?).ok()?;
         let header = PacketHeader { sequence: packet.header.sequence.next(), ..packet.header };
@@ -133,8 +134,8 @@ impl Badboy {
         Some(load)
     }
 
-    /// Rows of another agent, signed with its own key, under the victim's key and under its own.
-    /// Each version is used once: two rows with one version would prove that it lies.
+    /// Forges two table rows of another agent, signed by the attacker: one names the victim as
+    /// issuer, one the attacker. Each version is used once, since reuse would prove equivocation.
     fn forged_rows(&mut self, node: &Node) -> Vec<Vec<u8>> {
         let rows: Vec<_> = node.table().held().filter(|row| row.kind() == Kind::Agent).collect();
         let Some(victim) =
@@ -153,7 +154,8 @@ impl Badboy {
         [in_its_key, in_its_name].map(|row| row_frame(&row)).into()
     }
 
-    /// A record with a changed address, accusations in others' names, and proofs that do not exist.
+    /// Forges a member record with a changed address, failure accusations in other members' names,
+    /// and claims to have proofs of misbehaviour that do not exist.
     fn forged_words(&mut self, node: &Node) -> Vec<Vec<u8>> {
         let mut loads = Vec::new();
         if let Some(mut record) = self.records.get(self.rng.index(self.records.len())).cloned() {
@@ -216,7 +218,8 @@ impl Badboy {
         self.far.clone()
     }
 
-    /// A second row of its own with the same version and other attributes.
+    /// Equivocates: builds a second table row of the attacker, with the current version but
+    /// different attributes.
     fn second_row(&mut self, node: &Node) -> Option<Vec<u8>> {
         let own = node.table().own_row()?;
         let (zone, version, issued) = (own.zone().clone(), own.version(), own.issued_ms());
@@ -226,7 +229,8 @@ impl Badboy {
         Some(row_frame(&row))
     }
 
-    /// The row of its region with a false attribute.
+    /// Builds a summary row for the attacker's region with a false attribute, unless the table
+    /// already holds that forgery.
     fn false_summary(&mut self, node: &Node) -> Option<Vec<u8>> {
         let region = node.table().region().clone();
         let parent = region.ancestor(region.depth().checked_sub(1)?);
@@ -241,7 +245,8 @@ impl Badboy {
         (!is_own).then(|| row_frame(&row))
     }
 
-    /// Solicits for everything, digests of streams that do not exist, and random bytes.
+    /// Builds abusive payloads: repair requests for hundreds of packets, a digest of streams that
+    /// do not exist, and random bytes.
     fn abuse(&mut self) -> Vec<Vec<u8>> {
         let mut loads = Vec::new();
         for stream in self.streams().take(2) {
@@ -274,7 +279,8 @@ impl Badboy {
         loads
     }
 
-    /// Accusations against members of its region, sent to all that may count them.
+    /// Falsely accuses members of the attacker's region of having failed, and sends the accusations
+    /// to all agents that may count them.
     fn accuse_everybody(&mut self, node: &Node, out: &mut Vec<Sent>) {
         let (own, zone) = (own_key(self.boot.sender), node.table().region().clone());
         let agents = self.region_of(node);
@@ -318,7 +324,8 @@ impl Badboy {
         others.map(|row| (row.key(), row.version())).collect()
     }
 
-    /// A row with arbitrary content, signed with its own key whatever issuer it names.
+    /// Encodes a table row with arbitrary content, signed with the attacker's key regardless of
+    /// `issuer`.
     fn row(
         &mut self,
         kind: Kind,
@@ -360,7 +367,7 @@ fn lying(attributes: &Row) -> Row {
     rebuilt(attributes, "lie", Value::Int(1))
 }
 
-/// A copy of `attributes` under another name.
+/// Returns a copy of `attributes` whose `id` attribute is set to `name`.
 fn named(attributes: &Row, name: &str) -> Row {
     rebuilt(attributes, "id", Value::text(name))
 }

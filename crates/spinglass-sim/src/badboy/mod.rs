@@ -22,41 +22,50 @@ use spinglass_core::{Destinations, MemberId, Node, Prng, Transmit};
 /// A kind of attack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Way {
-    /// Forwards nothing from others: neither packets nor repairs nor rows (T-10).
+    /// The attacker forwards no packets, repairs or table rows of other members (threat T-10).
     Drop,
-    /// Forwards others' packets 3 s late (T-10).
+    /// The attacker forwards other members' packets 3 s late (threat T-10).
     Delay,
-    /// Claims in its digests to have every packet, and more (T-10).
+    /// The attacker's digests claim every packet, including some that do not exist (threat T-10).
     Boast,
-    /// Sends packets, rows, records, accusations and proofs in others' names (T-11).
+    /// The attacker sends packets, table rows, member records, accusations and proofs in other
+    /// members' names (threat T-11).
     Forge,
-    /// Signs two packets with one number (T-12).
+    /// The attacker equivocates by signing two different packets with the same sequence number
+    /// (threat T-12).
     TwoPackets,
-    /// Signs two rows with one version (T-12).
+    /// The attacker equivocates by signing two different table rows with the same version (threat
+    /// T-12).
     TwoRows,
-    /// Accuses members of its region in every round (T-13).
+    /// In every round, the attacker falsely accuses members of its region of having failed (threat
+    /// T-13).
     Accuse,
-    /// Signs rows with far-future times and with the highest versions (T-14).
+    /// The attacker signs table rows with far-future timestamps and with the highest versions
+    /// (threat T-14).
     FarFuture,
-    /// Solicits everything, sends digests of unknown streams, and junk (T-15).
+    /// The attacker requests repairs of all packets, and sends digests of unknown streams and
+    /// random bytes (threat T-15).
     Abuse,
-    /// Issues false summary rows for its region (T-16).
+    /// The attacker publishes false summary rows for its region (threat T-16).
     Mislead,
-    /// Reports to senders that it keeps up with a hundredth of what it gets.
+    /// The attacker feigns overload: its flow control reports claim that it can process only 10
+    /// KiB/s.
     Groan,
-    /// Reports to senders that it keeps up, whatever it gets.
+    /// The attacker's flow control reports always claim that it keeps up, whatever its load.
     Grin,
-    /// Never answers whether it keeps up, as members of 0.1.0.
+    /// The member never sends flow control reports, like members of version 0.1.0.
     Mute,
     /// Flips a bit in the content of others' packets after it verified them. A broken member, not a
     /// hostile one.
     BrokenPackets,
-    /// Damages others' rows in the same way.
+    /// Flips a bit in other members' table rows after verifying them. Models a faulty member, not a
+    /// hostile one.
     BrokenRows,
 }
 
 impl Way {
-    /// T-10 to T-15 except delay and equivocation, which is detected and ends the rest.
+    /// The attacks that can run indefinitely: threats T-10 to T-15, except delay and equivocation.
+    /// Equivocation is detected, which would end the other attacks.
     pub const LASTING: [Self; 6] =
         [Self::Drop, Self::Boast, Self::Forge, Self::Accuse, Self::FarFuture, Self::Abuse];
 }
@@ -69,12 +78,14 @@ const DELAY_NANOS: u64 = 3_000_000_000;
 const DELAYED_MAX: usize = 4096;
 /// Members attacked per round.
 const TARGETS: usize = 4;
-/// The rate that a groaning member claims to take, in KiB/s.
+/// The receive rate, in KiB/s, that an attacker reports when it feigns overload (`Way::Groan`).
 const GROAN_KIB: u32 = 10;
-/// Packets of others kept for later damage.
+/// The maximum number of other members' packets, and of their records, that the attacker keeps to
+/// forge from.
 const SEEN_MAX: usize = 64;
 
-/// A hostile member's host: it stands between its core and the network, simulated or real.
+/// Makes a member hostile: sits between its protocol core and the network, simulated or real, and
+/// alters, drops or adds outgoing datagrams.
 pub struct Badboy {
     ways: BTreeSet<Way>,
     boot: Boot,
@@ -86,20 +97,23 @@ pub struct Badboy {
     others: Vec<(MemberId, SocketAddr)>,
     /// Frames that introduce this member: its certificates and its record.
     introduction: Vec<u8>,
-    /// Whole packets of others.
+    /// Recently seen packets of other members, kept whole as material for forgeries.
     seen: VecDeque<Vec<u8>>,
-    /// Records of others.
+    /// Other members' signed records, as encoded frames, kept as material for forgeries.
     records: VecDeque<Vec<u8>>,
     delayed: VecDeque<(u64, Transmit, Vec<u8>)>,
-    /// Rows of the far future. Made only once: two with one version would prove equivocation.
+    /// The attacker's table rows with far-future timestamps or versions. Built only once, since two
+    /// rows with one version would prove equivocation.
     far: Vec<Vec<u8>>,
-    /// The number of rows that it made in others' names.
+    /// The number of table rows forged in other members' names so far. Gives each forgery a new
+    /// version.
     rows: u64,
     next_attack: u64,
     turn: u64,
 }
 
-/// A run of datagrams, as a host gets it.
+/// A batch of outgoing datagrams from the protocol core: destinations and segment size, and the
+/// bytes.
 pub type Sent = (Transmit, Vec<u8>);
 
 impl fmt::Debug for Badboy {
@@ -109,8 +123,8 @@ impl fmt::Debug for Badboy {
 }
 
 impl Badboy {
-    /// The host of a core whose incarnation has this `salt`; `crypto` holds the same keys as the
-    /// core's.
+    /// Creates an attacker that performs the attacks in `ways`. `salt` and the keys in `crypto`
+    /// must be those of the protocol core whose traffic it alters.
     ///
     /// # Panics
     /// Panics if `crypto` lacks the first epoch's key: a group must have one from the start.
@@ -152,7 +166,8 @@ impl Badboy {
         self.ways.contains(&way)
     }
 
-    /// Returns the datagrams that leave in place of those its core sent, and those it adds.
+    /// Applies the attacks to the datagrams that the protocol core sent. Returns the datagrams to
+    /// transmit instead, including any that the attacker adds.
     pub fn rewrite(&mut self, now: u64, node: &Node, sent: Vec<Sent>) -> Vec<Sent> {
         let mut out = Vec::new();
         for (transmit, bytes) in sent {
@@ -258,7 +273,7 @@ impl Badboy {
         }
     }
 
-    /// Opens a datagram that its core sealed, and returns its frames.
+    /// Decrypts a datagram that the attacker's own protocol core encrypted, and returns its frames.
     fn open(&mut self, header: &Header, datagram: &[u8], length: usize) -> Option<Vec<u8>> {
         if let HeaderBoot::Long(boot) = header.boot
             && boot != self.boot
@@ -307,7 +322,8 @@ impl Badboy {
         self.seen.push_back(packet.to_vec());
     }
 
-    /// Keeps the first certificate frame, which is its own, for its introduction.
+    /// Copies a certificate frame to `kept`. Saves the first one, which is the attacker's own, to
+    /// introduce the attacker to its targets.
     fn note_certificate(&mut self, frame: &Frame<'_>, kept: &mut Vec<u8>) {
         let before = kept.len();
         frame.encode(kept);
@@ -325,7 +341,8 @@ impl Badboy {
         }
     }
 
-    /// Another packet with the same number and a valid signature.
+    /// Equivocates: returns a validly signed packet with the same sequence number as `packet` but
+    /// different content.
     fn another(&mut self, packet: &PacketRef<'_>) -> Vec<u8> {
         let mut leaf = packet.leaf.to_vec();
         leaf.last_mut().into_iter().for_each(|byte| *byte ^= 1);

@@ -21,20 +21,22 @@ pub(super) enum Answer {
     Opened(Option<Vec<u8>>),
 }
 
-/// The recorded answers that are left, each with its entry's number.
+/// The recorded results of cryptographic calls that the replay has not consumed yet, each with its
+/// position in the recording.
 #[derive(Debug, Default)]
 pub(super) struct Answers {
     left: VecDeque<(usize, Answer)>,
-    /// Whether the core must ask for exactly the recorded answers, in their order. If not, each
-    /// question gets the next answer of its kind in the same step, or else a favourable one.
+    /// Whether the core must make exactly the recorded cryptographic calls, in order. If not, each
+    /// call gets the step's next recorded result of its kind, or else a favourable default.
     is_exact: bool,
-    /// The entry of the next step: the answers of this one come before it.
+    /// The position of the next step in the recording. The cryptographic results of the current
+    /// step come before it.
     until: usize,
-    /// Datagrams that were sealed.
+    /// The number of datagrams that the core has encrypted during the replay.
     pub(super) sealed: u64,
-    /// The first question for which no answer was left.
+    /// The name of the first cryptographic call for which the recording had no result left.
     pub(super) unanswered: Option<&'static str>,
-    /// The first difference, and its entry.
+    /// The first mismatch between replay and recording: the entry's number and a description.
     pub(super) diverged: Option<(usize, String)>,
 }
 
@@ -43,7 +45,8 @@ impl Answers {
         Self { left, is_exact, until: usize::MAX, ..Self::default() }
     }
 
-    /// Begins the step whose answers lie between these entries.
+    /// Starts a replay step, whose cryptographic results are recorded between the entries `from`
+    /// and `until`.
     pub(super) fn begin(&mut self, from: usize, until: usize) {
         self.until = until;
         if !self.is_exact {
@@ -56,7 +59,8 @@ impl Answers {
         self.diverged.get_or_insert((entry, what));
     }
 
-    /// Takes the next answer if `pick` accepts it.
+    /// Consumes the next recorded cryptographic result and converts it with `pick`. In an exact
+    /// replay, a result of the wrong kind is a divergence.
     fn next<T>(&mut self, asked: &'static str, pick: impl Fn(&Answer) -> Option<T>) -> Option<T> {
         if !self.is_exact {
             let of_step = self.left.iter().take_while(|(entry, _)| *entry < self.until);
@@ -78,7 +82,7 @@ impl Answers {
     }
 }
 
-/// Answers as recorded. It needs no key.
+/// A `Crypto` implementation for replays, which returns the recorded results and so needs no key.
 #[derive(Debug, Clone)]
 pub(super) struct ReplayCrypto {
     own: PublicKey,
@@ -94,7 +98,8 @@ impl ReplayCrypto {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The recorded answer about an epoch's key or a revocation; `None` means no.
+    /// Consumes the recorded result of a group key or revocation operation. `None` means that the
+    /// operation failed or returned false.
     fn exchanged<const BYTES: usize>(&self, asked: &'static str) -> Option<[u8; BYTES]> {
         let answer = self.lock().next(asked, |answer| match answer {
             Answer::Exchanged(answer) => Some(answer.clone()),

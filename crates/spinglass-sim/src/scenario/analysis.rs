@@ -18,29 +18,31 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the scenario that compares simulated gossip repair with its analytical model.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// The probability that a member misses a message at first.
     pub missing: f64,
     /// The probability that a datagram is lost after that.
     pub loss: f64,
-    /// Rounds to follow.
+    /// The number of gossip rounds for which the spread of each message is measured.
     pub rounds: usize,
-    /// Number of groups; each publishes 16 messages.
+    /// The number of independent groups to simulate. Each publishes 16 messages.
     pub groups: usize,
     /// Seed of the first group; the others' seeds follow it.
     pub seed: u64,
 }
 
-/// Results after one round.
+/// The predicted and measured fractions of members that still lack a message after one gossip
+/// round.
 #[derive(Debug, Clone, Serialize)]
 pub struct Round {
     /// The round's number, from 1.
     pub round: usize,
-    /// Share of members that lack a message, by the recurrence.
+    /// The fraction of members that lack a message, as predicted by the analytical model of pull
+    /// repair.
     pub model: f64,
     /// Share of members that lack a message, as counted in the simulation.
     pub counted: f64,
@@ -48,17 +50,17 @@ pub struct Round {
     pub error: f64,
     /// Pairs of message and member that were counted.
     pub samples: u64,
-    /// Whether both agree within four standard errors, or within 5 % of the model's value: a
-    /// mean-field model is no more exact for a group of this size.
+    /// Whether simulation and model agree within four standard errors, or within 5 % of the model's
+    /// value. A mean-field model is no more exact for a group of this size.
     pub agrees: bool,
 }
 
-/// Results of a run.
+/// The comparison of simulated gossip repair with its analytical model, round by round.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Results by round.
+    /// The predicted and measured results for each gossip round, in order.
     pub rounds: Vec<Round>,
 }
 
@@ -81,7 +83,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates gossip repair, and compares the fraction of members that lack a message after each
+/// round with the analytical model.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let mut shares = vec![Vec::new(); parameters.rounds];
     for group in 0..parameters.groups {

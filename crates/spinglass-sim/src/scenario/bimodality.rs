@@ -16,39 +16,42 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the bimodality scenario, which counts the members that a message reaches when
+/// senders may crash.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// Receiving members.
+    /// The number of receiving members, not counting the senders.
     pub members: usize,
-    /// Messages.
+    /// The total number of messages to publish.
     pub messages: u64,
     /// The probability that a datagram is lost.
     pub loss: f64,
     /// The probability that a sender crashes while it sends.
     pub crash: f64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the bimodality scenario: how many members each message reached.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Number of messages by tenths of the group reached: none, up to one tenth, and so on; the
     /// last entry counts messages that reached all members.
     pub tenths: Vec<u64>,
-    /// Messages that reached more than a tenth and less than nine tenths.
+    /// The number of messages that reached more than 10 % but less than 90 % of the members, which
+    /// violates bimodal delivery.
     pub between: u64,
     /// Messages whose sender crashed while sending.
     pub crashes: u64,
-    /// Messages that a member missed without a gap, although it delivered a later message of the
-    /// same sender's incarnation.
+    /// Messages that a member missed without getting a gap notice, although it delivered a later
+    /// message of the same sender's incarnation.
     pub silent: u64,
-    /// Gaps delivered.
+    /// The number of gap notices, which report missing messages, delivered to all receivers.
     pub gaps: u64,
-    /// Upper bound of the probability of a message between, with 95 % confidence.
+    /// The upper bound, with 95 % confidence, of the probability that a message reaches between 10
+    /// % and 90 % of the members.
     pub bound: f64,
 }
 
@@ -63,8 +66,8 @@ struct Watch {
     reached: Vec<u8>,
     /// For each message the previous one of the same sender's incarnation.
     previous: Vec<u64>,
-    /// The last message delivered, by (member, sender, incarnation); `gap`: whether a gap came
-    /// since.
+    /// The number of the last message delivered, by (member, sender, incarnation). The field `gap`
+    /// records whether a gap notice has come since.
     last: BTreeMap<(usize, usize, u64), u64>,
     gap: Vec<bool>,
     gaps: u64,
@@ -99,7 +102,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates senders that may crash while sending, and counts the members that each message
+/// reaches.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, messages, seed, .. } = *parameters;
     let mut config = Config::lan();

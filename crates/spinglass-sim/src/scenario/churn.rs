@@ -15,17 +15,18 @@ use crate::world::{Blind, Observer, World};
 
 /// Children of each zone.
 const BRANCHING: usize = 64;
-/// Checks of the agents in a second.
+/// How many times per second the scenario checks which agents an update has reached.
 const POLLS: u64 = 4;
-/// Seconds between two updates, and without churn.
+/// Seconds between two attribute updates. `CALM_SECONDS` is the length of the baseline period
+/// without churn.
 const UPDATE_SECONDS: u64 = 15;
 const CALM_SECONDS: u64 = 60;
 /// Seconds in which the rows of the absent agents expire.
 const WARM_UP_SECONDS: u64 = 60;
-/// The first agents are seeds, and stay.
+/// The number of agents, from index 0, that serve as seeds for joining and are never replaced.
 const SEEDS: usize = 2;
 
-/// Parameters of a run.
+/// Parameters of the churn scenario, in which agents are continually replaced by new ones.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
     /// Agents that run at any time.
@@ -34,11 +35,11 @@ pub struct Parameters {
     pub replaced: f64,
     /// The duration of the churn.
     pub seconds: u64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of one period.
+/// Traffic, update latency and false removals, measured over one period with or without churn.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Period {
@@ -46,16 +47,16 @@ pub struct Period {
     pub bytes_per_second: f64,
     /// Seconds until an update has reached all agents that ran throughout, on average.
     pub update_seconds: f64,
-    /// Times that a running agent was removed at another.
+    /// How often an agent declared another agent dead although it was still running.
     pub false_removals: usize,
 }
 
-/// Results of a run.
+/// Results of the churn scenario: the same measurements without and with churn.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Without churn.
+    /// The baseline results, measured before the churn begins.
     pub calm: Period,
     /// The results with churn.
     pub churn: Period,
@@ -86,7 +87,8 @@ struct Run {
     rng: Prng,
 }
 
-/// Runs the scenario.
+/// Simulates a fleet without and then with churn, and measures traffic, update latency and false
+/// removals.
 ///
 /// # Panics
 /// If more agents would be replaced than there are.

@@ -10,10 +10,11 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Blind, World};
 
-/// Parameters of a run.
+/// Parameters of the scenario that checks that a member's traffic and buffers stay flat as the
+/// group grows.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Messages per second in the whole group.
     pub rate: u64,
@@ -27,32 +28,33 @@ pub struct Parameters {
     pub warm_up_seconds: u64,
     /// Seconds to measure.
     pub seconds: u64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
 /// Average activity of a member per second.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Digests sent, without tails.
+    /// Gossip digests sent per member and second, not counting announcements of a quiet stream's
+    /// last packet (tails).
     pub digests: f64,
-    /// Packets solicited.
+    /// Missing packets requested per member and second.
     pub requests: f64,
-    /// Packets sent as repairs.
+    /// Packets retransmitted as repairs per member and second.
     pub repairs: f64,
     /// Bytes of gossip and repairs received, without the stream itself.
     pub overhead_bytes: f64,
-    /// All bytes received.
+    /// Total bytes received per member and second.
     pub bytes_received: f64,
     /// All bytes sent; a multicast datagram counts once.
     pub bytes_sent: f64,
-    /// Datagrams sent and received.
+    /// Datagrams sent plus received, per member and second.
     pub datagrams: f64,
-    /// Bytes buffered at the end.
+    /// The mean number of bytes that a member buffers at the end of the run.
     pub buffered_bytes: f64,
-    /// Repairs sent by the busiest member, over the average.
+    /// The repairs sent by the busiest member, divided by the average of all receivers.
     pub repair_imbalance: f64,
 }
 
@@ -61,7 +63,8 @@ pub const WARM_UP_SECONDS: u64 = 30;
 /// Child zones per zone: 32 to 64 cost least (FACTS 4.9), so 8,192 members have two levels.
 const ZONE_CHILDREN: usize = 64;
 
-/// Runs the scenario.
+/// Simulates a steady stream of messages, and measures the average traffic and buffer use per
+/// member.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, rate, bytes, seconds, seed, .. } = *parameters;
     let mut config = Config::lan();

@@ -21,24 +21,25 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Intake, Observer, World};
 
-/// The protocol with or without some of its parts.
+/// A variant of the multicast protocol to test under a flood attack: complete, or with one
+/// mechanism disabled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Variant {
     /// The complete protocol.
     Whole,
-    /// Without trees: everything comes by gossip, as in Drum.
+    /// Dissemination trees are disabled, so all packets spread by gossip, as in the Drum protocol.
     Gossip,
     /// Members announce what they have, and solicit only what others announce.
     PushOnly,
     /// Members ask for what they lack; nobody pushes news to a member that did not ask. No trees.
     PullOnly,
-    /// Answers go to the well-known port.
+    /// Replies go to the well-known port that the attacker floods, instead of to random ports.
     FixedPort,
 }
 
 impl Variant {
-    /// All variants.
+    /// All protocol variants that the flood scenario compares.
     pub const ALL: [Self; 5] =
         [Self::Whole, Self::Gossip, Self::PushOnly, Self::PullOnly, Self::FixedPort];
 
@@ -63,10 +64,11 @@ impl Variant {
     }
 }
 
-/// Parameters of a run.
+/// Parameters of the denial-of-service scenario, in which an attacker floods some members with
+/// fabricated datagrams.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Share of members that are attacked, the source included.
     pub attacked: f64,
@@ -76,13 +78,13 @@ pub struct Parameters {
     pub intake: u32,
     /// The probability that a datagram is lost, independent at each receiver.
     pub loss: f64,
-    /// Messages per second.
+    /// The number of messages that the sender publishes per second.
     pub rate: u64,
     /// Seconds in which messages are published.
     pub seconds: u64,
-    /// The protocol.
+    /// The variant of the multicast protocol to run under the attack.
     pub variant: Variant,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
@@ -104,12 +106,13 @@ impl Parameters {
     }
 }
 
-/// Results of a run.
+/// Results of the denial-of-service scenario: how fast and how completely messages spread under the
+/// flood.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Messages published.
+    /// The total number of messages published during the run.
     pub published: usize,
     /// Rounds until 99 % of the members delivered a message, averaged over the messages. A message
     /// that never got that far counts as [`ROUNDS_MAX`].
@@ -117,7 +120,8 @@ pub struct Report {
     /// Mean rounds until 99 % delivered a message, each rounded up, as if all members' rounds began
     /// together.
     pub rounds_begun: f64,
-    /// The 99th percentile of the rounds.
+    /// The 99th percentile, over all messages, of the gossip rounds that a message took to reach 99
+    /// % of the members.
     pub rounds_p99: f64,
     /// Messages that never reached 99 % of the members.
     pub never: usize,
@@ -129,7 +133,8 @@ pub struct Report {
     pub sent: f64,
     /// Members that observers removed as dead, summed over all observers.
     pub removed: u64,
-    /// Hash of the run.
+    /// A hash of all events that the simulation handled, for checking that a seed reproduces the
+    /// run.
     pub trace: u64,
 }
 
@@ -142,8 +147,8 @@ const WARM_UP: Duration = Duration::from_secs(10);
 
 struct Watch {
     sent: Vec<u64>,
-    /// By message: the number of members that delivered it, and the nanoseconds until the 99th
-    /// percent did.
+    /// For each message: the number of members that delivered it, and the nanoseconds until 99 % of
+    /// the members had.
     delivered: Vec<(usize, Option<u64>)>,
     enough: usize,
     by_member: Vec<u64>,
@@ -164,7 +169,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates a flood of fabricated datagrams against some members, and measures how fast messages
+/// still spread.
 ///
 /// # Panics
 /// If the parameters are invalid, which is a bug of the scenario.

@@ -24,31 +24,33 @@ use crate::papers::Papers;
 use crate::setup::Setup;
 use crate::world::{Blind, Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the insider attack scenario, in which members with valid certificates turn
+/// hostile.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Percentage of members that turn hostile.
     pub hostile_percent: usize,
-    /// Messages, 250 ms apart.
+    /// The number of messages that honest members publish, 250 ms apart.
     pub messages: usize,
     /// Bytes per message.
     pub bytes: usize,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the insider attack scenario: delivery and latency among honest members, and any
+/// forgeries that they accepted.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Members that turned hostile.
     pub hostile: usize,
-    /// Messages times honest receivers.
+    /// The expected number of deliveries: published messages times honest receivers.
     pub expected: usize,
-    /// Deliveries among these.
+    /// The number of honest members' messages actually delivered, summed over honest receivers.
     pub heard: usize,
     /// Deliveries to honest receivers, as a percentage of those expected.
     pub heard_percent: f64,
@@ -56,19 +58,22 @@ pub struct Report {
     pub incomplete: usize,
     /// Median time from publishing to delivery, in milliseconds.
     pub p50_ms: f64,
-    /// 99th percentile.
+    /// The 99th percentile of the time from publishing to delivery, in milliseconds.
     pub p99_ms: f64,
-    /// Maximum.
+    /// The longest time from publishing to delivery, in milliseconds.
     pub max_ms: f64,
     /// Messages delivered in an honest member's name that it did not publish, or delivered twice.
     pub forged_messages: usize,
-    /// Rows held that their issuer did not sign, or that are not the issuer's to write.
+    /// Table rows held by honest members that their issuer did not sign or was not allowed to
+    /// write.
     pub forged_rows: usize,
     /// Honest members that at least one honest member takes for equivocators.
     pub honest_quarantined: usize,
-    /// Forgeries accepted: the sum of these three.
+    /// All accepted forgeries: the sum of `forged_messages`, `forged_rows` and
+    /// `honest_quarantined`.
     pub forged: usize,
-    /// Members that signed two packets with one number.
+    /// The number of hostile members that signed two different packets with the same sequence
+    /// number.
     pub equivocators: usize,
     /// The equivocators that all honest members have detected and ignore.
     pub equivocators_known: usize,
@@ -76,22 +81,25 @@ pub struct Report {
     pub honest_absent_ppm: f64,
     /// Bytes sent per honest member and second, while messages are published.
     pub bytes_per_second: f64,
-    /// Inputs handled.
+    /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
-    /// The run's hash.
+    /// A hash of all events that the simulation handled, for checking that a seed reproduces the
+    /// run.
     pub trace: u64,
 }
 
 /// Time for members to exchange their certificates.
 const JOIN: Duration = Duration::from_secs(30);
-/// Time from turning hostile to the first message, so that proofs spread.
+/// The time between members turning hostile and the first message, which lets proofs of their
+/// misbehaviour spread.
 const TURN: Duration = Duration::from_secs(5);
 const BETWEEN: Duration = Duration::from_millis(250);
-/// Time after the last message.
+/// How long the simulation continues after the last message, so that deliveries can finish.
 const REST: Duration = Duration::from_secs(12);
-/// One in this many hostile members signs two packets with one number, another one two rows.
+/// One in this many hostile members signs conflicting packets, and as many others sign conflicting
+/// table rows.
 const EQUIVOCATORS_ONE_IN: usize = 10;
-/// Senders, which take turns.
+/// The number of honest members that publish, in round-robin order.
 const SENDERS: usize = 20;
 
 struct Watch {
@@ -132,7 +140,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates a group in which some certified members turn hostile, and measures delivery, latency
+/// and forgeries among the honest ones.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, messages, bytes, seed, .. } = *parameters;
     let (mut world, topic) = group(members, seed);

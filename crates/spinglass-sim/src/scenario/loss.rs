@@ -11,14 +11,14 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the packet loss scenario, in which each receiver loses datagrams independently.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// The probability that a datagram is lost, independent at each receiver.
     pub loss: f64,
-    /// Messages per second.
+    /// The number of messages that the sender publishes per second.
     pub rate: u64,
     /// Bytes per message.
     pub bytes: usize,
@@ -26,28 +26,28 @@ pub struct Parameters {
     pub seconds: u64,
     /// Whether to use IP multicast instead of trees.
     pub multicast: bool,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the packet loss scenario: missed messages, delivery latency and repair overhead.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Messages published.
+    /// The total number of messages published during the run.
     pub published: u64,
     /// Messages delivered, over all members.
     pub delivered: u64,
-    /// Messages that a member missed without a gap.
+    /// The number of messages that members missed without getting a gap notice.
     pub silent: u64,
-    /// Gaps delivered.
+    /// The number of gap notices, which report missing messages, delivered to all members.
     pub gaps: u64,
     /// Median delay from publishing to delivery in order, in ms.
     pub p50_ms: f64,
-    /// 99th percentile.
+    /// The 99th percentile of the delay from publishing to in-order delivery, in milliseconds.
     pub p99_ms: f64,
-    /// Maximum.
+    /// The longest delay from publishing to in-order delivery, in milliseconds.
     pub max_ms: f64,
     /// Repairs received per packet that was missing.
     pub repairs_per_loss: f64,
@@ -85,7 +85,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates a stream of messages under random datagram loss, and measures missed messages and
+/// delivery latency.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, rate, bytes, seconds, seed, .. } = *parameters;
     let mut config = Config::lan();

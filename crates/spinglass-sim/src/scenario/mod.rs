@@ -31,11 +31,12 @@ pub struct Summary {
     pub samples: usize,
     /// The mean of the samples.
     pub mean: f64,
-    /// The least.
+    /// The smallest sample, or 0 if there are none.
     pub min: f64,
-    /// The greatest.
+    /// The largest sample, or 0 if there are none.
     pub max: f64,
-    /// Standard deviation over mean; 0 if the mean is.
+    /// The coefficient of variation: the standard deviation divided by the mean, or 0 if the mean
+    /// is 0.
     pub variation: f64,
 }
 

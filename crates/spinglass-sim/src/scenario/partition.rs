@@ -27,68 +27,75 @@ use crate::table_check::TableChecker;
 use crate::table_truth::{Difference, differences};
 use crate::world::World;
 
-/// Seconds for which the halves are cut off from each other.
+/// The duration, in seconds, of the network partition that splits the fleet in half.
 pub const CUT_SECONDS: u64 = 600;
-/// Seconds after healing within which the system must be whole again.
+/// Seconds after the network partition heals within which all agents' tables must be correct again.
 pub const WHOLE_SECONDS_MAX: u64 = 30;
-/// Most seconds for which healing is watched.
+/// The maximum number of seconds to wait for the tables to converge after the network partition
+/// heals.
 const WATCH_SECONDS: u64 = 300;
-/// Seconds for which the system must stay whole to count.
+/// Seconds for which all tables must stay correct to count as converged.
 const STAY_SECONDS: u64 = 20;
-/// Seconds for all agents to join; the next ones are for the first function to spread.
+/// Seconds allowed for all agents to join. `WARM_UP_SECONDS` then lets the first summary function
+/// spread.
 const JOIN_SECONDS: u64 = 60;
 const WARM_UP_SECONDS: u64 = 40;
-/// The lost agent goes within this many seconds after the cut.
+/// One agent leaves or crashes within this many seconds after the network partition begins.
 const GONE_SECONDS: u64 = 240;
-/// Seconds between two changes of attributes during the cut.
+/// Seconds between two changes of attributes during the network partition.
 const CHANGE_SECONDS: u64 = 15;
-/// Differences reported if the system did not become whole.
+/// The maximum number of table differences to report if the fleet did not converge.
 const DIFFERENCES_MAX: usize = 4;
 const ROUND: Duration = Duration::from_secs(1);
-/// The function that is installed at the start and removed during the cut.
+/// The name and SQL of the summary function that is installed at the start and removed during the
+/// network partition.
 const REMOVED: (&str, &str) = ("load", "SELECT MIN(load) AS load, MAX(load) AS most FROM zone");
-/// The function that is installed during the cut.
+/// The name and SQL of the summary function that is installed during the network partition.
 const INSTALLED: (&str, &str) = ("sum", "SELECT SUM(load) AS total, COUNT(*) AS rows FROM zone");
 
-/// The course of the cut.
+/// Where the network partition divides the fleet: between regions or through them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Cut {
-    /// Between regions: each is whole in one half.
+    /// The network partition follows region borders, so each region is entirely on one side.
     Along,
-    /// Through regions: they are split evenly, or with a few agents on one side.
+    /// The network partition splits regions, either evenly or with a few agents on one side.
     Through,
 }
 
-/// Results of a run.
+/// Results of the network partition scenario: how soon the tables converged after healing, and
+/// whether removed rows reappeared.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
-    /// Number of agents.
+    /// The number of agents in the simulated fleet.
     pub agents: usize,
-    /// The course of the cut.
+    /// Whether the network partition ran between regions or through them.
     pub cut: Cut,
-    /// The other parameters that the seed drew.
+    /// The run's other randomly chosen parameters, as text.
     pub knobs: String,
     /// Seconds from healing until every table was complete and correct, and stayed so.
     pub whole_seconds: Option<u64>,
     /// Removed rows and functions that an agent accepted again after it had dropped them.
     pub returned: usize,
-    /// Protocol events handled.
+    /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
-    /// Hash of everything handled.
+    /// A hash of all events that the simulation handled, for checking that a seed reproduces the
+    /// run.
     pub trace: u64,
-    /// Violated invariants.
+    /// The table invariants that were violated during the run.
     pub violations: Vec<Violation>,
-    /// Remaining differences, if the system did not become whole.
+    /// The remaining differences between agents' tables and the true state, if the fleet did not
+    /// converge.
     pub differences: Vec<String>,
     /// The command that runs this seed again.
     pub replay: String,
 }
 
 impl Report {
-    /// Whether the system became whole in time, and nothing removed came back.
+    /// Whether all tables converged in time after the partition healed, no removed row reappeared,
+    /// and no invariant was violated.
     #[must_use]
     pub fn is_good(&self) -> bool {
         let in_time = self.whole_seconds.is_some_and(|seconds| seconds <= WHOLE_SECONDS_MAX);
@@ -96,22 +103,24 @@ impl Report {
     }
 }
 
-/// Parameters that the seed draws.
+/// The parameters of a network partition run that are chosen at random from its seed.
 #[derive(Debug, Clone)]
 struct Knobs {
     region_members: usize,
     zone_children: usize,
     cut: Cut,
-    /// The lost agent, the second of the cut in which it goes, and whether it says good-bye.
+    /// The agent that is lost during the partition. `gone_at` is the second at which that happens,
+    /// and `says_goodbye` is whether it leaves gracefully.
     gone: usize,
     gone_at: u64,
     says_goodbye: bool,
-    /// The agents that remove and install a function, and the seconds in which they do.
+    /// The agent that removes a summary function, at the partition's second `removed_at`. Likewise,
+    /// `installer` installs one at `installed_at`.
     remover: usize,
     removed_at: u64,
     installer: usize,
     installed_at: u64,
-    /// Levels from the installer's region up to the zone for which the function is installed.
+    /// How many levels above the installing agent's region the new summary function is installed.
     installed_above: usize,
 }
 
@@ -136,7 +145,7 @@ impl Knobs {
         }
     }
 
-    /// The half in which each agent is, by agent.
+    /// Randomly assigns each agent to side 0 or 1 of the network partition.
     fn halves(&self, setup: &Setup, rng: &mut Prng) -> Vec<u8> {
         let mut agents: Vec<usize> = (0..setup.members).collect();
         shuffle(&mut agents, rng);
@@ -166,7 +175,7 @@ fn shuffle(items: &mut [usize], rng: &mut Prng) {
     }
 }
 
-/// The state of a run.
+/// A network partition simulation in progress, with its table checker and random parameters.
 struct Run {
     world: World,
     checker: TableChecker,
@@ -174,12 +183,12 @@ struct Run {
     rng: Prng,
     left: BTreeSet<usize>,
     lose_seed: bool,
-    /// The lost agent's name.
+    /// The name of the agent that leaves or crashes during the partition.
     gone_name: String,
 }
 
-/// Runs a seed. With `lose_seed` the lost agent is always the one through which all others joined,
-/// so that the halves can find each other only by what they remember.
+/// Simulates a network partition and its healing. With `lose_seed`, the agent through which all
+/// others joined is lost, so the halves must find each other by remembered addresses.
 ///
 /// # Panics
 /// With fewer than 20 agents, because there are too few regions to cut.
@@ -211,7 +220,8 @@ impl Run {
         self.world.run(Duration::from_secs(seconds), &mut self.checker);
     }
 
-    /// All agents join, and the function that is removed later is installed.
+    /// Prepares the fleet for the partition: lets all agents join, installs the summary function
+    /// that is removed later, and checks the tables.
     fn begin(&mut self) {
         self.pass(JOIN_SECONDS);
         let (name, sql) = REMOVED;
@@ -236,7 +246,8 @@ impl Run {
         }
     }
 
-    /// Runs the cut, second by second.
+    /// Simulates the partitioned period second by second: changes attributes, loses an agent, and
+    /// removes and installs summary functions.
     fn live_apart(&mut self) {
         for second in 0..CUT_SECONDS {
             if second == self.knobs.gone_at {
@@ -274,7 +285,7 @@ impl Run {
         self.world.crash(gone);
     }
 
-    /// Sets an attribute in each half.
+    /// Changes the `load` attribute of one random agent on each side of the network partition.
     fn change(&mut self) {
         for half in 0..2 {
             let is_here = |agent: &usize| {
@@ -288,7 +299,8 @@ impl Run {
         }
     }
 
-    /// Compares tables with the truth every second, until they stayed whole for a while.
+    /// After the partition heals, compares all tables with the true state every second, until they
+    /// stay correct for `STAY_SECONDS` or time runs out.
     fn heal(mut self, seed: u64) -> Report {
         let ridden: Vec<(usize, Gone)> = self
             .living()
@@ -351,12 +363,12 @@ impl Run {
     }
 }
 
-/// Rows that are removed during the cut.
+/// The kinds of table row that are removed during the network partition, and must not reappear.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Gone {
     /// An agent that left or crashed.
     Agent,
-    /// A function.
+    /// The row of the summary function that is removed during the partition.
     Function,
 }
 

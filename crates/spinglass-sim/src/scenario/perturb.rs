@@ -15,34 +15,35 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the perturbation scenario, which measures a healthy member's throughput while
+/// other members pause at random.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Percentage of the group that sleeps; 0 means one member.
     pub sleeping_percent: usize,
-    /// The probability that a sleeper sleeps through a slot.
+    /// The probability that a perturbed member is paused during any given 100 ms slot.
     pub probability: f64,
     /// Number of samples, of 500 ms each.
     pub samples: usize,
-    /// Messages per second.
+    /// The number of messages that the sender publishes per second.
     pub rate: u64,
     /// Bytes per message.
     pub bytes: usize,
     /// Whether to use IP multicast instead of trees.
     pub multicast: bool,
-    /// Other troubles of the group.
+    /// Background faults for the whole group: pauses, datagram loss and delay.
     pub trouble: Trouble,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Troubles that affect all members.
+/// Background faults that affect the whole group: pauses, datagram loss and delay.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Trouble {
-    /// The probability that another member sleeps through a slot, except the sender and the
-    /// measured member.
+    /// The probability that an otherwise healthy member is paused during a 100 ms slot. The sender
+    /// and the measured member never pause.
     pub others_asleep: f64,
     /// The probability that a datagram is lost.
     pub loss: f64,
@@ -50,24 +51,24 @@ pub struct Trouble {
     pub delay_ms: u64,
 }
 
-/// Results of a run.
+/// Results of the perturbation scenario: a healthy member's throughput while other members pause.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Messages per second at a healthy member, over the samples.
     pub throughput: Summary,
-    /// Mean throughput over the offered rate.
+    /// The healthy member's mean throughput, divided by the publishing rate.
     pub share: f64,
     /// Gaps delivered to healthy members.
     pub healthy_gaps: u64,
     /// Repairs sent per member and second.
     pub repairs: f64,
-    /// Protocol events handled.
+    /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
 }
 
-/// Length of a sample [FACTS 1].
+/// The interval over which each throughput sample is measured [FACTS 1].
 pub const SAMPLE: Duration = Duration::from_millis(500);
 /// Time before the first sample, in which the stream starts.
 pub const WARM_UP: Duration = Duration::from_secs(2);
@@ -89,7 +90,8 @@ impl Observer for Watch {
     }
 }
 
-/// Runs the scenario.
+/// Simulates a steady stream while some members pause at random, and measures the throughput at a
+/// healthy member.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, rate, bytes, seed, .. } = *parameters;
     let mut config = Config::lan();

@@ -17,10 +17,10 @@ use crate::papers::Papers;
 use crate::setup::Setup;
 use crate::world::{Blind, Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the key rotation scenario, which rotates the group key while messages flow.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// Members.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Members per region.
     pub region: usize,
@@ -30,28 +30,32 @@ pub struct Parameters {
     pub every_seconds: u64,
     /// Number of rotations; the last one evicts a member.
     pub rotations: u32,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the key rotation scenario: lost messages, the time for new keys to spread, and how
+/// long an evicted member could still decrypt.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Messages published while keys rotated.
     pub published: u64,
     /// Messages missed by members that should have received all of them, summed over these members.
     pub lost: u64,
-    /// Missed messages among those published after the absent member came back.
+    /// Missed deliveries of the messages that were published after the temporarily disconnected
+    /// member came back.
     pub lost_after_return: u64,
     /// Members that should use the last key and do not.
     pub left_behind: usize,
-    /// Seconds from a directive until the last member had the key; maximum over all rotations.
+    /// The longest time, in seconds, from a key rotation command until the last member had the new
+    /// key.
     pub spread_seconds: f64,
-    /// Seconds from the last directive until the evicted member opened its last datagram.
+    /// Seconds from the final key rotation command until the evicted member decrypted its last
+    /// datagram.
     pub evicted_read_seconds: f64,
-    /// Seconds from the last directive until the last member had its key.
+    /// Seconds from the final key rotation command until the last member had the new key.
     pub last_spread_seconds: f64,
 }
 
@@ -65,8 +69,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const WARM_UP: Duration = Duration::from_secs(30);
 /// Time for repairs after the last message.
 const COOL_DOWN: Duration = Duration::from_secs(15);
-/// Seconds for the absent member's return: a removed member comes back only after ten probes and as
-/// long as it was silent.
+/// Seconds allowed for the disconnected member to rejoin. A removed member is readmitted only after
+/// ten probes, and after as long as it was silent.
 const RETURN_SECONDS: u64 = 60;
 
 /// Number of messages by receiver.
@@ -88,11 +92,12 @@ struct Run {
     away: usize,
     evicted: usize,
     published: u64,
-    /// Packets that the evicted member has opened, and the time of the last one.
+    /// The number of packets that the evicted member has decrypted, and the time of the last one.
     read: (u64, Instant),
 }
 
-/// Runs the scenario.
+/// Simulates group key rotations under traffic, with one member temporarily disconnected and
+/// another evicted, and measures message loss and key spread.
 #[must_use]
 pub fn run(parameters: &Parameters) -> Report {
     let Parameters { members, region, loss_percent, seed, .. } = *parameters;
@@ -187,7 +192,8 @@ impl Run {
         self.poll();
     }
 
-    /// Lets time pass, and checks whether the evicted member opened a packet.
+    /// Advances the simulation by `POLL_INTERVAL`, and records whether the evicted member decrypted
+    /// another packet.
     fn poll(&mut self) {
         self.world.run(POLL_INTERVAL, &mut self.heard);
         let opened = self.world.stats(self.evicted).packets_received;

@@ -23,14 +23,15 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Blind, World};
 
-/// Parameters of a run.
+/// Parameters of the scenario that measures how many gossip rounds an attribute update takes to
+/// reach every agent.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// Agents.
+    /// The number of agents in the simulated fleet.
     pub agents: usize,
     /// Children per zone; the last zone of each level may have fewer.
     pub branching: usize,
-    /// Representatives of each zone.
+    /// The number of agents in each zone that gossip with other zones on its behalf.
     pub representatives: usize,
     /// The probability that a datagram is lost.
     pub loss: f64,
@@ -38,20 +39,21 @@ pub struct Parameters {
     pub crash: f64,
     /// Number of updates, each by a random agent.
     pub updates: usize,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the update propagation scenario: gossip rounds per update, table size and traffic.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Rounds until the update reached the last agent, averaged over the updates.
     pub last_rounds: f64,
     /// Rounds until the update reached an agent, averaged over agents and updates.
     pub mean_rounds: f64,
-    /// Rounds until the last agent in the paper's simulator, for a flat system: [`flat_model`].
+    /// For a fleet with a single zone, the rounds until an update reaches the last agent in the
+    /// Astrolabe paper's model: see [`flat_model`].
     pub model_rounds: Option<f64>,
     /// Rows of crashed agents that living agents hold before the first update; 0 if the dead were
     /// removed and their representatives replaced.
@@ -78,15 +80,17 @@ const RECOVERY_ROUNDS: u64 = 200;
 const WARM_UP_ROUNDS: u32 = 12;
 /// Estimated rounds per update, for the progress display.
 const UPDATE_ROUNDS: f64 = 4.0;
-/// Checks of the agents per round.
+/// How many times per gossip round the scenario checks which agents an update has reached.
 const POLLS_PER_ROUND: u32 = 4;
-/// Runs of the model: its mean is accurate to a tenth of a round.
+/// The number of runs that `flat_model` averages, which makes its mean accurate to a tenth of a
+/// round.
 const MODEL_RUNS: u32 = 20;
-/// Room for rows of functions, in addition to a zone's children.
+/// Extra table capacity for the rows of summary functions, beyond one row per child of a zone.
 const ROWS_MORE: usize = 64;
 const ROUND: Duration = Duration::from_secs(1);
 
-/// Runs the scenario.
+/// Simulates a fleet, and measures how many gossip rounds attribute updates take to reach every
+/// agent.
 ///
 /// # Panics
 /// If the parameters are invalid, which is a bug of the scenario.
@@ -94,7 +98,8 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     measure(&mut fabric(parameters), parameters, progress)
 }
 
-/// Runs the scenario in a world made by [`fabric`].
+/// Measures how many gossip rounds attribute updates take to reach every agent of a simulated fleet
+/// made by [`fabric`].
 ///
 /// # Panics
 /// As [`run`].
@@ -186,7 +191,7 @@ pub fn flat_model(agents: usize, runs: u32, seed: u64) -> f64 {
     f64::from(rounds) / f64::from(runs.max(1))
 }
 
-/// A complete system with the tables that agents have after a long quiet time.
+/// Creates a simulated fleet whose agents' tables have already converged.
 ///
 /// # Panics
 /// As [`run`].
@@ -208,7 +213,8 @@ pub fn fabric(parameters: &Parameters) -> World {
     world
 }
 
-/// The built-in function with another number of representatives, and the function for the update.
+/// Returns two summary functions: the built-in one, changed to choose this many representatives per
+/// zone, and one that carries the test update up the zone tree.
 fn functions(representatives: usize) -> [(&'static str, String); 2] {
     let core = format!(
         "SELECT SUM(nmembers) AS nmembers, FIRST({representatives}, contacts) AS contacts, \
@@ -217,7 +223,7 @@ fn functions(representatives: usize) -> [(&'static str, String); 2] {
     [("core", core), ("update", "SELECT MAX(news) AS news FROM zone".into())]
 }
 
-/// An update's spread, in units of one check.
+/// How fast one attribute update reached the agents, with times counted in polling intervals.
 struct Wave {
     last: u64,
     sum: u64,

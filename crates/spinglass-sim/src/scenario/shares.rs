@@ -13,20 +13,23 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the scenario in which subscribers request only a fraction (share) of each topic's
+/// messages.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Members per region; 0 means a single region.
     pub region_members: usize,
-    /// Number of topics; each of the first members sends one.
+    /// The number of topics. Each has one publisher, assigned in order from member 0.
     pub topics: usize,
-    /// Requested shares, from which each subscription draws one.
+    /// The fractions of a topic's messages that subscribers may request. Each subscription picks
+    /// one at random.
     pub ratings: Vec<f64>,
-    /// Most topics per member; the actual number is drawn.
+    /// The maximum number of topics per subscriber. The actual number is random, unless
+    /// `all_as_many` is set.
     pub most_topics: usize,
-    /// Whether all members subscribe to that many topics.
+    /// Whether every member subscribes to `most_topics` topics, instead of a random number of them.
     pub all_as_many: bool,
     /// Messages per second and topic.
     pub rate: f64,
@@ -36,22 +39,24 @@ pub struct Parameters {
     pub seconds: f64,
     /// The probability that a datagram is lost.
     pub loss: f64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of the subscriptions with one share.
+/// Results of all subscriptions that requested the same fraction of a topic's messages.
 #[derive(Debug, Clone, Serialize)]
 pub struct OfRating {
-    /// The requested share.
+    /// The fraction of a topic's messages that these subscriptions requested.
     pub rating: f64,
-    /// Number of subscriptions.
+    /// The number of subscriptions that requested this fraction of a topic.
     pub subscriptions: usize,
-    /// Share of all messages that they received.
+    /// The mean fraction of a topic's messages that these subscriptions received.
     pub share: f64,
-    /// Largest difference between a subscription's received and requested shares.
+    /// The largest difference, for any one subscription, between the fractions of messages received
+    /// and requested.
     pub worst_off: f64,
-    /// Largest standard deviation of the gaps between received numbers, over their mean.
+    /// How unevenly received messages were spaced in the worst subscription: the coefficient of
+    /// variation of the distances between their sequence numbers.
     pub worst_variation: f64,
     /// Median delay of a message, in milliseconds.
     pub p50_ms: f64,
@@ -59,33 +64,36 @@ pub struct OfRating {
     pub p99_ms: f64,
 }
 
-/// Members' traffic, fitted by a line over the sum of their shares.
+/// A linear fit of a member's traffic against the sum of the topic fractions that it subscribes to.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Load {
-    /// Bytes per second, in and out, of a member that takes nothing.
+    /// The fit's intercept: bytes per second, in and out, of a member without subscriptions.
     pub constant: f64,
-    /// Additional bytes per second for each topic that is taken whole.
+    /// The fit's slope: additional bytes per second for each topic that a member subscribes to in
+    /// full.
     pub slope: f64,
     /// Share of the variance between members that the line explains.
     pub r_squared: f64,
-    /// Highest traffic of a member that takes nothing.
+    /// The highest traffic of any member without subscriptions, in bytes per second.
     pub of_nothing_most: f64,
 }
 
-/// Results of a run.
+/// Results of the partial subscription scenario: how closely subscribers got their requested
+/// fractions of topics, and the traffic.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Number of messages sent.
     pub published: u64,
-    /// Results by requested share.
+    /// The results for each requested fraction of a topic's messages.
     pub ratings: Vec<OfRating>,
-    /// Maximum of [`OfRating::worst_off`].
+    /// The largest difference between the received and requested fractions of any subscription: the
+    /// maximum of [`OfRating::worst_off`].
     pub worst_off: f64,
     /// Largest difference between a subscription's shares of short and of long messages.
     pub worst_size_bias: f64,
-    /// Traffic of members that send nothing.
+    /// How the traffic of non-publishing members grows with their subscriptions, as a linear fit.
     pub load: Load,
     /// Bytes per second, in and out, averaged over all members.
     pub bytes_per_second: f64,
@@ -95,7 +103,7 @@ pub struct Report {
     pub lost: u64,
     /// Messages delivered to members that had not subscribed to the topic.
     pub unasked: u64,
-    /// Packets received by members that neither take any of their topic nor forward it.
+    /// Packets received by members that neither subscribe to the packet's topic nor forward it.
     pub untaken: u64,
 }
 
@@ -142,14 +150,17 @@ const fn is_long(number: u64) -> bool {
     number.is_multiple_of(3)
 }
 
-/// Time before the first message; all shares are known from the start.
+/// The time before the first message. It can be short, since all members know all subscriptions
+/// from the start.
 const WARM_UP: Duration = Duration::from_secs(5);
-/// Longer than any repair takes.
+/// How long the simulation continues after the last message: longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(8);
-/// Steps between two messages of a topic, so that topics take turns.
+/// The number of steps into which the publishing interval is divided, so that the topics' messages
+/// are staggered.
 const STEPS: usize = 16;
 
-/// Runs the scenario.
+/// Simulates subscribers that request fractions of topics, and measures the fractions received, the
+/// latency and the traffic.
 ///
 /// # Panics
 /// Never: all messages fit the queues.
@@ -205,7 +216,8 @@ fn bytes_of(world: &World, member: usize) -> u64 {
     stats.bytes_sent + stats.bytes_received
 }
 
-/// Draws each member's topics and shares.
+/// Subscribes each member to random topics, each with a random fraction of the messages. Returns
+/// the fractions by member and topic.
 fn subscribe(
     world: &mut World,
     parameters: &Parameters,

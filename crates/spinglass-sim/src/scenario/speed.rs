@@ -14,15 +14,15 @@ use crate::world::{Blind, World};
 /// Speed of the simulator.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Members.
+    /// The number of members in the simulated group.
     pub members: usize,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
-    /// Protocol events handled: inputs of cores.
+    /// The number of inputs that the members' protocol cores handled during the measurement.
     pub events: u64,
     /// Seconds spent handling the events, on one core.
     pub seconds: f64,
-    /// Events per second.
+    /// The protocol events that the simulator handled per second of real time.
     pub events_per_second: f64,
 }
 
@@ -47,12 +47,12 @@ pub fn run(members: usize, seconds: u64, seed: u64, progress: &mut dyn FnMut(f64
     Report { members, seed, events, seconds: took, events_per_second: events as f64 / took }
 }
 
-/// Result of repeated runs of one seed.
+/// The result of repeating a simulation with one seed, to check that all runs are identical.
 #[derive(Debug, Clone, Serialize)]
 pub struct Determinism {
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
-    /// Number of runs.
+    /// The number of times that the simulation was run with this seed.
     pub runs: usize,
     /// Runs with the same trace hash as the first one, which is included.
     pub equal: usize,
@@ -60,7 +60,8 @@ pub struct Determinism {
     pub trace: u64,
 }
 
-/// Runs one swarm seed many times.
+/// Repeats the randomized fault simulation (`swarm`) with one seed, and counts the runs whose trace
+/// hash equals the first.
 pub fn determinism(seed: u64, runs: usize, progress: &mut dyn FnMut(f64)) -> Determinism {
     let trace = swarm(seed).trace;
     let mut equal = 1;

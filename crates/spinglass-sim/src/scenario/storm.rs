@@ -13,20 +13,23 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the storm scenario, in which all topics' rates rise at once while members cap
+/// their incoming traffic.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Members per region; 0 means a single region.
     pub region_members: usize,
-    /// Number of topics; each of the first members sends one.
+    /// The number of topics. Each has one publisher, assigned in order from member 0.
     pub topics: usize,
-    /// Topics that each member takes.
+    /// The number of topics that each member subscribes to.
     pub each: usize,
-    /// Requested shares, from which each subscription draws one.
+    /// The fractions of a topic's messages that subscribers may request. Each subscription picks
+    /// one at random.
     pub ratings: Vec<f64>,
-    /// Members' caps in bytes per second, assigned in turn; 0 means no cap.
+    /// Caps on incoming traffic, in bytes per second, assigned to the members round-robin. 0 means
+    /// no cap.
     pub caps: Vec<u64>,
     /// Messages per second and topic before and after the storm.
     pub rate: f64,
@@ -36,54 +39,59 @@ pub struct Parameters {
     pub bytes: usize,
     /// Seconds before the storm, and again after it.
     pub calm_seconds: u32,
-    /// Seconds of the storm.
+    /// The duration, in seconds, of the surge in publishing rate (the storm).
     pub storm_seconds: u32,
     /// The probability that a datagram is lost.
     pub loss: f64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of the members with one cap.
+/// Results of all members that have the same cap on incoming traffic.
 #[derive(Debug, Clone, Serialize)]
 pub struct OfCap {
-    /// Bytes per second; 0 means no cap.
+    /// The cap on these members' incoming traffic, in bytes per second. 0 means no cap.
     pub cap: u64,
-    /// Number of members.
+    /// The number of members that have this cap on incoming traffic.
     pub members: usize,
-    /// Most bytes that one of them received in a second, over the cap.
+    /// The most bytes that any member with this cap received in one second, divided by the cap.
     pub worst_over_cap: f64,
     /// Bytes received per member and second in the storm.
     pub bytes_per_second: f64,
     /// The fraction of their requested messages that members with this cap received in the storm.
     pub storm_share: f64,
-    /// The lowest such share of a subscription before and after the storm.
+    /// The lowest fraction of its requested messages that any subscription received before and
+    /// after the storm.
     pub worst_calm_share: f64,
-    /// Standard deviation of the gaps between the numbers received in the storm, over their mean;
-    /// averaged over subscriptions to whole topics.
+    /// How unevenly messages were sampled in the storm: the coefficient of variation of the
+    /// distances between received sequence numbers, averaged over subscriptions to whole topics.
     pub variation: f64,
-    /// Packets of whole topics that were neither received nor reported as gaps.
+    /// Packets of fully subscribed topics that were lost silently: neither received nor reported as
+    /// gaps.
     pub untold: u64,
-    /// Packets lost, without those that the caps left out.
+    /// Packets lost, not counting those skipped on purpose to stay within the traffic cap.
     pub lost: u64,
 }
 
-/// Results of a run.
+/// Results of the storm scenario: how well members kept to their caps on incoming traffic, and
+/// which messages they missed.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Number of messages sent.
     pub published: u64,
-    /// Results by cap.
+    /// The results for each cap on incoming traffic.
     pub caps: Vec<OfCap>,
-    /// Maximum of [`OfCap::worst_over_cap`].
+    /// The highest ratio of any member's incoming traffic to its cap: the maximum of
+    /// [`OfCap::worst_over_cap`].
     pub worst_over_cap: f64,
     /// Packets that members without a cap missed, reported as gaps or not.
     pub uncapped_lost: u64,
-    /// Lowest use of a cap, as a share of it, among caps that reduced what members received.
+    /// The lowest utilization of a traffic cap during the storm, from 0 to 1, among the caps that
+    /// made members skip messages.
     pub least_used: f64,
-    /// Sum of [`OfCap::untold`].
+    /// All packets that were neither received nor reported as gaps: the sum of [`OfCap::untold`].
     pub untold: u64,
 }
 
@@ -94,14 +102,15 @@ struct Got {
     reported: u64,
 }
 
-/// Shares by (member, topic's position).
+/// The fraction of messages that each subscription requests, by (member index, topic index).
 type Taken = BTreeMap<(usize, usize), Rating>;
 
 /// Results of one subscription: see [`OfCap`].
 struct OfSubscription {
     storm_share: f64,
     calm_share: f64,
-    /// `None` unless the topic is taken whole.
+    /// The coefficient of variation of the distances between sequence numbers received in the
+    /// storm. `None` unless the subscription is for the whole topic.
     variation: Option<f64>,
     untold: u64,
 }
@@ -125,15 +134,16 @@ impl Observer for Watch {
     }
 }
 
-/// Time before the first message; all shares are known from the start.
+/// The time before the first message. It can be short, since all members know all subscriptions
+/// from the start.
 const WARM_UP: Duration = Duration::from_secs(5);
-/// Longer than any repair takes.
+/// How long the simulation continues after the last message: longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(8);
 /// Steps per second in which messages are sent.
 const STEPS: u32 = 50;
 const STEP: Duration = Duration::from_millis(20);
 
-/// The state of a run.
+/// A storm simulation in progress, with its publishing schedule and each member's traffic counts.
 struct Run<'a> {
     parameters: &'a Parameters,
     world: World,
@@ -149,7 +159,8 @@ struct Run<'a> {
     most: Vec<u64>,
 }
 
-/// Runs the scenario.
+/// Simulates a surge in all topics' rates, and measures how well members keep to their caps on
+/// incoming traffic.
 ///
 /// # Panics
 /// Never: all messages fit the queues.
@@ -199,7 +210,8 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
 }
 
 impl Run<'_> {
-    /// Draws each member's topics and shares.
+    /// Subscribes each member to random topics, each with a random fraction of the messages, and
+    /// returns those fractions.
     fn subscribe(&mut self) -> Taken {
         let parameters = self.parameters;
         let mut rng = Prng::new(parameters.seed).fork("subscriptions");
@@ -265,7 +277,8 @@ impl Run<'_> {
         }
     }
 
-    /// Results of the members that were assigned the cap `turn`.
+    /// Computes the results of the members whose traffic cap has the index `turn` among the `turns`
+    /// caps.
     fn of_cap(
         &self,
         turn: usize,

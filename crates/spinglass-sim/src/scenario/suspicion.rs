@@ -15,11 +15,11 @@ use crate::setup::Setup;
 use crate::swim::{Settings, Swim};
 use crate::world::{Blind, World};
 
-/// The failure detector.
+/// The failure detectors that the suspicion scenario can measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Detector {
-    /// Spinglass's.
+    /// Spinglass's own failure detector, run in the real protocol core.
     Spinglass,
     /// SWIM, as in memberlist.
     Swim,
@@ -27,26 +27,30 @@ pub enum Detector {
     Lifeguard,
 }
 
-/// Parameters of a run.
+/// Parameters of the failure detector benchmark, in which some agents are repeatedly blocked from
+/// sending and receiving.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The failure detector.
+    /// The failure detector to measure: Spinglass's, SWIM, or SWIM with Lifeguard.
     pub detector: Detector,
-    /// Number of agents.
+    /// The number of agents in the simulated fleet.
     pub agents: usize,
     /// Number of agents that are blocked at the same time.
     pub troubled: usize,
-    /// Length of each block, in milliseconds.
+    /// How long the affected agents are blocked from sending and receiving each time, in
+    /// milliseconds.
     pub trouble_ms: u64,
-    /// Time between two blocks, in milliseconds.
+    /// How long the affected agents run normally between two periods of being blocked, in
+    /// milliseconds.
     pub pause_ms: u64,
-    /// Length of the run in seconds; it includes at least one block.
+    /// The length of the run, in seconds. It is extended if needed, so that the agents are blocked
+    /// at least once.
     pub seconds: u64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the failure detector benchmark: false positives, detection times and traffic.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Report {
     /// Healthy agents declared failed, as pairs of observer and agent.
@@ -55,11 +59,12 @@ pub struct Report {
     pub false_at_healthy: u64,
     /// Seconds until the first healthy agent declared a blocked one failed.
     pub first_seconds: Vec<f64>,
-    /// Seconds until all healthy agents had declared it failed.
+    /// For each blocked agent that was detected, the seconds until all healthy agents had declared
+    /// it failed.
     pub full_seconds: Vec<f64>,
     /// Bytes sent by all agents.
     pub bytes: u64,
-    /// Seconds of virtual time, over all agents.
+    /// The measured virtual time in seconds, multiplied by the number of agents.
     pub agent_seconds: f64,
 }
 
@@ -75,15 +80,15 @@ impl Report {
     }
 }
 
-/// Time before the first trouble.
+/// How long the group runs before any agent is blocked.
 const WARM_UP: Duration = Duration::from_secs(15);
 /// Time between two polls of the agents.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Shortest suspicion timeout of SWIM and Lifeguard, over the logarithm of the group's size:
-/// memberlist's setting for local networks in Lifeguard's measurements.
+/// The factor by which log10 of the group's size is multiplied to give the shortest suspicion
+/// timeout of SWIM and Lifeguard. It is memberlist's LAN setting, as in the Lifeguard paper.
 const ALPHA: u64 = 5;
 
-/// A group under measurement.
+/// The common interface of simulated groups whose failure detectors are compared.
 trait Group {
     fn block(&mut self, agent: usize, span: Duration);
     fn run(&mut self, span: Duration);
@@ -172,7 +177,8 @@ impl Group for Region {
     }
 }
 
-/// Runs the scenario.
+/// Repeatedly blocks some agents of a simulated group, and measures the failure detector's false
+/// positives and detection times.
 #[must_use]
 pub fn run(parameters: &Parameters) -> Report {
     let Parameters { detector, agents, seed, .. } = *parameters;

@@ -12,7 +12,7 @@ use crate::network::{Lossy, Network};
 use crate::setup::Setup;
 use crate::world::{Blind, World};
 
-/// The troubles of the chosen agents.
+/// The kind of fault that is injected into the affected agents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trouble {
@@ -27,45 +27,49 @@ pub enum Trouble {
 }
 
 impl Trouble {
-    /// All troubles.
+    /// All kinds of fault that the scenario can inject.
     pub const ALL: [Self; 4] = [Self::Crash, Self::FlipFlop, Self::LossyIn, Self::LossyOut];
 }
 
-/// Parameters of a run.
+/// Parameters of the membership stability scenario, in which some agents crash or lose most of
+/// their datagrams.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The trouble of some agents.
+    /// The fault to inject into the affected agents.
     pub trouble: Trouble,
-    /// Number of agents.
+    /// The number of agents in the simulated fleet.
     pub agents: usize,
     /// Agents per region; 0 means a single region.
     pub region: usize,
-    /// Number of agents in trouble.
+    /// The number of agents into which the fault is injected.
     pub troubled: usize,
-    /// Length of the trouble, in seconds.
+    /// The duration of the injected fault, in seconds.
     pub seconds: u64,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the membership stability scenario: how many agents were removed, how soon, and
+/// whether any flapped.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Healthy agents that at least one healthy agent removed.
     pub healthy_removed: usize,
-    /// Agents in trouble that all healthy agents of their region had removed at the end.
+    /// The number of faulty agents that all healthy agents of their region had removed by the end
+    /// of the run.
     pub removed: usize,
-    /// Returns of removed agents while they were in trouble.
+    /// How often a removed agent rejoined while it was still faulty.
     pub returns: usize,
-    /// Seconds until all agents in trouble had been removed by all at least once.
+    /// Seconds until every faulty agent had at some point been removed by all healthy agents of its
+    /// region. `None` if that never happened.
     pub last_seconds: Option<f64>,
     /// Bytes sent per agent and second.
     pub bytes_per_second: f64,
 }
 
-/// Time before the trouble.
+/// How long the fleet runs before the fault is injected.
 const WARM_UP: Duration = Duration::from_secs(20);
 /// Time between two polls of the agents.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -73,7 +77,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const FLIP_SECONDS: u64 = 20;
 const LOSSY_PPM: u32 = 800_000;
 
-/// Runs the scenario.
+/// Injects crashes or heavy loss into some simulated agents, and measures which agents are removed,
+/// how soon, and whether any flap.
 #[must_use]
 pub fn run(parameters: &Parameters) -> Report {
     let Parameters { trouble, agents, region, troubled, seconds, seed } = *parameters;
@@ -129,12 +134,13 @@ fn afflict(world: &mut World, trouble: Trouble, ill: &BTreeSet<usize>, now: Dura
     world.network.lossy = ill.iter().map(|agent| (*agent, lossy)).collect();
 }
 
-/// Agents in trouble, and those removed so far.
+/// Tracks which of the faulty agents have been removed from the membership, and how often they
+/// rejoined.
 struct Watch {
     ill: BTreeSet<usize>,
-    /// Agents in trouble that all others have removed now.
+    /// The faulty agents that are currently removed by all healthy agents of their region.
     out: BTreeSet<usize>,
-    /// Agents in trouble that all others had removed at some time.
+    /// The faulty agents that all healthy agents of their region had removed at some point.
     first: BTreeSet<usize>,
     returns: usize,
 }

@@ -14,10 +14,10 @@ use crate::network::Network;
 use crate::setup::Setup;
 use crate::world::{Observer, World};
 
-/// Parameters of a run.
+/// Parameters of the scenario that broadcasts messages over a simulated WAN.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Number of messages, each by another sender, 1.5 s apart.
     pub messages: usize,
@@ -27,14 +27,15 @@ pub struct Parameters {
     pub sleeping_percent: usize,
     /// Bytes per message.
     pub bytes: usize,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Results of a run.
+/// Results of the WAN broadcast scenario: time to reach the last member, duplicate packets and
+/// traffic.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// Parameters of the run.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
     /// Milliseconds until the last awake member had a message, over all messages.
     pub last_ms: Summary,
@@ -64,7 +65,8 @@ impl Observer for Watch {
 
 const BETWEEN: Duration = Duration::from_millis(1500);
 
-/// Runs the scenario.
+/// Simulates broadcasts over a WAN, and measures the time to reach the last member and the number
+/// of duplicate packets.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let Parameters { members, messages, bytes, sleeping_percent, seed, .. } = *parameters;
     let network = Network {

@@ -11,11 +11,12 @@ use super::{Observer, World};
 use crate::crypto::{SimCrypto, Trust};
 use crate::papers::{Authority, DOMAIN, FOREIGN, Odd, Paper, TRUSTED};
 
-/// A day of virtual time.
+/// The default validity of a simulated certificate, in seconds: one day.
 const LIFETIME_S: u64 = 86_400;
 
 impl World {
-    /// Gives a member a topic's text, so that the rules can match it.
+    /// Registers a topic name at member `index`, so that the access rules can match it. Returns the
+    /// topic's id, or `None` if the member has crashed.
     pub fn register_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
         Some(self.driver(index)?.topic(text))
     }
@@ -26,7 +27,8 @@ impl World {
         self.register_topic(index, text)
     }
 
-    /// Has a member issue a directive to the whole group.
+    /// Makes member `index` send a signed command (directive), such as a key rotation or a
+    /// revocation, to the whole group.
     ///
     /// # Errors
     /// As the core's; [`DirectiveError::NotCertified`] for a crashed member.
@@ -94,7 +96,8 @@ impl World {
         self.setup.papers.as_ref()?.odd.get(&index).copied()
     }
 
-    /// A member's chain; `None` if it is not certified.
+    /// Issues the certificate chain of member `index`, with any configured defect. Returns `None`
+    /// if the member has no certificate.
     fn chain(&self, index: usize) -> Option<Chain> {
         let bytes = self.setup.papers.as_ref()?.certificate_bytes;
         let odd = self.odd(index);

@@ -6,7 +6,7 @@ use super::{Observer, World};
 use crate::host::add;
 
 impl World {
-    /// Has a member leave.
+    /// Makes member `index` leave the group gracefully, announcing its departure.
     pub fn leave(&mut self, index: usize, observer: &mut impl Observer) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
@@ -15,7 +15,8 @@ impl World {
         }
     }
 
-    /// Whether a member is a broken relay, in a world that has some.
+    /// Whether member `index` is one of those (every third) that corrupt datagrams when
+    /// `Setup::tamper_ppm` is set.
     #[must_use]
     pub const fn is_tamperer(index: usize) -> bool {
         index % 3 == 2
@@ -40,7 +41,8 @@ impl World {
         self.socket_bytes = bytes;
     }
 
-    /// Datagrams lost since a socket or a thin link had no room for them.
+    /// Returns the number of datagrams dropped because a socket buffer or the queue of a
+    /// bandwidth-limited link was full.
     #[must_use]
     pub const fn overflowed(&self) -> u64 {
         self.overflowed
@@ -53,7 +55,7 @@ impl World {
         }
     }
 
-    /// Ends a member's incarnation without a good-bye.
+    /// Crashes member `index`: it stops at once, without announcing its departure.
     pub fn crash(&mut self, index: usize) {
         if let Some(member) = self.members.get_mut(index)
             && let Some(driver) = member.driver.take()

@@ -9,7 +9,8 @@ use super::{Blind, World};
 use crate::host::{PORT, member_at};
 
 impl World {
-    /// Asks about the path to a member: see the core's `Node::ask_path`.
+    /// Makes member `index` probe the network path to the address `whom`: see the core's
+    /// `Node::ask_path`.
     pub fn ask_path(&mut self, index: usize, whom: SocketAddr, question: PathQuestion) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {

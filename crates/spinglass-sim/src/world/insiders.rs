@@ -10,7 +10,8 @@ use crate::crypto::{SimCrypto, mix};
 use crate::host::address;
 
 impl World {
-    /// Turns a member hostile, in these ways. Not with real cryptography.
+    /// Makes member `index` perform the attacks in `ways` from now on. Requires simulated
+    /// cryptography.
     ///
     /// # Panics
     /// If a member has crashed, which is a bug of the scenario.
@@ -32,7 +33,8 @@ impl World {
         self.badboys.contains_key(&index)
     }
 
-    /// Replaces the datagrams of a hostile member's core by those of its host.
+    /// If the member is hostile, rewrites its outgoing datagrams in `sent` according to its
+    /// attacks.
     pub(super) fn turn_hostile(&mut self, index: usize, sent: &mut Vec<Sent>) {
         let Some(badboy) = self.badboys.get_mut(&index) else { return };
         let driver = self.members.get(index).and_then(|member| member.driver.as_ref());

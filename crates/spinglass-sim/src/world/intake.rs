@@ -16,16 +16,17 @@ use crate::host::PORT;
 /// The lowest reply port: operating systems draw theirs from this range.
 const REPLY_PORT_MIN: u64 = 32_768;
 
-/// Limits of reading, and the members that are flooded.
+/// A model of a flood attack: how many datagrams a host can read per port and round, and which
+/// members are flooded.
 #[derive(Debug)]
 pub struct Intake {
     /// Datagrams that a host reads from each of its ports per round.
     pub per_round: u32,
-    /// Length of a round.
+    /// The length of the interval to which `per_round` and `fabricated` apply.
     pub round: Duration,
     /// Fabricated datagrams per round at the well-known port of each attacked member.
     pub fabricated: u32,
-    /// The attacked members.
+    /// The indices of the members whose well-known port is flooded.
     pub attacked: BTreeSet<usize>,
     /// Genuine datagrams that hosts did not read.
     lost: u64,
@@ -69,7 +70,8 @@ impl Intake {
         }
     }
 
-    /// Genuine datagrams that hosts did not read because of others.
+    /// Returns the number of genuine datagrams dropped because more arrived at a port than its host
+    /// could read.
     #[must_use]
     pub const fn lost(&self) -> u64 {
         self.lost
@@ -110,7 +112,7 @@ impl World {
         self.intake = Some(Box::new(intake));
     }
 
-    /// The limits on reading, if any.
+    /// Returns the limit on the datagrams that hosts read per round, if `limit_intake` has set one.
     #[must_use]
     pub fn intake(&self) -> Option<&Intake> {
         self.intake.as_deref()

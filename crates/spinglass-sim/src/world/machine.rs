@@ -20,44 +20,46 @@ use crate::queue::nanos;
 const TURN_NANOS: u64 = 3_000_000;
 /// Datagrams that a member reads at once.
 const BATCH_MAX: usize = 64;
-/// The least time between two notes to the core that the socket is empty.
+/// The minimum time, in nanoseconds, between two notifications to the protocol core that its socket
+/// has been drained.
 const EMPTIED_NANOS: u64 = 10_000_000;
 
-/// Processors of equal speed.
+/// A simulated machine, whose equally fast CPU cores are shared by its members.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Machine {
     /// Number of processors.
     pub cores: u32,
     /// The processors' speed: with 0.5, all work takes twice as long as its [`Costs`].
     pub speed: f64,
-    /// The time that work takes.
+    /// The CPU time that each operation, such as sending or signing, takes at speed 1.
     pub costs: Costs,
 }
 
 impl Machine {
-    /// Processors of the measured speed.
+    /// Creates a machine with `cores` CPU cores, each as fast as the real one on which the default
+    /// costs were measured.
     #[must_use]
     pub fn new(cores: u32) -> Self {
         Self { cores, speed: 1.0, costs: Costs::default() }
     }
 }
 
-/// The time that members' work takes.
+/// The simulated CPU time of each operation that a member performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Costs {
-    /// Waking up, and one call that reads a socket.
+    /// The CPU time for waking up and making one call that reads the socket.
     pub batch: Duration,
-    /// A received datagram, without its bytes.
+    /// The fixed CPU time per received datagram, excluding the cost that depends on its size.
     pub datagram: Duration,
-    /// A received KiB: opening, hashing and copying.
+    /// The CPU time for decrypting, hashing and copying one received KiB.
     pub received_kib: Duration,
-    /// One call that sends a run of datagrams to one destination.
+    /// The CPU time for one call that sends a batch of datagrams to one destination.
     pub send: Duration,
-    /// A KiB sent to one destination.
+    /// The CPU time for each KiB sent to one destination.
     pub sent_kib: Duration,
-    /// A signature made.
+    /// The CPU time for creating one signature.
     pub sign: Duration,
-    /// A signature checked.
+    /// The CPU time for verifying one signature.
     pub check: Duration,
 }
 
@@ -91,7 +93,8 @@ impl Costs {
     }
 }
 
-/// The work of one batch.
+/// Counts of the operations in one iteration of a member's event loop, from which its CPU time is
+/// computed.
 #[derive(Debug, Default)]
 struct Batch {
     datagrams: u64,
@@ -101,7 +104,7 @@ struct Batch {
     checked: u64,
 }
 
-/// All machines of a world.
+/// The scheduler state of all simulated machines: their CPU cores and the members' processes.
 #[derive(Debug, Default)]
 pub(super) struct Machines {
     machines: Vec<Shared>,
@@ -123,7 +126,7 @@ struct Shared {
 struct Core {
     machine: usize,
     member: Option<usize>,
-    /// When its member has to let others run.
+    /// The time, in nanoseconds, at which the running member's time slice on this CPU core ends.
     turn_ends: u64,
 }
 
@@ -134,13 +137,15 @@ struct Process {
     /// Datagrams in the socket's buffer.
     socket: VecDeque<(Source, Arc<[u8]>)>,
     bytes: usize,
-    /// The last time at which the socket was empty, and at which the core was notified of it.
+    /// The last time at which the socket buffer was empty. `reported_at` is when the protocol core
+    /// was last notified of that.
     empty_at: u64,
     reported_at: u64,
     is_due: bool,
     /// Whether the member waits for a processor, or has one.
     runs: bool,
-    /// Signatures made and checked before.
+    /// The member's totals of signatures created and verified that have already been charged as CPU
+    /// time.
     signatures: (u64, u64),
 }
 
@@ -160,7 +165,8 @@ impl Machines {
         self.processes.get(member).is_some_and(|process| process.machine.is_some())
     }
 
-    /// Has a member wait for its turn. Returns the processor that is free for it, if any.
+    /// Adds a member to its machine's run queue, unless it is already runnable. Returns an idle CPU
+    /// core for it, if any.
     fn wake(&mut self, member: usize) -> Option<usize> {
         let process = self.processes.get_mut(member)?;
         if std::mem::replace(&mut process.runs, true) {
@@ -242,7 +248,8 @@ impl World {
         self.machines.machines[position.expect("the member has a machine")].machine.speed = speed;
     }
 
-    /// For how long a member with a machine has not read its socket to the end.
+    /// Returns how long a member's socket buffer has been non-empty. It is zero for a member that
+    /// is not on a simulated machine.
     #[must_use]
     pub fn unread_for(&self, member: usize) -> Duration {
         let process =
@@ -250,7 +257,8 @@ impl World {
         Duration::from_nanos(process.map_or(0, |process| self.now - process.empty_at))
     }
 
-    /// Puts a datagram into the socket's buffer of a member with a machine.
+    /// Queues a datagram in the socket buffer of a member on a simulated machine, and wakes the
+    /// member. Drops the datagram if the buffer is full.
     pub(super) fn buffer(&mut self, member: usize, from: Source, bytes: Arc<[u8]>) {
         let (now, capacity) = (self.now, self.socket_bytes);
         let is_up = self.node(member).is_some();
@@ -267,7 +275,8 @@ impl World {
         self.wake(member);
     }
 
-    /// Has a member with a machine check its timers.
+    /// Marks the timer of a member on a simulated machine as due, and queues the member for a CPU
+    /// core.
     pub(super) fn make_due(&mut self, member: usize) {
         self.machines.process(member).into_iter().for_each(|process| process.is_due = true);
         self.wake(member);
@@ -279,7 +288,8 @@ impl World {
         }
     }
 
-    /// Goes on with the next work for a processor.
+    /// Runs the next runnable member on a free CPU core, and schedules the time at which the core
+    /// is free again.
     pub(super) fn on_core(&mut self, core: usize, observer: &mut impl Observer) {
         let Some(member) = self.machines.next(core, self.now) else { return };
         let is_due = self.machines.process(member).is_some_and(|process| process.is_due);

@@ -36,7 +36,8 @@ impl World {
         self.set_function(index, zone, name, sql.map(NewFunction::from))
     }
 
-    /// Installs or removes a function that may have a lifetime.
+    /// Installs a summary function, which may have a lifetime, through member `index`. With `None`,
+    /// removes the function.
     ///
     /// # Errors
     /// As the core's; [`SetError::Closed`] for a crashed member.
@@ -52,7 +53,8 @@ impl World {
         driver.map_or(Err(SetError::Closed), |driver| driver.set_summary(now, zone, name, function))
     }
 
-    /// Puts an object under an attribute of a member's row.
+    /// Stores `bytes` as a file (object) at member `index`, and makes the attribute `name` of its
+    /// table row refer to it.
     ///
     /// # Errors
     /// As the core's; [`SetError::Closed`] for a crashed member.
@@ -67,7 +69,7 @@ impl World {
         driver.map_or(Err(SetError::Closed), |driver| driver.put_object(now, name, bytes))
     }
 
-    /// Has a member fetch an object.
+    /// Makes member `index` start downloading the named file (object).
     ///
     /// # Errors
     /// As the core's; [`ObjectError::Closed`] for a crashed member.

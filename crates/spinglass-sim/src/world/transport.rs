@@ -40,7 +40,8 @@ impl World {
         after
     }
 
-    /// Carries a datagram that leaves its sender in `after` nanoseconds.
+    /// Applies network loss and delay to a datagram that leaves its sender in `after` nanoseconds,
+    /// and schedules its arrival.
     pub(super) fn carry(
         &mut self,
         from: (usize, u16),
@@ -119,7 +120,8 @@ impl World {
         self.queue.push(at, entry);
     }
 
-    /// Sends a datagram over its receiver's thin link.
+    /// Queues a datagram on its receiver's bandwidth-limited link, or drops it if that queue is
+    /// full.
     pub(super) fn enter(&mut self, from: Source, (to, port): (u32, u16), bytes: Arc<[u8]>) {
         let link = self.network.link_to(to as usize);
         match link.map_or(Some(0), |link| link.pass(bytes.len(), self.now)) {

@@ -30,7 +30,8 @@ pub(crate) fn pick<T: Clone>(choices: &[T]) -> Option<T> {
     choices.get(index(choices.len().max(1))).cloned()
 }
 
-/// A number on a logarithmic scale. Each end of the range comes once in twenty times.
+/// Returns a random number from `low` to `high`, on a logarithmic scale. Each bound itself is
+/// returned 5 % of the time.
 pub(crate) fn scaled(low: f64, high: f64) -> f64 {
     let position = ((unit() - 0.05) / 0.9).clamp(0.0, 1.0);
     (low * (high / low).powf(position)).min(high)

@@ -7,7 +7,7 @@ use crate::plan::Plan;
 
 pub(crate) struct Exclusion {
     pub(crate) name: &'static str,
-    /// The issue that removes it.
+    /// The number of the tracker issue whose fix will make this exclusion unnecessary.
     pub(crate) issue: u32,
     pub(crate) contains: fn(&Plan) -> bool,
     pub(crate) promises: &'static [Promise],
@@ -20,7 +20,8 @@ impl Exclusion {
     }
 }
 
-/// The promises that something arrives or succeeds, as opposed to those that nothing wrong happens.
+/// The liveness guarantees, which say that something arrives or succeeds, as opposed to the safety
+/// guarantees.
 pub(crate) const PROGRESS: &[Promise] = &[
     FirstLossReported,
     NoGap,
@@ -49,8 +50,9 @@ pub(crate) const PROGRESS: &[Promise] = &[
     MqttRetained,
 ];
 
-/// Whether a promise may be broken in a run in which the members have flooded a link, as they do
-/// until issue 68. Timeouts then expire, and a newcomer to an ordered topic founds a second group.
+/// Whether a violation of this guarantee is excused in a run in which members overloaded a link, as
+/// they can until issue 68 is fixed. Timeouts then expire, and a newcomer to an ordered topic
+/// creates a second group.
 pub(crate) fn follows_from_flood(promise: Promise) -> bool {
     promise != LinkLoad && PROGRESS.contains(&promise) || promise == TotalOrder
 }

@@ -92,7 +92,8 @@ async fn pause(fleet: Rc<Fleet>) {
     member.process.set_paused(false);
 }
 
-/// Cuts off one site, or any machines.
+/// Partitions one site, or a random set of machines, from the rest of the network for a random
+/// time.
 async fn partition(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
     let site = (plan.sites > 1 && chance(0.5)).then(|| dice::index(plan.sites));

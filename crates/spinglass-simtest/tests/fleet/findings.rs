@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-/// A promise of the manual, or of an open issue.
+/// A guarantee that the fleet simulation checks, taken from the manual or from an open issue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Promise {
     /// No task panics or spins, and each member starts.
@@ -29,9 +29,10 @@ pub(crate) enum Promise {
     LockKept,
     /// Readers of an ordered topic get the same sequence, or are notified that they skip messages.
     TotalOrder,
-    /// A replaced item does not return.
+    /// Once a member has seen a newer version of a keyed record (item), it never sees an older one.
     ItemOrder,
-    /// At most one run of a job is not marked as a repeat, and each reply fits its request.
+    /// At most one execution of a request or queue message (job) is not flagged as a redelivery,
+    /// and each reply matches its request.
     JobsMarked,
     /// A job that no worker has begun is not lost while its publisher runs.
     JobsKept,
@@ -51,14 +52,14 @@ pub(crate) enum Promise {
     LinkLoad,
     /// After the load, memory and work return to their idle level.
     IdleCost,
-    /// While an operation cannot succeed, the status is not ok.
+    /// While an agent's operations keep failing, its health status does not report ok.
     Status,
     /// The members of a full region raise an alarm.
     LimitShown,
     // These hold within a bound after faults end.
     /// Each member counts the members that run, and no others.
     Membership,
-    /// New messages arrive.
+    /// After faults end, newly published messages reach their subscribers within a time bound.
     Delivery,
     /// A late subscriber gets the retained messages.
     Retained,
@@ -72,11 +73,13 @@ pub(crate) enum Promise {
     Failover,
     /// A message on an ordered topic reaches all its readers.
     OrderedTopics,
-    /// Each member has the latest items.
+    /// After faults end, each member has the latest version of every keyed record (item) within a
+    /// time bound.
     Items,
-    /// Requests are answered.
+    /// After faults end, workers answer requests again within a time bound.
     Requests,
-    /// Each broker serves, and has the latest retained messages.
+    /// After faults end, each MQTT broker serves clients and has the latest retained messages
+    /// within a time bound.
     MqttRetained,
 }
 

@@ -16,7 +16,8 @@ use crate::workloads::{self, Failure, Workload};
 use crate::world::World;
 
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a run waits for a promise that is excluded, unless it is thorough.
+/// How long a run waits for a guarantee that is known to fail under its conditions. A thorough run
+/// waits the full time instead.
 const EXCLUDED_WAIT: Duration = Duration::from_secs(8);
 /// An operation that has failed for this long must show in the status.
 pub(crate) const STATUS_DELAY: Duration = Duration::from_secs(15);
@@ -24,7 +25,8 @@ pub(crate) const STATUS_DELAY: Duration = Duration::from_secs(15);
 pub(crate) struct Fleet {
     pub(crate) world: Rc<World>,
     pub(crate) workloads: Vec<Rc<dyn Workload>>,
-    /// A process on each machine, by which its disk is reached.
+    /// A helper process on each simulated machine, through which the test manipulates that
+    /// machine's disk.
     operators: Vec<Process>,
 }
 

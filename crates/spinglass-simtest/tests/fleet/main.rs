@@ -81,8 +81,8 @@ fn every_promise_holds_outside_the_excluded_regions() {
     assert!(commands.is_empty(), "{} seeds failed:\n{}", commands.len(), commands.join("\n"));
 }
 
-/// These seeds have round trips of 250 ms to 1 s, between regions and within one. They fail if
-/// timeouts are fixed.
+/// These random seeds give fleets with round trips of 250 ms to 1 s, between regions and within
+/// one. They fail if timeouts do not adapt to the round-trip time.
 #[test]
 fn every_promise_holds_over_long_paths() {
     let seeds = [88, 169, 727, 2405, 3403].into_iter();
@@ -92,8 +92,9 @@ fn every_promise_holds_over_long_paths() {
     }
 }
 
-/// The loads of these seeds need several times what their links carry, on many paths. With BBR and
-/// no credit for their data, those links are offered 2.6 to 5.9 times their rates.
+/// These random seeds give workloads that need several times their links' capacity, on many paths.
+/// With BBR alone and no credit limit on data, the links are offered 2.6 to 5.9 times their
+/// capacity.
 #[test]
 fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     let options = Options { is_logged: false, is_thorough: true };
@@ -103,23 +104,23 @@ fn gossip_and_repairs_do_not_multiply_the_load_of_an_overloaded_link() {
     reports.iter().for_each(|report| assert!(report.peak_load < 2.0, "{report}"));
 }
 
-/// In these seeds, 31 and 12 members join together. Without a common rate for lossy paths, their
-/// links are offered 2.4 times their rates.
+/// With these random seeds, 31 and 12 members join at once. Unless lossy paths share one rate
+/// limit, the links are offered 2.4 times their capacity.
 #[test]
 fn members_that_join_together_do_not_flood_a_narrow_link() {
     assert_transport_holds([2866, 3129]);
 }
 
-/// In these seeds, paths share a link and drift apart. They get gaps if the slower ones still
-/// forward what others have repaired, or if members that acknowledge data are accused for lost
-/// probes.
+/// With these random seeds, paths that share a link advance at different speeds. Subscribers get
+/// gaps if slower paths still forward packets that were already repaired, or if members that
+/// acknowledge data are suspected because of lost probes.
 #[test]
 fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
     assert_transport_holds([523, 1185]);
 }
 
-/// A region behind a full link gets gaps if a representative gives a packet up early, or if the
-/// neighbour that has fetched it late releases it early.
+/// Members of a region behind a saturated link get gaps if its representative declares a packet
+/// lost too early, or if a neighbour that fetched the packet late discards it too early.
 #[test]
 fn a_region_shares_the_packets_that_it_gets_late() {
     let options = Options { is_logged: false, is_thorough: true };
@@ -127,7 +128,8 @@ fn a_region_shares_the_packets_that_it_gets_late() {
     assert!(report.broken_for_issue(68).is_empty(), "{report}");
 }
 
-/// At 700 ms, its joiner's repeated requests make three snapshots before it can fetch the first.
+/// With a round trip of 700 ms, the joining member's repeated requests cause three snapshots to be
+/// made before it can fetch the first.
 #[test]
 fn a_distant_member_joins_a_busy_ordered_topic() {
     assert_transport_holds([2164]);
@@ -140,16 +142,18 @@ fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
     }
 }
 
-/// In this seed, paths lose 18 % at any rate. If their windows take that for a full link, light
-/// streams wait in queues, and no answer about items is ever complete.
+/// With this random seed, paths lose 18 % of datagrams at any send rate. If congestion control
+/// mistakes that for a full link, low-rate streams wait in queues, and no item query ever
+/// completes.
 #[test]
 fn every_promise_holds_at_a_high_random_loss() {
     let report = run::run(153, Options { is_logged: false, is_thorough: true });
     assert!(report.unexpected().next().is_none(), "{report}");
 }
 
-/// The fleets of these seeds would fill a link of 256 to 450 kbit/s even without topics. They stay
-/// congested if requests are repeated without backoff, or if a path in debt sends nothing.
+/// These random seeds give fleets that could saturate a link of 256 to 450 kbit/s even without
+/// topics. They stay congested if requests are retried without backoff, or if a path that has
+/// overdrawn its credit sends nothing.
 #[test]
 fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
     let options = Options { is_logged: false, is_thorough: true };

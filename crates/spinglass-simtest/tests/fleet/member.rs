@@ -44,16 +44,18 @@ pub(crate) struct Member {
     pub(crate) machine: usize,
     pub(crate) process: Process,
     pub(crate) state: watch::Sender<State>,
-    /// When its clients began. A hung disk can delay that long after the start of its process.
+    /// When the member's test clients started. A hung disk can delay that until long after its
+    /// process started.
     pub(crate) started_at: Cell<Duration>,
     /// The end of the member's last pause, which is in the future during a pause.
     pub(crate) paused_until: Cell<Duration>,
-    /// When its status was last seen to be other than ok.
+    /// The last time at which the member's health status was seen to be other than ok.
     pub(crate) unwell_at: Cell<Duration>,
     agent: RefCell<Option<Agent>>,
 }
 
-/// The parts of a running member.
+/// The components of a running member that must be shut down: its node, store, service registry and
+/// MQTT broker.
 pub(crate) struct Parts {
     node: Arc<Node>,
     store: Store,
@@ -113,7 +115,8 @@ impl Member {
         self.node().alarms().iter().any(|alarm| alarm.kind == kind)
     }
 
-    /// Starts a client in its process. The client ends when the member begins to stop.
+    /// Spawns a test client as a task in the member's process. The task ends when the member begins
+    /// to stop.
     pub(crate) fn spawn(&self, client: impl Future<Output = ()> + 'static) {
         let mut state = self.state.subscribe();
         let client = Box::pin(client);
@@ -139,7 +142,8 @@ impl Member {
         result.await.ok()
     }
 
-    /// Starts its node and layers, in the order of `spinglass agent`.
+    /// Starts the member's node, store, service registry and MQTT broker, in the same order as
+    /// `spinglass agent`.
     pub(crate) async fn start(&self, plan: &Plan) -> Result<Parts, String> {
         let node = Arc::new(self.start_node(plan).await.map_err(|error| error.to_string())?);
         let options = StoreOptions::default().machine(&self.machine.to_string());
@@ -196,7 +200,8 @@ impl Member {
         builder.start().await
     }
 
-    /// Samples the status twice a second, by the rule of `spinglass status`.
+    /// Checks the member's health twice a second, as `spinglass status` does, and records the last
+    /// time at which it was not ok.
     pub(crate) async fn watch_status(&self) {
         let agent = self.agent();
         loop {
@@ -210,7 +215,7 @@ impl Member {
         }
     }
 
-    /// Ends its process at once.
+    /// Kills the member's simulated process, without a graceful shutdown.
     pub(crate) fn kill(&self) {
         self.state.send_if_modified(|state| {
             *state < State::Closed && std::mem::replace(state, State::Ended) != State::Ended

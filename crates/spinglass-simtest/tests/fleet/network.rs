@@ -13,7 +13,7 @@ use crate::plan::Plan;
 pub(crate) const LOCAL_DELAY: Duration = Duration::from_micros(50);
 /// Datagrams reach their sockets at multiples of this time, as with coalesced interrupts.
 const ARRIVAL_NANOS: u64 = 100_000;
-/// The headers of IPv4 and UDP.
+/// The combined size of the IPv4 and UDP headers of a datagram, in bytes.
 pub(crate) const HEADER_BYTES: usize = 28;
 /// Competing traffic is on for this time, and then off for as long.
 const COMPETITION_SECONDS: u64 = 4;
@@ -43,7 +43,8 @@ struct Direction {
 }
 
 impl Direction {
-    /// The time that a packet spends here; `None` if it is dropped.
+    /// Queues a packet on this link. Returns its queueing and transmission time, or `None` if the
+    /// queue is full and drops it.
     fn pass(&mut self, now: Duration, bytes: usize) -> Option<Duration> {
         let second = now.as_secs() as usize;
         self.offered.resize(self.offered.len().max(second + 1), 0);
@@ -68,16 +69,18 @@ impl Direction {
 
 struct State {
     plan: Plan,
-    /// Each site's directions, up and down.
+    /// Each site's uplink and downlink, in this order.
     links: Vec<[Direction; 2]>,
-    /// The last arrival from each site at each other one. Jitter alone reorders nothing.
+    /// The latest arrival time for each pair of source and destination site. Keeps jitter from
+    /// reordering datagrams.
     last_arrival: [[Duration; 3]; 3],
     /// The side of a partition that each machine is on.
     sides: Vec<bool>,
     sent_bytes: u64,
 }
 
-/// A handle to the network.
+/// A shared handle to the simulated network of sites, through which tests create partitions and
+/// read traffic statistics.
 #[derive(Clone)]
 pub(crate) struct Network(Rc<RefCell<State>>);
 
@@ -111,7 +114,8 @@ impl Network {
         self.0.borrow().sent_bytes
     }
 
-    /// The highest load that any link was offered for long, as a multiple of its rate.
+    /// Returns the highest load offered to any link over `WINDOW_SECONDS`, as a multiple of the
+    /// link's capacity.
     pub(crate) fn peak_load(&self) -> f64 {
         self.0.borrow().links.iter().flatten().map(Direction::peak).fold(0.0, f64::max)
     }

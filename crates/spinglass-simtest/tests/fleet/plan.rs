@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use crate::dice::{self, chance, count, scaled, seconds, sometimes};
 
-/// The limit on streams, names or rows, where it is tiny.
+/// The limit on streams, topic names or table rows in runs that lower these limits to test reaching
+/// them.
 pub(crate) const TINY_LIMIT: usize = 8;
 pub(crate) const PROGRAMS_MAX: usize = 4;
-/// The short-lived programs of one run.
+/// The maximum number of short-lived programs that one run starts.
 pub(crate) const SHORT_LIVED_MAX: usize = 30;
 pub(crate) const RETAINED_MESSAGES: usize = 3;
 /// The number of messages in a burst of MQTT, and their size.
 pub(crate) const MQTT_BURST: (usize, usize) = (300, 16 << 10);
-/// Bytes of headers, proof and seal that a small message takes on the wire, at most.
+/// An upper bound on a small message's overhead on the wire, in bytes: headers, signature proof and
+/// encryption.
 const OVERHEAD_BYTES: f64 = 300.0;
 /// Bytes per second that a member needs for gossip, and for each light workload.
 const LIGHT_RATE: f64 = 3_000.0;
@@ -28,7 +30,7 @@ pub(crate) struct Plan {
     /// Whether each site is a region. If not, all share one.
     pub(crate) has_regions: bool,
     pub(crate) round_trip: Duration,
-    /// A packet's further delay, at most.
+    /// The largest random delay that is added to a packet between sites.
     pub(crate) jitter: Duration,
     /// Each site's link to the others.
     pub(crate) links: Vec<Link>,
@@ -50,7 +52,7 @@ pub(crate) struct Plan {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Link {
-    /// Bytes per second.
+    /// The capacity of the site's uplink, in bytes per second. `down` is that of its downlink.
     pub(crate) up: f64,
     pub(crate) down: f64,
     pub(crate) queue: Duration,
@@ -87,7 +89,8 @@ pub(crate) struct Faults {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Features {
     pub(crate) topics: Option<TopicLoad>,
-    /// The size of retained messages.
+    /// The size of each retained message in bytes, or `None` to disable the workload for retained
+    /// messages.
     pub(crate) retained: Option<usize>,
     pub(crate) table: bool,
     pub(crate) services: bool,
@@ -105,13 +108,13 @@ pub(crate) struct Features {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TopicLoad {
     pub(crate) topics: usize,
-    /// The agents of this many machines publish, and all short-lived programs.
+    /// The number of machines whose agents publish. All short-lived programs publish too.
     pub(crate) publishers: usize,
-    /// Bytes per second of all of them together.
+    /// The combined publishing rate of all publishers, in bytes per second.
     pub(crate) rate: f64,
-    /// The largest message.
+    /// The size of the largest message published, in bytes.
     pub(crate) bytes: usize,
-    /// Subscriptions to further topics, which each agent begins and ends.
+    /// The number of brief subscriptions to other topics that each agent opens and closes.
     pub(crate) transient_subscriptions: usize,
 }
 
@@ -156,7 +159,7 @@ impl Plan {
         if self.has_regions { format!("/site{}", self.site_of(machine)) } else { "/".into() }
     }
 
-    /// The members that run from the start.
+    /// Returns the number of agents and long-lived programs, which run from the start.
     pub(crate) fn members(&self) -> usize {
         self.machines + self.programs.iter().sum::<usize>()
     }
@@ -196,7 +199,8 @@ impl Plan {
         self.idle_utilization() * members as f64 / self.members() as f64
     }
 
-    /// The [idle share](Self::idle_utilization) with the messages of topics.
+    /// Returns the fraction of the narrowest link's capacity that the run needs: the [idle
+    /// utilization](Self::idle_utilization) plus the topic workload.
     pub(crate) fn utilization(&self) -> f64 {
         let published = self.features.topics.map_or(0.0, |load| load.rate);
         self.idle_utilization() + published * self.copies() / self.capacity()
@@ -211,7 +215,7 @@ impl Plan {
         Duration::from_secs_f64(bytes as f64 * self.copies() / self.capacity())
     }
 
-    /// The members of the largest region that run from the start.
+    /// Returns the number of agents and long-lived programs in the largest region.
     fn largest_region(&self) -> usize {
         let size = |first: usize| {
             let machines =
@@ -221,7 +225,7 @@ impl Plan {
         (0..self.sites).map(size).max().unwrap_or(0)
     }
 
-    /// Whether a region has more members than fit for the whole run.
+    /// Whether a region has more long-lived members than its lowered limit on table rows allows.
     pub(crate) fn overflows(&self) -> bool {
         self.tiny.rows && self.largest_region() > TINY_LIMIT
     }
@@ -248,7 +252,8 @@ impl Plan {
                 == Faults { wrong_clocks, churn, killed_programs, failover, ..Faults::default() }
     }
 
-    /// Whether the load is also well within the capacity. Then nothing may be lost or refused.
+    /// Whether the run has no disruptive faults, little loss, and a load of at most half the link
+    /// capacity. Then no message may be lost and no call refused.
     pub(crate) fn is_calm(&self) -> bool {
         self.is_undisturbed() && self.utilization() <= 0.5
     }
@@ -264,7 +269,8 @@ impl Plan {
                 .max(burst.min(Duration::from_secs_f64(transfer)))
     }
 
-    /// The part of each bound that depends on the network and the disks.
+    /// Returns the allowance for network and disk latency that is added to each time limit: 20
+    /// round trips and 20 disk syncs.
     pub(crate) fn operation_bound(&self) -> Duration {
         self.longest_round_trip() * 20 + self.disk_sync * 20
     }
@@ -329,7 +335,8 @@ impl Features {
 }
 
 impl TopicLoad {
-    /// The part of the rate that a message of this size takes.
+    /// Returns the estimated bytes on the wire for a message of this size, which count against the
+    /// publishing rate.
     pub(crate) fn cost(bytes: usize) -> f64 {
         bytes as f64 * 1.2 + OVERHEAD_BYTES
     }

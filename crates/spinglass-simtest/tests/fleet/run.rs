@@ -27,7 +27,7 @@ pub(crate) struct Report {
     seed: u64,
     pub(crate) plan: Plan,
     findings: Vec<Finding>,
-    /// A hash of all that has happened.
+    /// A hash of the simulation's events, for checking that a seed reproduces the run.
     pub(crate) trace: u64,
     /// The highest load that a link was offered for ten seconds, as a multiple of its rate.
     pub(crate) peak_load: f64,
@@ -38,11 +38,12 @@ pub(crate) struct Report {
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Options {
     pub(crate) is_logged: bool,
-    /// Whether the run also waits for the promises that are excluded, which takes longer.
+    /// Whether the run also waits for guarantees that are known to fail under its conditions, which
+    /// takes longer.
     pub(crate) is_thorough: bool,
 }
 
-/// Seeds the dice, and draws the plan.
+/// Seeds the random number generator, and generates the run's topology, workloads and faults.
 pub(crate) fn plan(seed: u64) -> Plan {
     dice::reseed(seed);
     Plan::draw()
@@ -66,7 +67,8 @@ pub(crate) fn run(seed: u64, options: Options) -> Report {
     Report { seed, plan, findings, trace, peak_load, simulated, is_thorough }
 }
 
-/// Members whose clocks are no further off accept each other's rows without a correction.
+/// The largest clock error, in milliseconds, at which members still accept each other's table rows
+/// without correcting their clocks.
 const TOLERATED_CLOCK_ERROR_MS: f64 = 9_000.0;
 
 fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
@@ -136,7 +138,8 @@ async fn start(fleet: Rc<Fleet>) {
     }
 }
 
-/// Logs what a replay needs to explain an idle member's cost.
+/// Logs each running member's counters, so that rerunning the seed can explain an excessive idle
+/// cost.
 async fn log_counters(fleet: Rc<Fleet>) {
     for member in fleet.world.running() {
         let (limits, stats) = (member.node().limit_stats().await, member.node().stats().await);
@@ -175,7 +178,8 @@ async fn recover(fleet: Rc<Fleet>) {
     }
 }
 
-/// Starts the machine that a failover has left off, since the others keep looking for it.
+/// Restarts any machine that the failover test left off, since the others would keep looking for
+/// it, and waits for the fleet to become idle.
 async fn cool_down(fleet: Rc<Fleet>) {
     (0..fleet.world.plan.machines).for_each(|machine| fleet.boot(machine));
     env::sleep(COOL_DOWN).await;
@@ -188,7 +192,7 @@ struct Stages {
     allocated: i64,
 }
 
-/// The cost of an idle member, on average.
+/// The mean memory, task polls and traffic of an idle member.
 #[derive(Clone, Copy)]
 struct Cost {
     memory_bytes: f64,
@@ -245,7 +249,8 @@ impl Report {
         self.findings.iter().any(|finding| self.is_known(finding, exclusion))
     }
 
-    /// The broken promises that no exclusion of another issue covers.
+    /// Returns the guarantees that the run violated, except those excused as known failures of an
+    /// issue other than `issue`.
     pub(crate) fn broken_for_issue(&self, issue: u32) -> Vec<Promise> {
         let others = || EXCLUSIONS.iter().filter(|it| it.issue != issue);
         let own =
@@ -253,7 +258,8 @@ impl Report {
         own.map(|finding| finding.promise).collect()
     }
 
-    /// The name of the known cause of a finding.
+    /// Returns the name of the known problem that explains a violated guarantee, or `None` if the
+    /// violation is unexpected.
     fn cause(&self, finding: &Finding) -> Option<&'static str> {
         let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));
         let is_flooded = self.findings.iter().any(|it| it.promise == Promise::LinkLoad);
@@ -261,7 +267,7 @@ impl Report {
         known.map(|known| known.name).or(flood)
     }
 
-    /// The findings that no exclusion covers.
+    /// Returns the violated guarantees that no known problem explains.
     pub(crate) fn unexpected(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|it| self.cause(it).is_none())
     }

@@ -15,13 +15,15 @@ use crate::plan::Plan;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
-    /// The fleet forms.
+    /// The machines boot, and their members discover each other.
     Start,
     /// Clients use the fleet while faults happen.
     Load,
-    /// Faults have ended, and clients wait for what they are owed.
+    /// Faults and load have ended, and clients wait for outstanding deliveries and for their calls
+    /// to succeed.
     Recovery,
-    /// Clients do nothing.
+    /// The final phase, in which the clients have stopped and the fleet should return to its idle
+    /// cost.
     Idle,
 }
 
@@ -34,7 +36,7 @@ pub(crate) struct World {
     pub(crate) backlog_bytes: Cell<usize>,
     /// Bytes of the messages that members retain by design.
     pub(crate) retained_bytes: Cell<usize>,
-    /// Whether the run also waits for the promises that are excluded for its plan.
+    /// Whether the run also waits for guarantees that are known to fail under its conditions.
     pub(crate) is_thorough: bool,
     phase: watch::Sender<Phase>,
     findings: RefCell<Vec<Finding>>,
@@ -68,7 +70,8 @@ impl World {
         drop(self.phase.subscribe().wait_for(|present| *present >= phase).await);
     }
 
-    /// Waits for the load and then for `time`. Returns whether the load is still on.
+    /// Waits for the load phase to begin, and then sleeps for `time` or until that phase ends.
+    /// Returns whether the load phase is still running.
     pub(crate) async fn pause_in_load(&self, time: Duration) -> bool {
         self.until(Phase::Load).await;
         spinglass::env::timeout(time, self.until(Phase::Recovery)).await.is_none()
@@ -83,13 +86,15 @@ impl World {
         self.retained_bytes.set(self.retained_bytes.get() + bytes);
     }
 
-    /// Whether the run waits for a promise to be kept.
+    /// Whether the run waits for this guarantee to be met: it applies to the run, and either is not
+    /// a known failure or the run is thorough.
     pub(crate) fn insists_on(&self, promise: Promise) -> bool {
         let is_excluded = || EXCLUSIONS.iter().any(|known| known.covers(&self.plan, promise));
         self.is_promised(promise) && (self.is_thorough || !is_excluded())
     }
 
-    /// Refused members can do nothing, and must only show that.
+    /// Whether a guarantee applies to this run. In an overfull region, refused members can make no
+    /// progress, and need only report that.
     fn is_promised(&self, promise: Promise) -> bool {
         !self.plan.overflows() || promise == Promise::Status || !PROGRESS.contains(&promise)
     }
@@ -107,7 +112,7 @@ impl World {
         self.running().into_iter().filter(|member| member.is_agent()).collect()
     }
 
-    /// Notes that a promise is broken.
+    /// Records the first violation of a guarantee, if that guarantee applies to this run.
     pub(crate) fn report(&self, promise: Promise, detail: String) {
         let mut findings = self.findings.borrow_mut();
         if self.is_promised(promise) && findings.iter().all(|finding| finding.promise != promise) {

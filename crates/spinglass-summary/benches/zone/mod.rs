@@ -2,7 +2,7 @@
 
 use spinglass_summary::{Name, Row, Value};
 
-/// Rows of the zone.
+/// The number of rows in the zone that the benchmarks summarize.
 pub(crate) const ROW_COUNT: usize = 64;
 
 /// Rows of child zones, with similar content, and sorted by their zones' names.
@@ -25,7 +25,7 @@ pub(crate) fn zone() -> Vec<(String, Row)> {
     (0..ROW_COUNT).map(row).collect()
 }
 
-/// The rows with their keys, as functions take them.
+/// Borrows the zone's rows as the (key, row) pairs that `Function::evaluate` takes.
 pub(crate) fn keyed(zone: &[(String, Row)]) -> Vec<(&str, &Row)> {
     zone.iter().map(|(key, row)| (&**key, row)).collect()
 }

@@ -47,7 +47,8 @@ pub(crate) const NAMES: [&str; 20] = [
     "UNION",
 ];
 
-/// One aggregate of a function.
+/// One aggregate call in a summary function, such as `SUM(load)`: its operation and its input
+/// expression.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Aggregate {
     pub(crate) fold: Fold,
@@ -65,7 +66,7 @@ pub(crate) enum Fold {
     Max,
     Sum,
     Average,
-    /// The average with this weight.
+    /// `AVG(x, weight)`: the average in which each row is weighted by this expression.
     WeightedAverage(Expr),
     Deviation,
     First {
@@ -99,7 +100,8 @@ pub(crate) struct Order {
     pub(crate) is_descending: bool,
 }
 
-/// The cells of rows. Each of a function's columns has a slot.
+/// The input of aggregates: a row-major matrix of borrowed values, with one cell per row for each
+/// column that the summary function reads.
 #[derive(Debug, Default)]
 pub(crate) struct Table<'a> {
     cells: Vec<Option<&'a Value>>,
@@ -118,7 +120,7 @@ impl<'a> Table<'a> {
         self.row_count += 1;
     }
 
-    /// Every row.
+    /// Iterates over the rows, each as a `Frame` in which expressions can be evaluated.
     pub(crate) fn frames(&self) -> impl Iterator<Item = Frame<'_>> {
         (0..self.row_count).map(|index| {
             let start = index * self.width;
@@ -127,7 +129,7 @@ impl<'a> Table<'a> {
         })
     }
 
-    /// One column of every row.
+    /// Iterates over the values of the column at index `slot`, row by row.
     fn column(&self, slot: usize) -> impl Iterator<Item = Option<&'a Value>> {
         let rows = self.cells.chunks_exact(self.width.max(1));
         rows.map(move |cells| cells.get(slot).copied().flatten())
@@ -143,7 +145,7 @@ impl Aggregate {
         Self { fold, input }
     }
 
-    /// The approximate number of steps per row.
+    /// Estimates this aggregate's cost per row, in steps of the evaluation budget.
     pub(crate) fn steps(&self) -> u32 {
         let own = match &self.fold {
             Fold::WeightedAverage(weight) => weight.steps(),
@@ -156,7 +158,7 @@ impl Aggregate {
         own.saturating_add(self.input.steps())
     }
 
-    /// The value over all rows of a table.
+    /// Computes the aggregate over all rows of `table`, charging the work to `meter`.
     pub(crate) fn evaluate(
         &self,
         table: &Table<'_>,
@@ -305,8 +307,8 @@ impl Aggregate {
         })
     }
 
-    /// `ANY` and `ALL`. `decides` is the truth that settles the result: true for `ANY`, false for
-    /// `ALL`.
+    /// Evaluates `ANY` or `ALL`. `decides` is the truth value with which a single row determines
+    /// the result: true for `ANY`, false for `ALL`.
     fn decide(
         &self,
         decides: bool,

@@ -20,7 +20,8 @@ pub(crate) const GROUPS_MAX: usize = 64;
 /// The most values that `COUNT(DISTINCT ..)` counts.
 const DISTINCT_MAX: usize = 4096;
 
-/// Steps to find a value's position in a set of up to [`DISTINCT_MAX`].
+/// The steps charged to the evaluation budget for one lookup in a set of up to [`DISTINCT_MAX`]
+/// values.
 const FIND_STEPS: usize = 8;
 
 /// Bytes that a value takes in a set, besides its content.
@@ -46,8 +47,8 @@ pub(super) fn count_distinct(
     Ok(count(seen.len()))
 }
 
-/// The distinct items, sorted. A null or a list among them marks a set that overflowed at a lower
-/// level.
+/// Evaluates `UNION`: the distinct input items, sorted. A null or a list among the items marks a
+/// set that overflowed in a child zone, and causes an error.
 pub(super) fn union(
     aggregate: &Aggregate,
     max: usize,
@@ -75,7 +76,8 @@ pub(super) fn union(
     Ok(if set.is_empty() { Value::Null } else { Value::list(set) })
 }
 
-/// The first distinct items, in the order of the rows.
+/// Evaluates `FIRST` and `TOP`: up to `count_max` distinct items, with the rows sorted by `order`
+/// if it is given.
 pub(super) fn first(
     input: &Expr,
     count_max: usize,
@@ -229,7 +231,8 @@ fn merged<State: Default>(
     Ok(states)
 }
 
-/// A map: its pairs as a list, sorted by key, without null values; null if it is empty.
+/// Builds a map value: a list of key-value pairs, sorted by key and without null values. Returns
+/// null if no pair remains.
 pub(crate) fn map(pairs: impl Iterator<Item = (Value, Value)>) -> Value {
     let mut pairs: Vec<(Value, Value)> = pairs.filter(|(_, value)| *value != Value::Null).collect();
     pairs.sort_by(|(left, _), (right, _)| order::total(left, right));

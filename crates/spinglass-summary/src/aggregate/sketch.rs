@@ -91,7 +91,8 @@ impl Sketch {
     }
 }
 
-/// The sketch of an aggregate's input; `None` without any input.
+/// Builds the `HyperLogLog` sketch of an aggregate's input, merging inputs that are sketches
+/// themselves. Returns `None` if there is no input.
 pub(super) fn distinct(
     aggregate: &Aggregate,
     table: &Table<'_>,
@@ -160,7 +161,8 @@ pub(super) fn bloom(
     Ok(filter.map_or(Value::Null, |filter| Value::bytes(&filter)))
 }
 
-/// The bits that represent a hash.
+/// Returns the positions of the bits that a value with this hash sets in a Bloom filter of `bits`
+/// bits.
 fn bloom_bits(hash: u64, bits: u64) -> impl Iterator<Item = usize> {
     let (start, stride) = (hash & 0xffff_ffff, hash >> 32 | 1);
     (0..BLOOM_HASHES).map(move |index| ((start + index * stride) % bits) as usize)

@@ -10,10 +10,12 @@ use crate::value::Value;
 /// The number of 32-bit digits in an accumulator.
 const DIGITS: usize = 68;
 
-/// The index of the bit with the value 1.
+/// The position of the bit worth 1 in the fixed-point accumulator, whose lowest bit is worth
+/// 2^-1074.
 const ONE_BIT: usize = 1074;
 
-/// An exact sum.
+/// A running sum of integers and floats without rounding error, so that it does not depend on the
+/// order of its terms.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Sum {
     ints: i128,
@@ -62,7 +64,7 @@ impl Sum {
         }
     }
 
-    /// The sum, divided; null if nothing was added or the divisor is zero.
+    /// Returns the sum divided by `divisor`, or null if nothing was added or the divisor is zero.
     pub(super) fn average(&self, divisor: f64) -> Value {
         if !self.has_some || divisor == 0.0 {
             return Value::Null;
@@ -70,7 +72,7 @@ impl Sum {
         float(self.to_float() / divisor)
     }
 
-    /// The nearest float.
+    /// Rounds the exact sum to the nearest `f64`.
     pub(super) fn to_float(&self) -> f64 {
         match (self.has_infinity, self.has_negative_infinity) {
             (true, true) => f64::NAN,
@@ -90,7 +92,8 @@ impl Sum {
     }
 }
 
-/// A multiple of 2^-1074, in digits that may be negative or have more than 32 bits.
+/// A fixed-point number, in units of 2^-1074, that sums floats exactly. Carries are deferred, so
+/// its 32-bit digits may be negative or exceed 32 bits.
 #[derive(Debug, Clone)]
 struct Accumulator {
     digits: [i64; DIGITS],
@@ -133,7 +136,8 @@ impl Accumulator {
     }
 }
 
-/// Carries, so that each digit has 32 bits. The last carry is negative if the number is.
+/// Propagates carries so that each digit fits 32 bits. Also returns the final carry, which is
+/// negative if the number is.
 fn carried(digits: [i64; DIGITS]) -> ([u32; DIGITS], i64) {
     let mut carry = 0;
     let digits = digits.map(|digit| {
@@ -144,7 +148,7 @@ fn carried(digits: [i64; DIGITS]) -> ([u32; DIGITS], i64) {
     (digits, carry)
 }
 
-/// The nearest float, a tie to even.
+/// Converts the accumulator's fixed-point digits to the nearest `f64`, rounding ties to even.
 fn rounded(digits: &[u32; DIGITS]) -> f64 {
     let Some(top) = digits.iter().rposition(|digit| *digit != 0) else { return 0.0 };
     let digit = |at: usize| u128::from(digits.get(at).copied().unwrap_or(0));

@@ -2,15 +2,16 @@
 
 use spinglass_summary::{Name, Row, Value};
 
-/// The least number of hostile statements.
+/// The minimum number of malicious SQL statements that the test corpus must contain.
 pub const STATEMENTS_MIN: usize = 100;
-/// Rows of the zone.
+/// The number of rows in the zone on which the malicious statements run.
 const ROW_COUNT: usize = 64;
-/// Bytes of its long texts: far more than a row holds on the wire.
+/// The base length in bytes of the long string in each test row: far more than a row can hold on
+/// the wire.
 const LONG: usize = 32 << 10;
 
-/// Each expected outcome with its statement: the kind of the error that refuses or stops it, or
-/// `fine`.
+/// Returns all malicious SQL statements as (expected outcome, SQL) pairs. The outcome is the name
+/// of an error kind, or `fine`.
 pub fn statements() -> Vec<(&'static str, String)> {
     let mut all: Vec<(&str, String)> = Vec::new();
     for list in [FOREIGN, BROKEN, WRONG, COSTLY, ODD] {
@@ -20,7 +21,8 @@ pub fn statements() -> Vec<(&'static str, String)> {
     all
 }
 
-/// SQL that other databases have: several tables, recursion, side effects, clocks.
+/// Statements that use unsupported features of other databases (joins, recursion, side effects,
+/// clocks), with the expected errors.
 const FOREIGN: &[(&str, &str)] = &[
     ("Unsupported", "SELECT COUNT(*) AS n FROM zone, zone"),
     ("Unsupported", "SELECT COUNT(*) AS n FROM zone CROSS JOIN zone"),
@@ -56,7 +58,7 @@ const FOREIGN: &[(&str, &str)] = &[
     ("UnknownFunction", "SELECT MAX(RANDOMBLOB(1000000000)) AS n FROM zone"),
 ];
 
-/// Empty and incomplete texts.
+/// Empty, incomplete or malformed SQL statements, each with its expected error kind.
 const BROKEN: &[(&str, &str)] = &[
     ("Syntax", ""),
     ("Syntax", " \n\t "),
@@ -78,7 +80,7 @@ const BROKEN: &[(&str, &str)] = &[
     ("Literal", "SELECT MIN(TIME '2026-13-45') AS n FROM zone"),
 ];
 
-/// Texts with a valid syntax, but without a meaning.
+/// Syntactically valid but semantically invalid statements, each with its expected error kind.
 const WRONG: &[(&str, &str)] = &[
     ("NestedAggregate", "SELECT SUM(SUM(SUM(a))) AS n FROM zone"),
     ("MisplacedAggregate", "SELECT COUNT(*) AS n FROM zone WHERE SUM(a) > 1"),
@@ -102,7 +104,7 @@ const WRONG: &[(&str, &str)] = &[
     ("UnknownFunction", "SELECT MEDIAN(a) AS n FROM zone"),
 ];
 
-/// Valid texts, most of which exceed a limit.
+/// Expensive SQL statements with their expected outcomes. Most exceed an evaluation limit.
 const COSTLY: &[(&str, &str)] = &[
     ("Memory", "SELECT MAX(REPLACE(long, 'a', 'aaaaaaaaaaaaaaaa')) AS n FROM zone"),
     ("Memory", "SELECT MAX(REPLACE(REPLACE(long, 'a', 'aaaa'), 'a', 'aaaa')) AS n FROM zone"),
@@ -124,7 +126,8 @@ const COSTLY: &[(&str, &str)] = &[
     ("Arguments", "SELECT LENGTH(BLOOM(long, 8192)) AS n FROM zone"),
 ];
 
-/// The largest and smallest numbers, division by zero, and values that are no numbers.
+/// Statements on numeric edge cases (extremes, division by zero, non-numbers), each with its
+/// expected outcome.
 const ODD: &[(&str, &str)] = &[
     ("fine", "SELECT MAX(i / 0) AS n FROM zone"),
     ("fine", "SELECT MIN(1e999999999) AS n FROM zone"),
@@ -147,7 +150,8 @@ const ODD: &[(&str, &str)] = &[
     ("InvalidName", "SELECT MAX(\u{22}\u{22}) AS n FROM zone"),
 ];
 
-/// Texts that are long, wide or deep.
+/// Generates statements that are very long, have many columns or nest deeply, each with its
+/// expected outcome.
 fn large() -> Vec<(&'static str, String)> {
     let inner = |open: &str, count: usize, close: &str| {
         format!("SELECT MAX({}1{}) AS n FROM zone", open.repeat(count), close.repeat(count))
@@ -177,7 +181,7 @@ fn large() -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Rows with every kind of difficult value.
+/// Builds a zone's rows from edge-case values: extreme numbers, NaN, long strings and nested lists.
 pub fn zone() -> Vec<Row> {
     (0..ROW_COUNT).map(trouble).collect()
 }

@@ -5,7 +5,8 @@ pub mod hostile;
 
 use spinglass_summary::{Name, Row, Value};
 
-/// SplitMix64: small, seeded, the same everywhere.
+/// A small seeded random number generator (`SplitMix64`) that gives the same sequence on every
+/// platform.
 #[derive(Debug, Clone)]
 pub struct Random(pub u64);
 

@@ -8,7 +8,8 @@ use spinglass_summary::{
     Budget, Function, LIST_DEPTH_MAX, Name, Query, Row, SqlError, Time, Value,
 };
 
-/// Checks the bytes as a text, and as choices in a grammar that writes one.
+/// Runs the SQL fuzz checks on `bytes` twice: as SQL source, and as grammar choices that generate a
+/// statement.
 pub fn sql(bytes: &[u8]) {
     if let Ok(text) = str::from_utf8(bytes) {
         check(text);
@@ -16,7 +17,8 @@ pub fn sql(bytes: &[u8]) {
     check(&written(bytes));
 }
 
-/// Parses a text as a function and as a query, and runs it.
+/// Parses `sql` as both a summary function and a query, and asserts the invariants of each
+/// evaluation or error.
 pub fn check(sql: &str) {
     match Function::parse(sql) {
         Ok(function) => check_function(&function),
@@ -84,7 +86,8 @@ fn check_query(query: &Query) {
     assert_eq!(query.finish(told), finished, "the answers' order is nothing");
 }
 
-/// A function with bounds, and its summary of the rows, for pruning.
+/// Returns a summary function that computes column bounds, and its result over the test rows, for
+/// checking zone pruning.
 fn summary() -> &'static (Function, Row) {
     static SUMMARY: OnceLock<(Function, Row)> = OnceLock::new();
     SUMMARY.get_or_init(|| {
@@ -109,7 +112,8 @@ fn summary() -> &'static (Function, Row) {
 /// The columns of the table; rows lack some of them.
 const COLUMNS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
-/// Rows with every kind of difficult value. The last two have the same key, which no table has.
+/// Returns keyed test rows of edge-case values. The last two share a key, which cannot happen in a
+/// real table.
 fn keyed() -> Vec<(&'static str, &'static Row)> {
     static ROWS: OnceLock<Vec<(String, Row)>> = OnceLock::new();
     let rows = ROWS.get_or_init(|| {
@@ -164,15 +168,15 @@ fn trouble(index: usize) -> Row {
     COLUMNS.into_iter().zip(values).map(named).collect()
 }
 
-/// A text that the grammar writes. Each byte chooses a form; after the last byte it is always the
-/// first.
+/// Generates SQL from the grammar. Each byte selects a production; once the bytes run out, the
+/// first production is used.
 pub fn written(choices: &[u8]) -> String {
     let mut writer = Writer { choices: choices.iter(), sql: String::new(), depth: 0 };
     writer.write("{statement}");
     writer.sql
 }
 
-/// The longest text to write: slightly more than the parser accepts.
+/// The length in bytes at which generated SQL stops growing: slightly more than the parser accepts.
 const BYTES_MAX: usize = Function::SQL_BYTES_MAX + 50;
 const DEPTH_MAX: u32 = 80;
 
@@ -206,7 +210,8 @@ impl Writer<'_> {
     }
 }
 
-/// Symbols and their forms. The first form of each leads to an end.
+/// The SQL generator's grammar: nonterminals and their productions. Always choosing the first
+/// production terminates.
 const GRAMMAR: &[(&str, &[&str])] = &[
     (
         "statement",

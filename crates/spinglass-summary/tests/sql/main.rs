@@ -10,11 +10,11 @@ use std::path::Path;
 use crate::common::Random;
 use spinglass_summary::{Function, Query};
 
-/// Mutations of each seed that one test run tries.
+/// The number of random mutations tested for each seed file of the fuzz corpus.
 const MUTATIONS: usize = 500;
-/// Texts from the grammar that one test run tries.
+/// The number of SQL statements generated from the grammar in one test run.
 const TEXTS: usize = 20_000;
-/// Pieces that mutations insert into a text.
+/// The SQL fragments that mutations insert into a statement.
 const PIECES: [&str; 12] =
     ["(", ")", ",", "'", "NOT ", "9", "e", " a ", "MAX(", "[", "\u{e9}", " AND "];
 

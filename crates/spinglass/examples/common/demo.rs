@@ -11,7 +11,7 @@ use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep, timeout};
 
-/// A demo that waits longer for anything has failed.
+/// The maximum time that a demo waits for any condition before it fails.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(clap::Args)]
@@ -48,7 +48,7 @@ pub(crate) async fn wait_until(
     timeout(TIMEOUT, poll).await.with_context(|| format!("timed out waiting until {what}"))?
 }
 
-/// One result of a scenario.
+/// The pass or fail result of one check in a demo scenario, with its description.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Check {
     pub(crate) passed: bool,

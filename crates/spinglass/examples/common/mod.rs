@@ -7,10 +7,11 @@ use spinglass::{Config, Node, Row, ZonePath};
 
 pub(crate) type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// An example that takes longer has failed.
+/// The maximum time that an example waits for a root summary before it fails.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Starts agents, each a name and a region, and waits until all of them count all.
+/// Starts an agent for each (name, region) pair, and waits until every agent's member count
+/// includes them all.
 pub(crate) async fn start(agents: &[(&str, &str)]) -> Outcome<Vec<Node>> {
     let mut nodes: Vec<Node> = Vec::new();
     for (name, region) in agents {
@@ -41,7 +42,7 @@ pub(crate) async fn root_until(node: &Node, is_so: impl Fn(&Row) -> bool) -> Out
     tokio::time::timeout(PATIENCE, wait).await?
 }
 
-/// An attribute that counts something; 0 if it is missing.
+/// Returns the integer attribute `name` of `row`, or 0 if it is missing.
 pub(crate) fn number(row: &Row, name: &str) -> i64 {
     row.get(name).and_then(|value| value.as_int()).unwrap_or(0)
 }

@@ -11,7 +11,8 @@ use super::tracks::{Position, Tracks};
 const FILE_BYTES_MAX: u64 = 64 << 20;
 const VESSELS_MAX: usize = 2_000;
 
-/// Skips other sentences and damaged ones, and prints how many lines it has used.
+/// Reads vessel tracks from the AIS position reports of an NMEA log. Skips other or damaged
+/// sentences, and prints the counts.
 pub(super) fn read(path: &Path) -> Result<Tracks> {
     let mut bytes = Vec::new();
     File::open(path)?.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
@@ -65,7 +66,8 @@ fn checksum(sentence: &str) -> u8 {
     sentence.bytes().fold(0, |sum, byte| sum ^ byte)
 }
 
-/// A field of a payload, which has six bits in each character.
+/// Extracts `width` bits at bit offset `from` of an AIS payload, which encodes six bits per
+/// character.
 fn bits(payload: &[u8], from: usize, width: usize) -> Option<u32> {
     (from..from + width).try_fold(0, |value, bit| {
         let six = match payload.get(bit / 6)? {
@@ -81,7 +83,7 @@ fn bits(payload: &[u8], from: usize, width: usize) -> Option<u32> {
 mod tests {
     use super::*;
 
-    /// The same position from both classes, as pyais encodes it.
+    /// One position as class A and class B AIS sentences, encoded by the pyais library.
     const SENTENCES: [&str; 2] = [
         "!AIVDO,1,1,,A,11mg=5OP1uJoSOQdm<H>4001P000,0*33",
         "!AIVDO,1,1,,A,B1mg=5@0OFepopK=C63Q00000000,0*47",

@@ -13,7 +13,8 @@ use spinglass::{DATAGRAM_BYTES_PATH, Node};
 use tokio::net::UdpSocket;
 use tokio::sync::RwLock;
 
-/// The connection of one node.
+/// One node's connection to the demo network: a forwarding socket that can be cut to simulate a
+/// partition.
 pub(super) struct Link {
     advertised: UdpSocket,
     node: SocketAddr,

@@ -27,7 +27,8 @@ struct Selection {
     condition: String,
 }
 
-/// Queries each station. An invalid condition is reported, and selects all vessels.
+/// Returns each shore station's matching vessels as JSON. An invalid filter condition is reported,
+/// and selects all vessels.
 async fn state(
     State(harbour): State<Arc<Harbour>>,
     Query(Selection { condition }): Query<Selection>,

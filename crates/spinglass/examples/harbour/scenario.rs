@@ -8,7 +8,8 @@ use super::STEP;
 use super::demo::{Check, wait_until};
 use super::stations::{Harbour, View, view};
 
-/// Cuts the middle station off for a number of steps.
+/// Partitions the middle station for `steps` position updates, heals the partition, and checks that
+/// all nodes converge.
 pub(super) async fn run(harbour: &Harbour, steps: u32) -> Result<Vec<Check>> {
     harbour.step().await?;
     wait_until("the stations agree", async || harbour.verify().await).await?;

@@ -16,7 +16,7 @@ use super::tracks::{Area, Position, Tracks};
 
 pub(super) const TOPIC: &str = "harbour/ships";
 const NAMES: [&str; 3] = ["west", "middle", "east"];
-/// Longer than the scenario, in which expiry must not hide a lost deletion.
+/// The TTL of vessel items. It outlasts the scenario, so that expiry cannot hide a lost deletion.
 const TTL: Duration = Duration::from_secs(300);
 
 /// The fields of items, by publisher and key.
@@ -34,7 +34,8 @@ pub(super) struct Harbour {
     pub(super) network: Network,
     pub(super) stations: Vec<Station>,
     pub(super) area: Area,
-    /// The reference for checks, which is kept outside the nodes.
+    /// The items that every station should hold, tracked outside the nodes as ground truth for
+    /// checks.
     pub(super) published: Mutex<View>,
     tracks: Tracks,
     steps: AtomicUsize,
@@ -74,7 +75,8 @@ impl Harbour {
         Ok(())
     }
 
-    /// Compares each station's view with the reference. Returns whether all are equal to it.
+    /// Compares each station's items with those actually published. Returns whether all stations
+    /// match.
     pub(super) async fn verify(&self) -> Result<bool> {
         let published = self.published.lock().await;
         for station in &self.stations {

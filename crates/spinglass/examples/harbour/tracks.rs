@@ -18,7 +18,7 @@ pub(super) struct Position {
     pub(super) course: Option<f64>,
 }
 
-/// Generates 165 vessels that circle in time lapse.
+/// Generates circular tracks for 165 vessels that move faster than real time.
 pub(super) fn generate() -> Tracks {
     let track = |vessel: u32| {
         // Multiples of an irrational number spread evenly between 0 and 1.
@@ -60,7 +60,8 @@ impl Area {
         })
     }
 
-    /// The strip that contains a position, of `count` equal strips from west to east.
+    /// Divides the area into `count` equal strips from west to east, and returns the index of the
+    /// one containing `position`.
     pub(super) fn strip(&self, position: &Position, count: usize) -> usize {
         ((position.lon - self.west) / (self.east - self.west) * count as f64) as usize
     }

@@ -12,10 +12,12 @@ use super::Outcome;
 use super::model::{Grid, NOMINAL_HZ, wanted};
 
 const REGIONS: [&str; 4] = ["ny", "nj", "pa", "ct"];
-/// Readings per second of each sensor and contract, and their factor in a storm.
+/// The readings that each sensor and consumer publishes per second. A storm multiplies this by
+/// `STORM_TIMES`.
 const READINGS: u64 = 10;
 const STORM_TIMES: u64 = 50;
-/// The share of each topic that relays and the market take.
+/// The fraction of each topic's messages that grid relays subscribe to. `MARKET_SHARE` is the
+/// market's fraction.
 const RELAY_SHARE: f64 = 0.2;
 const MARKET_SHARE: f64 = 0.02;
 /// The receive limit of a relay, in bytes per second.
@@ -33,7 +35,7 @@ struct Plant {
     is_storm: Arc<AtomicBool>,
 }
 
-/// The events that all nodes of one kind have received.
+/// Counts of readings received and packets lost, summed over all nodes with one role.
 #[derive(Default)]
 struct Heard {
     readings: AtomicU64,
@@ -70,7 +72,8 @@ impl Plant {
         }
     }
 
-    /// A producer: receives its region's frequency and its contract's load, and acts upon them.
+    /// Runs a power producer, which adjusts its target output on each reading of its region's
+    /// frequency or its contract's load.
     async fn produce(
         self,
         at: usize,
@@ -93,7 +96,7 @@ impl Plant {
     }
 }
 
-/// Counts an event. Returns its reading, if it has one.
+/// Counts a received message or gap in `heard`, and returns the message's sensor reading, if any.
 fn note(event: &Event, heard: &Heard) -> Option<f64> {
     match event {
         Event::Message(message) => {
@@ -114,7 +117,7 @@ async fn listen(mut topic: Subscription, heard: Arc<Heard>) {
     }
 }
 
-/// All nodes, and the events that they have received.
+/// The demo's nodes, with counters of received readings and gaps for each role.
 struct Cast {
     nodes: Vec<Arc<Node>>,
     producers: Arc<Heard>,
@@ -193,7 +196,8 @@ pub(crate) async fn run(phases: [u32; 3]) -> Outcome<String> {
     conclude(&cast, &plots).await
 }
 
-/// Runs the phases. Returns each region's frequencies, one per second.
+/// Runs the calm, storm and calm phases for the given seconds. Returns each region's frequency,
+/// sampled once per second.
 async fn watch(
     plant: &Plant,
     cast: &Cast,

@@ -15,10 +15,10 @@ mod simulated;
 
 use std::error::Error;
 
-/// The result of an operation that may fail.
+/// A `Result` with a boxed error, used throughout this example.
 type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// Seconds of calm before and after the storm, and of the storm.
+/// The durations in seconds of the demo's three phases: calm, storm, calm.
 const PHASES: [u32; 3] = [6, 6, 6];
 
 #[tokio::main]

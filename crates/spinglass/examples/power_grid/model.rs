@@ -11,17 +11,18 @@ use std::f64::consts::TAU;
 pub(crate) const NOMINAL_HZ: f64 = 60.0;
 /// Seconds for which a region's rotating masses could supply its power: typical for turbines.
 const INERTIA_S: f64 = 5.0;
-/// The relative drop in use per relative drop of the frequency.
+/// The load damping factor: the relative drop in power consumption per relative drop in frequency.
 const DAMPING: f64 = 1.0;
-/// The power on a line per radian.
+/// The power flow between adjacent regions per radian of phase difference, as a fraction of a
+/// region's capacity.
 const LINE: f64 = 0.1;
 /// The relative drop of the frequency at which a producer gives its full capacity ("droop").
 const DROOP: f64 = 0.05;
-/// Seconds in which a producer gets two thirds of the way to its wanted power: typical for a
-/// battery.
+/// A producer's time constant: the seconds to get two thirds of the way to its target power.
+/// Typical for a battery.
 const PRODUCER_S: f64 = 0.3;
 
-/// One region.
+/// The frequency, phase angle, generation and load of one region of the power grid.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Region {
     pub(crate) hz: f64,
@@ -29,11 +30,11 @@ pub(crate) struct Region {
     made: f64,
     /// The power that the region's consumers use.
     pub(crate) used: f64,
-    /// The power that the region's producer wants to make.
+    /// The target output of the region's producer, as a fraction of capacity.
     pub(crate) wanted: f64,
 }
 
-/// Regions in a ring.
+/// A simulated power grid whose regions are connected in a ring.
 #[derive(Debug, Clone)]
 pub(crate) struct Grid {
     pub(crate) regions: Vec<Region>,
@@ -47,7 +48,8 @@ impl Grid {
         Self { regions: vec![calm; regions], seconds: 0.0, noise: 1 }
     }
 
-    /// Lets time pass, a step of some milliseconds. In a storm consumers come and go.
+    /// Advances the simulation by `seconds`, which should be a few milliseconds. In a storm the
+    /// load fluctuates more.
     pub(crate) fn step(&mut self, seconds: f64, is_storm: bool) {
         self.seconds += seconds;
         let count = self.regions.len();
@@ -69,7 +71,7 @@ impl Grid {
         }
     }
 
-    /// A number between -1 and 1 (xorshift: Marsaglia, 2003).
+    /// Returns a pseudorandom number between -1 and 1 (xorshift: Marsaglia, 2003).
     fn draw(&mut self) -> f64 {
         self.noise ^= self.noise << 13;
         self.noise ^= self.noise >> 7;
@@ -78,8 +80,8 @@ impl Grid {
     }
 }
 
-/// The power that a producer wants to make, by the readings that it has received: the load of its
-/// contract, and its region's frequency.
+/// Computes a producer's target power from its contract's load and its region's frequency, using
+/// droop control.
 pub(crate) fn wanted(load: f64, hz: f64) -> f64 {
     (load - (hz - NOMINAL_HZ) / NOMINAL_HZ / DROOP).clamp(0.0, 1.0)
 }

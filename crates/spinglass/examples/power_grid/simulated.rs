@@ -11,16 +11,17 @@ use spinglass_sim::{Network, Observer, Setup, World};
 
 use super::Outcome;
 
-/// Readings per second of each sensor, and their factor in a storm.
+/// The readings that each sensor publishes per second. A storm multiplies this by `STORM_TIMES`.
 const READINGS: u64 = 4;
 const STORM_TIMES: u64 = 50;
 const REGION_MEMBERS: usize = 64;
 /// The receive limit of some relays, in bytes per second.
 const RELAY_CAP: u64 = 60_000;
-/// Steps per second in which members publish.
+/// The number of simulation steps per virtual second. Members publish due readings at each step.
 const STEPS: u64 = 100;
 
-/// A member's role in its region.
+/// The part that a simulated member plays in the power grid, which determines what it publishes and
+/// subscribes to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Role {
     Sensor,
@@ -41,7 +42,7 @@ fn role(member: usize, members: usize) -> Role {
     }
 }
 
-/// The events of all members, by role.
+/// Counts of messages received and packets lost, summed by the members' grid role.
 #[derive(Default)]
 struct Heard {
     roles: Vec<Role>,
@@ -60,7 +61,8 @@ impl Observer for Heard {
     }
 }
 
-/// Runs the grid, and returns a report.
+/// Simulates the power grid with `members` nodes in virtual time, and reports each role's readings
+/// and traffic.
 ///
 /// # Errors
 /// There are too few members, or a producer, which takes all readings, missed some.
@@ -125,7 +127,8 @@ pub(crate) fn run(members: usize, phases: [u32; 3]) -> Outcome<String> {
     Ok(seen)
 }
 
-/// Subscribes each member by its role: to all readings, a share, or a small share.
+/// Subscribes each member to a fraction of the readings by role: 100% for producers, 20% for relays
+/// and 2% for the market.
 fn subscribe(world: &mut World, roles: &[Role], topics: &[(TopicId, TopicId)]) -> Outcome {
     for (member, role) in roles.iter().enumerate() {
         let region = (member / REGION_MEMBERS).min(topics.len() - 1);

@@ -15,7 +15,7 @@ use super::{AdHoc, Error};
 /// The UDP port of ad hoc nodes.
 pub const PORT: u16 = 7712;
 
-/// Describes an ad hoc node.
+/// Configures and starts a node of an ad hoc wireless network.
 #[derive(Debug)]
 #[must_use]
 pub struct Builder {
@@ -29,7 +29,8 @@ pub struct Builder {
 }
 
 impl AdHoc {
-    /// Describes a node of the team that has this key. Devices get lost: do not use a fleet's key.
+    /// Returns a builder for a node of the ad hoc network that shares `keys`. Do not reuse a
+    /// fleet's key, because devices get lost.
     pub fn builder(keys: GroupKeys) -> Builder {
         let (own, config, interfaces, modems, group) = Default::default();
         Builder { keys, own, config, interfaces, modems, group, port: PORT }
@@ -55,25 +56,25 @@ impl Builder {
         self
     }
 
-    /// Uses another port on the interfaces.
+    /// Sets the UDP port used on the network interfaces, instead of the default 7712.
     pub const fn port(mut self, port: u16) -> Self {
         self.port = port;
         self
     }
 
-    /// Signs with this key, so that the node has the same name at each start.
+    /// Sets the node's signing key, so that its id stays the same across restarts.
     pub fn signing_key(mut self, key: SigningKey) -> Self {
         self.own = Some(key);
         self
     }
 
-    /// Replaces the settings.
+    /// Replaces the node's entire ad hoc protocol configuration.
     pub const fn config(mut self, config: Config) -> Self {
         self.config = config;
         self
     }
 
-    /// Starts the node.
+    /// Opens the configured interfaces and modems, and runs the node in a background task.
     ///
     /// # Errors
     /// A setting is out of range, or a carrier can't be opened.

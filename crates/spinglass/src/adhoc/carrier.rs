@@ -14,7 +14,8 @@ use super::Error;
 
 #[derive(Debug)]
 pub(super) enum Link {
-    /// An interface's name, and the address of all nodes there.
+    /// A network interface's name, and the broadcast or multicast address that reaches all nodes on
+    /// it.
     Interface(String, SocketAddr),
     Modem(SocketAddr),
 }
@@ -34,7 +35,7 @@ impl Link {
         *address
     }
 
-    /// Returns the socket, and the interface's number.
+    /// Opens a UDP socket for this link, and returns it with the interface index (0 for a modem).
     fn open(&self) -> io::Result<(UdpSocket, u32)> {
         let socket = Socket::new(Domain::for_address(self.address()), Type::DGRAM, None)?;
         socket.set_nonblocking(true)?;
@@ -82,7 +83,7 @@ pub(super) struct Carrier {
     link: Link,
     socket: UdpSocket,
     index: u32,
-    /// The last error since it was last asked for.
+    /// The most recent socket error since the last call of `take_fault`.
     fault: Option<io::Error>,
 }
 
@@ -105,7 +106,7 @@ impl Carrier {
         }
     }
 
-    /// Sends a datagram. One that is refused counts as lost in the air.
+    /// Sends a datagram. On failure, records the error and treats the datagram as lost in transit.
     pub(super) fn send(&mut self, datagram: &[u8]) {
         if let Err(error) =
             SockRef::from(&self.socket).send_to(datagram, &self.link.address().into())

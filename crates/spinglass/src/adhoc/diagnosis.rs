@@ -6,10 +6,12 @@ use super::carrier::{Carrier, reverse_path_drops};
 use super::task::Shared;
 use crate::alarms::Alarm;
 
-/// Periods in a row in which neighbours offer missing packets and none arrives, before the alarm.
+/// The `stalled` alarm is raised after this many consecutive check periods in which neighbours
+/// offer missing packets but none arrives.
 const STALLED_PERIODS: u32 = 2;
 
-/// The counters at the start of the current period.
+/// Detects an ad hoc node's faults by comparing its counters with those saved at the previous
+/// check.
 pub(super) struct Diagnosis {
     stats: Stats,
     reverse_path_drops: Option<u64>,

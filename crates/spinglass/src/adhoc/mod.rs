@@ -37,14 +37,14 @@ pub use self::builder::{Builder, PORT};
 use self::task::Shared;
 use crate::alarms::Alarm;
 
-/// An error of an ad hoc node.
+/// An error from starting an ad hoc node, or from publishing or subscribing on one.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// Neither an interface nor a modem is given.
     #[error("an ad hoc node needs an interface, or a modem")]
     NoCarrier,
-    /// The address for datagrams is that of a single machine.
+    /// The configured group address is not a multicast address.
     #[error("invalid multicast group {0}: use, for example, ff02::7712 or 239.255.77.12")]
     Group(std::net::IpAddr),
     /// An interface or a modem can't be used.
@@ -53,10 +53,11 @@ pub enum Error {
     /// A setting is out of range.
     #[error(transparent)]
     Config(#[from] BadConfig),
-    /// The message is refused.
+    /// The node refused to publish the message, for example because it is too large or its topic is
+    /// invalid.
     #[error(transparent)]
     NotPublished(#[from] NotPublished),
-    /// The pattern is malformed.
+    /// The subscription's topic pattern is malformed.
     #[error(transparent)]
     Pattern(#[from] PatternError),
 }
@@ -69,27 +70,28 @@ pub struct AdHoc {
     _tasks: Arc<JoinSet<()>>,
 }
 
-/// A metric of a node.
+/// A named counter or gauge of an ad hoc node, with its current value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Figure {
-    /// The metric's name.
+    /// The metric's identifier, such as `kept_packets`.
     pub name: &'static str,
     /// A description of the metric.
     pub about: &'static str,
-    /// The metric's value.
+    /// The value of the counter or gauge when it was sampled.
     pub value: u64,
     /// Whether the metric is a counter, which only increases.
     pub is_counter: bool,
 }
 
 impl AdHoc {
-    /// The name under which this node signs.
+    /// This node's member id, derived from its signing key.
     #[must_use]
     pub const fn id(&self) -> MemberId {
         self.id
     }
 
-    /// Publishes a message, also while no other node is in range. Waits while the budget is spent.
+    /// Publishes a message, even if no other node is in range. Waits while the node's bandwidth
+    /// budget is exhausted.
     ///
     /// # Errors
     /// The topic is malformed, the message is too large, or there are too many streams.
@@ -97,8 +99,8 @@ impl AdHoc {
         self.publish_for(None, topic, payload.as_ref()).await
     }
 
-    /// Publishes a message on behalf of a bridge, which names the member of the fleet that sent the
-    /// message.
+    /// Publishes a message that a bridge forwards from the fleet into the ad hoc network. `sender`
+    /// is the original publisher.
     ///
     /// # Errors
     /// As [`publish`](Self::publish).
@@ -120,13 +122,14 @@ impl AdHoc {
         }
     }
 
-    /// Waits until all own messages were sent once.
+    /// Waits until every message published by this node has been transmitted once.
     pub async fn flush(&self) {
         let mut turns = self.shared.turns.subscribe();
         while !self.shared.with(|node, _| node.is_flushed()) && turns.changed().await.is_ok() {}
     }
 
-    /// Reads a topic or a pattern of topics, from the oldest message that any node still keeps.
+    /// Subscribes to a topic or pattern, starting from the oldest message that any node still
+    /// retains.
     ///
     /// # Errors
     /// The pattern is malformed.
@@ -152,13 +155,13 @@ impl AdHoc {
         })
     }
 
-    /// The node's counters.
+    /// Returns a snapshot of the node's ad hoc protocol counters.
     #[must_use]
     pub fn stats(&self) -> Stats {
         self.shared.with(|node, _| node.stats().clone())
     }
 
-    /// The node's state and counters.
+    /// Returns the node's gauges and counters as named metrics.
     #[must_use]
     pub fn figures(&self) -> Vec<Figure> {
         self.shared.with(|node, now| {
@@ -196,8 +199,8 @@ impl AdHoc {
     }
 }
 
-/// Messages and gaps, in each origin's order. It has no queue: a slow reader gets what is still
-/// kept, and gaps for the rest.
+/// A stream of messages and loss notices (gaps), in each publisher's order. It has no queue: a slow
+/// reader gets the messages still retained, and gaps for the rest.
 #[derive(Debug)]
 pub struct Subscription {
     shared: Weak<Shared>,

@@ -16,9 +16,9 @@ use super::carrier::Carrier;
 use super::diagnosis::Diagnosis;
 use crate::alarms::Alarms;
 
-/// More than the largest frame.
+/// The size of the receive buffer, which exceeds the largest ad hoc frame.
 const BUFFER_BYTES: usize = 2048;
-/// Beats over which troubles are judged.
+/// The number of heartbeat intervals between checks for alarm conditions.
 const JUDGED_BEATS: u32 = 4;
 
 #[derive(Debug)]
@@ -48,7 +48,7 @@ impl Shared {
         Self { node: Mutex::new(node), begun: since_boot(), wake, turns, alarms }
     }
 
-    /// Calls the core with the time.
+    /// Locks the protocol state machine and runs `call` with it and the current time.
     pub(super) fn with<T>(&self, call: impl FnOnce(&mut Node, Instant) -> T) -> T {
         let mut node = self.node.lock().unwrap_or_else(PoisonError::into_inner);
         call(&mut node, Instant::START + since_boot().saturating_sub(self.begun))
@@ -87,7 +87,8 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
     }
 }
 
-/// Receives from the carriers by turns.
+/// Polls the interface and modem sockets in round-robin order for one datagram, and returns its
+/// length.
 fn receive(
     carriers: &mut [Carrier],
     cx: &mut Context<'_>,

@@ -7,14 +7,15 @@ use spinglass_core::{LimitStats, Node as CoreNode};
 use super::{Alarm, Alarms};
 use crate::env::{self, Instant};
 
-/// The time for which an alarm outlasts its last cause.
+/// How long a limit alarm stays raised after its counter last increased.
 const RAISED_FOR: Duration = Duration::from_secs(60);
-/// The size of a region from which it should be split. Released agents hold no more rows.
+/// The member count above which a region should be split. Agents of earlier releases hold at most
+/// this many table rows.
 const LARGE_REGION: usize = 1024;
 const REGION_LARGE: &str = "region_large";
 const REGION_FULL: &str = "region_full";
 
-/// An alarm that follows a counter.
+/// The definition of an alarm that is raised whenever a limit counter increases.
 struct Counted {
     kind: &'static str,
     counter: fn(&LimitStats) -> u64,
@@ -63,11 +64,12 @@ const COUNTED: [Counted; 6] = [
     },
 ];
 
-/// The core's use of its limits.
+/// A snapshot of the protocol core's overflow counters and region size, from which limit alarms are
+/// derived.
 #[derive(Debug)]
 pub(crate) struct Usage {
     stats: LimitStats,
-    /// The members of the region, and how many fit.
+    /// The region's current and maximum member counts.
     region: (usize, usize),
     has_refused: bool,
 }
@@ -79,7 +81,7 @@ impl Usage {
     }
 }
 
-/// The last value of each counter, and when it last rose.
+/// The state of the limit alarms: each overflow counter's last value, and when it last increased.
 #[derive(Debug, Default)]
 pub(crate) struct LimitAlarms([(u64, Option<Instant>); COUNTED.len()]);
 

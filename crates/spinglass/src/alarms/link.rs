@@ -6,7 +6,8 @@ use super::{Alarm, Alarms};
 use crate::env::{self, Instant};
 
 const LINK_LOSS: &str = "link_loss";
-/// The time for which the loss must last. The death of many members looks the same for less.
+/// How long packet loss must last before the alarm is raised. The failure of many members looks
+/// like loss too, but for a shorter time.
 const RAISED_AFTER: Duration = Duration::from_secs(10);
 /// How long the alarm stays raised after the packet loss has ended.
 const RAISED_FOR: Duration = Duration::from_secs(30);
@@ -14,7 +15,7 @@ const RAISED_FOR: Duration = Duration::from_secs(30);
 #[derive(Debug, Default)]
 pub(crate) struct LinkAlarm {
     lossy_since: Option<Instant>,
-    /// The last loss, while the alarm is raised.
+    /// When heavy packet loss was last observed; `None` unless the alarm is raised.
     lossy_at: Option<Instant>,
 }
 

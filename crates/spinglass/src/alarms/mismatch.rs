@@ -19,26 +19,29 @@ use crate::env::{sleep, timeout};
 use crate::net::seed::Seed;
 use crate::node::Shared;
 
-/// The interval between two checks at the core.
+/// The interval between checks for key mismatches and unresponsive seeds.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-/// How long a member waits for an answer before it raises the alarm: gossip tries a seed every
-/// second.
+/// How long a member waits for any seed to answer before raising the `alone` alarm. Gossip tries a
+/// seed every second.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Checks between two probes of the seeds from a separate socket, while none answers.
+/// While no seed answers, the seeds' ports are probed from a separate socket once per this many
+/// alarm checks.
 const CHECKS_PER_PROBE: u32 = 60;
 /// Maximum number of seeds that are probed, and named in the alarm.
 const NAMED_MAX: usize = 4;
 /// How long a machine may take to report that nothing listens at a port.
 const REFUSAL_TIME: Duration = Duration::from_millis(500);
 
-/// The alarm about members of other groups.
+/// The alarm kind for peers that use another fleet's group key.
 const KEY: &str = "key";
-/// The alarm about members of this group with an older or a newer key.
+/// The alarm kind for peers in this fleet that use an older or newer generation (epoch) of the
+/// group key.
 const EPOCH: &str = "key_epoch";
-/// The alarm about seeds of which none answers.
+/// The alarm kind raised when none of the seed nodes answers.
 const ALONE: &str = "alone";
 
-/// The state of the core at one check.
+/// A snapshot for alarm checks: peers whose datagrams fail to decrypt, the local key epoch, and
+/// whether any peer has been heard from.
 struct Seen {
     strangers: Vec<Stranger>,
     epoch: u32,
@@ -54,8 +57,8 @@ impl Seen {
     }
 }
 
-/// Raises alarms about members whose datagrams this one can't open, and about seeds of which none
-/// answers. Ends with the node.
+/// Raises alarms when peers' datagrams cannot be decrypted or no seed answers. Runs until the node
+/// stops.
 pub(crate) async fn watch(own: SocketAddr, seeds: Vec<Seed>, shared: Arc<Shared>) {
     let patience = u32::try_from(PATIENCE.as_secs()).unwrap_or(u32::MAX);
     let (mut checks, mut has_received) = (0_u32, seeds.is_empty());
@@ -84,7 +87,8 @@ fn set_alarm(shared: &Shared, kind: &str, alarm: Option<Alarm>) {
     }
 }
 
-/// A list of addresses as text: the first few, and the number of others.
+/// Formats the first few addresses and a count of the rest for an alarm message; `None` if there
+/// are none.
 fn named(addresses: impl Iterator<Item = String>) -> Option<String> {
     let mut addresses: Vec<String> = addresses.collect();
     addresses.sort();
@@ -126,7 +130,8 @@ fn of_another_epoch(seen: &Seen) -> Option<Alarm> {
     ))
 }
 
-/// The alarm about seeds that do not answer. It shows whether anything listens at their ports.
+/// Probes the unresponsive seeds, and builds an alarm that says whether anything listens at their
+/// ports.
 async fn unanswered(own: SocketAddr, seeds: &[Seed]) -> Alarm {
     let (mut silent, mut deserted) = (Vec::new(), Vec::new());
     for seed in seeds.iter().take(NAMED_MAX) {

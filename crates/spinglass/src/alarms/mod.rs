@@ -30,7 +30,8 @@ pub struct Alarm {
 }
 
 impl Alarm {
-    /// An alarm that begins now.
+    /// Creates a non-severe alarm that starts now, with the problem description `says` and the
+    /// remedy `advice`.
     #[must_use]
     pub fn new(kind: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
         let (says, advice) = (says.into(), advice.into());
@@ -48,11 +49,11 @@ impl Alarm {
 #[derive(Debug, Default)]
 pub(crate) struct Alarms {
     active: Mutex<BTreeMap<&'static str, Alarm>>,
-    /// The number of guards of each kind.
+    /// The number of live `AlarmGuard`s for each alarm kind.
     holders: Mutex<BTreeMap<&'static str, usize>>,
 }
 
-/// Keeps an alarm raised. The last guard of a kind clears it.
+/// Keeps an alarm raised. Dropping the last guard of an alarm kind clears the alarm.
 pub(crate) struct AlarmGuard<'a>(&'a Alarms, &'static str);
 
 impl Drop for AlarmGuard<'_> {

@@ -16,23 +16,25 @@ use crate::agent_socket::AgentSocket;
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// Maximum length of an answer: the table of a region, with its agents' attributes.
 const ANSWER_BYTES_MAX: u64 = 40 << 20;
-/// Maximum number of seeds taken from the members that an older agent knows.
+/// The maximum number of seed addresses taken from the member list of a local agent of an older
+/// release.
 const SEEDS_MAX: usize = 8;
 
-/// An agent's answers about itself.
+/// The region, seed addresses and key mode that this machine's agent reports over its command
+/// socket.
 #[derive(Debug)]
 pub(super) struct Agent {
     pub(super) region: String,
-    /// Addresses to join by.
+    /// The member addresses through which to join the local agent's fleet.
     pub(super) seeds: Vec<SocketAddr>,
     /// Whether the agent's group uses the public development key; `None` if the agent is too old to
     /// report it.
     pub(super) development: Option<bool>,
-    /// The path of its socket, for messages to people.
+    /// The path of the agent's command socket, for log and alarm messages.
     pub(super) socket: String,
 }
 
-/// The parts of the answers that are read.
+/// A JSON response from the agent's command socket, reduced to the fields needed to join its fleet.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Answer {
@@ -53,7 +55,8 @@ struct Member {
     address: SocketAddr,
 }
 
-/// The agent that listens at `$SPINGLASS_SOCKET`, or else at this user's socket or the machine's.
+/// Finds and queries the local agent, at `$SPINGLASS_SOCKET` if set, or else at this user's or the
+/// system's default socket.
 pub(super) async fn find() -> Option<Agent> {
     let chosen = std::env::var_os("SPINGLASS_SOCKET").map(PathBuf::from);
     for socket in AgentSocket::candidates(chosen) {

@@ -14,12 +14,12 @@ use crate::net::borrowed_port::{self, Bound};
 use crate::net::seed::{PORT, Seed};
 use crate::net::socket::route_to;
 
-/// The kind of the alarm about an agent whose group can't be joined.
+/// The alarm kind raised when the local agent uses a group key that this member lacks.
 pub(crate) const AGENT_KEY: &str = "agent_key";
 
 impl Builder {
-    /// Takes the region and a seed from this machine's agent, unless the settings lead elsewhere.
-    /// Returns an alarm if the agent's group can't be joined.
+    /// Adopts the region and address of this machine's agent, unless the settings select another
+    /// fleet or region. Returns an alarm if joining the agent needs a group key.
     pub(super) async fn join_agent(&mut self) -> Option<Alarm> {
         if !self.is_of_this_machine() {
             return None;
@@ -39,7 +39,8 @@ impl Builder {
         None
     }
 
-    /// Whether no setting leads to another machine, region or group.
+    /// Whether the settings are purely local: only loopback addresses, and no region, key,
+    /// certificate, relay or multicast.
     fn is_of_this_machine(&self) -> bool {
         let is_here = |seed: &Seed| match seed {
             Seed::Address(address) => address.ip().is_loopback(),
@@ -55,9 +56,9 @@ impl Builder {
             && self.seeds.iter().all(is_here)
     }
 
-    /// Opens the member's socket, at the address that was set. If none was set, and the usual port
-    /// of loopback is among the seeds and free, the member borrows that port, so that the next
-    /// one finds it.
+    /// Binds the member's socket to the configured address. If none is set and the default loopback
+    /// port is a seed and free, binds that port until another member claims it, so that later
+    /// members find this one.
     pub(super) async fn open_socket(&self) -> Result<Bound, StartError> {
         self.check_seeds()?;
         let can_move = !self.relay.is_some() && self.advertise.is_none_or(|it| it.port() == 0);
@@ -75,7 +76,8 @@ impl Builder {
         }
     }
 
-    /// Whether the seeds can be reached from where the member is bound.
+    /// Fails if the member is bound to loopback and all seeds are on other machines. Warns if only
+    /// some are.
     fn check_seeds(&self) -> Result<(), StartError> {
         if !self.bind.ip().is_loopback() || self.relay.is_some() {
             return Ok(());
@@ -94,7 +96,8 @@ impl Builder {
     }
 }
 
-/// Whether an address is one of this machine's: then the route to it starts at the address itself.
+/// Whether `address` belongs to this machine: it is loopback, or the route to it has the same
+/// source IP.
 fn is_of_this_machine(address: SocketAddr) -> bool {
     let ip: IpAddr = address.ip();
     ip.is_loopback() || route_to(address).is_ok_and(|route| route.ip() == ip)

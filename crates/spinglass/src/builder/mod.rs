@@ -52,16 +52,17 @@ use crate::{rpc, services};
 
 /// The default IP multicast group, from the addresses for an organisation's own use (RFC 2365).
 pub const MULTICAST_GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 10), 7711);
-/// The default size of the largest datagram, which every path carries.
+/// The default maximum datagram size in bytes, small enough for any network path.
 pub const DATAGRAM_BYTES_PATH: usize = 1200;
 /// The default maximum datagram size on loopback, whose packets may have 64 KiB: fewer, larger
 /// datagrams cost less per byte.
 pub const DATAGRAM_BYTES_LOOPBACK: usize = 60_000;
 
-/// The length of a turn in which members may announce themselves by IP multicast. One of them does
-/// so every 10 s or so [van Renesse et al. 1998, section 6].
+/// The length of a time slot in which members may announce themselves by IP multicast. About one
+/// announcement is sent every 10 s [van Renesse et al. 1998, section 6].
 const ANNOUNCE_TURN: Duration = Duration::from_secs(1);
-/// Events that may wait for a subscriber by default: a third of a second at 400,000 a second.
+/// The default limit on events queued for a subscriber: a third of a second at 400,000 events per
+/// second.
 const SUBSCRIPTION_EVENTS_MAX: usize = 1 << 17;
 /// Bytes of messages that may wait for a subscriber by default.
 const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
@@ -73,14 +74,14 @@ enum Source<K> {
     File(PathBuf),
 }
 
-/// Describes a member; made by [`Node::builder`].
+/// Configures and starts a member of the fleet. Created by [`Node::builder`].
 #[derive(Debug)]
 #[must_use = "nothing happens until it is started"]
 pub struct Builder {
     bind: SocketAddr,
     /// Whether `bind` was called.
     is_bound: bool,
-    /// Whether another member may claim the address.
+    /// Whether the bind address is held only until another member on this machine claims it.
     is_borrowed: bool,
     advertise: Option<SocketAddr>,
     seeds: Vec<Seed>,
@@ -136,8 +137,8 @@ impl Default for Builder {
 impl Builder {
     // --- address
 
-    /// The address to receive on. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
-    /// that is among the [seeds](Self::seeds) and free, as by [`borrow`](Self::borrow).
+    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
+    /// that is a [seed](Self::seeds) and free, held temporarily as with [`borrow`](Self::borrow).
     pub const fn bind(mut self, address: SocketAddr) -> Self {
         self.bind = address;
         (self.is_bound, self.is_borrowed) = (true, false);
@@ -161,9 +162,10 @@ impl Builder {
         self
     }
 
-    /// Members to join by; one that answers is enough. Default: none, which is right for the first
-    /// member of a group, and for one that remembers others ([`state_file`](Self::state_file)) or
-    /// finds them on its network ([`multicast`](Self::multicast)).
+    /// Adds existing members to join the fleet through; one that answers is enough. Default: none,
+    /// which suits the first member, and one that remembers its peers
+    /// ([`state_file`](Self::state_file)) or discovers them on its network
+    /// ([`multicast`](Self::multicast)).
     ///
     /// A name is looked up once the node runs, and again while no member answers at its addresses.
     pub fn seeds<S: Into<Seed>>(mut self, seeds: impl IntoIterator<Item = S>) -> Self {
@@ -171,8 +173,8 @@ impl Builder {
         self
     }
 
-    /// Adds seeds given as text, such as `agents.example.org:7710`. The start fails if a text is
-    /// neither an address nor a name.
+    /// Adds seeds given as strings, such as `agents.example.org:7710`. Starting fails if one is
+    /// neither an address nor a host name.
     pub fn seed_names<'a>(mut self, seeds: impl IntoIterator<Item = &'a str>) -> Self {
         for seed in seeds {
             match seed.parse() {
@@ -183,17 +185,17 @@ impl Builder {
         self
     }
 
-    /// The member's name for people: its row's `id` in the table. Default: the first eight digits
-    /// of its [`id`](Node::id); with a [`certificate_file`](Self::certificate_file), the name in
-    /// the certificate, and then no other one is allowed.
+    /// Sets the member's human-readable name, shown as `id` in its membership table row. Default:
+    /// the first eight digits of its [`id`](Node::id). With a
+    /// [`certificate_file`](Self::certificate_file), the certificate's name is the default and the
+    /// only one allowed.
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = name.into();
         self
     }
 
-    /// The region, such as `/usa/ithaca`. Its members are near each other, and each has the rows of
-    /// all. Default: with a certificate, the region in it, and then no other one is allowed; else
-    /// `/`, one region for all.
+    /// Sets the region, such as `/usa/ithaca`: nearby members that hold each other's table rows.
+    /// Default: `/`, one region for all. With a certificate, only the region that it names is used.
     ///
     /// A member without a region, a key, or a seed on another machine joins the group of this
     /// machine's agent, if there is one: it takes the agent's region, and joins by the agent's
@@ -205,19 +207,21 @@ impl Builder {
 
     // --- identity
 
-    /// The group's link keys. Default on loopback: a publicly known key; elsewhere: none.
+    /// Sets the shared secret keys that encrypt the fleet's traffic. Default: a publicly known key
+    /// on loopback, and none elsewhere.
     pub fn group_key(mut self, keys: GroupKeys) -> Self {
         self.group_key = Some(Source::Value(keys));
         self
     }
 
-    /// The file that holds the group's link keys.
+    /// Sets the file from which to load the shared secret keys that encrypt the fleet's traffic.
     pub fn group_key_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.group_key = Some(Source::File(path.into()));
         self
     }
 
-    /// This member's private key. Default: a new one, and so a new member, at every start.
+    /// Sets this member's private identity key. By default each start generates a new key, and thus
+    /// a new member id.
     pub fn signing_key(mut self, key: SigningKey) -> Self {
         self.signing_key = Some(Source::Value(key));
         self
@@ -242,21 +246,21 @@ impl Builder {
         self
     }
 
-    /// A file with certificates of roots that this member trusts, in PEM; may be called again.
+    /// Adds a PEM file of root certificates that this member trusts. May be called more than once.
     pub fn trust_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.credentials.trust.push(path.into());
         self
     }
 
-    /// A file with a list of revoked certificates, an X.509 CRL in PEM, read at the start; may be
-    /// called again.
+    /// Adds a certificate revocation list (an X.509 CRL in PEM), which is read at startup. May be
+    /// called more than once.
     pub fn revocations_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.credentials.revoked.push(path.into());
         self
     }
 
-    /// The file with the rules for certified members: see [`PolicyFile`](crate::PolicyFile).
-    /// Default: everything is allowed.
+    /// Sets the file of access rules for members with certificates; see
+    /// [`PolicyFile`](crate::PolicyFile). Default: everything is allowed.
     pub fn policy_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.credentials.policy = Some(path.into());
         self
@@ -284,20 +288,21 @@ impl Builder {
 
     // --- protocol
 
-    /// Settings for members a millisecond apart; the default.
+    /// Selects the multicast settings for a LAN, with about a millisecond between members. This is
+    /// the default.
     pub const fn lan(mut self) -> Self {
         self.config.multicast = MulticastConfig::lan();
         self
     }
 
-    /// Settings for members tens of milliseconds apart.
+    /// Selects the multicast settings for a WAN, with tens of milliseconds between members.
     pub const fn wan(mut self) -> Self {
         self.config.multicast = MulticastConfig::wan();
         self
     }
 
-    /// All settings of the protocols. This builder overrides the size of datagrams and the
-    /// dissemination with its own settings and defaults.
+    /// Replaces the entire protocol configuration. The datagram size and dissemination mode still
+    /// come from this builder's own settings and defaults.
     pub fn config(mut self, config: Config) -> Self {
         self.config = config;
         self
@@ -311,8 +316,8 @@ impl Builder {
         self
     }
 
-    /// The dissemination of new packets. Default: IP multicast if [`multicast`](Self::multicast) is
-    /// set, else trees.
+    /// Sets how new packets are spread to members. Default: IP multicast if
+    /// [`multicast`](Self::multicast) is set, else forwarding trees.
     pub const fn dissemination(mut self, dissemination: Dissemination) -> Self {
         self.dissemination = Some(dissemination);
         self
@@ -325,18 +330,18 @@ impl Builder {
         self
     }
 
-    /// The highest pace of publishing: bytes per second, and bytes at once after a quiet time.
-    /// Default: 1 GiB/s, 1 MiB. Below it, the member finds the pace that most receivers can take;
-    /// without their answers, the default is 64 MiB/s.
-    /// The burst should cover two milliseconds at that rate, or the clock's ticks limit the pace.
+    /// Sets the maximum publish rate, and the burst size after an idle period. Default: 1 GiB/s, 1
+    /// MiB. Below the maximum, flow control finds the rate that most receivers sustain; without
+    /// their feedback, the default is 64 MiB/s. The burst should cover 2 ms at that rate, or timer
+    /// resolution limits the rate.
     pub const fn pace(mut self, bytes_per_second: u64, burst_bytes: usize) -> Self {
         self.config.multicast.send_rate = bytes_per_second;
         self.config.multicast.send_burst_bytes = burst_bytes;
         self
     }
 
-    /// Publishes at the [`pace`](Self::pace) that was set, whatever receivers can handle: for
-    /// experiments, and for applications that limit themselves by their receivers' replies.
+    /// Disables flow control and publishes at the rate set by [`pace`](Self::pace). For
+    /// experiments, and for applications that throttle themselves on their receivers' replies.
     pub const fn fixed_pace(mut self) -> Self {
         self.config.fixed_pace = true;
         self
@@ -350,35 +355,35 @@ impl Builder {
         self
     }
 
-    /// The number of other members' streams that are tracked in full, one for each sender and topic
-    /// in use. The default is 65,536. Beyond it, lost packets of the quietest ones become gaps.
+    /// Sets how many incoming streams (one per sender and topic) are fully tracked. Default:
+    /// 65,536. Beyond that, lost packets of the quietest streams are reported as gaps.
     pub const fn streams_max(mut self, streams: usize) -> Self {
         self.config.multicast.streams_max = streams;
         self
     }
 
-    /// The number of members in a region, and of zones in a zone. The default is 4,096. Further
-    /// ones are refused.
+    /// Sets the maximum number of members in a region, and of child zones in a zone. Default:
+    /// 4,096. Further ones are refused.
     pub const fn region_max(mut self, members: usize) -> Self {
         self.config.table.rows_max = members;
         self
     }
 
-    /// The number of members whose records are kept: those of the region, and all senders. The
-    /// default is 32,768. Further ones displace the oldest, which are fetched again.
+    /// Sets how many signed member records (of region peers and all senders) are cached. Default:
+    /// 32,768. Beyond that, the oldest are evicted and fetched again when needed.
     pub const fn members_max(mut self, members: usize) -> Self {
         self.config.members.records_max = members;
         self
     }
 
-    /// The bytes of packets that are held for repair. Retained messages may take half of them. The
-    /// default is 32 MiB.
+    /// Sets the size of the buffer that holds packets for retransmission. Retained messages may use
+    /// half of it. Default: 32 MiB.
     pub const fn buffer_bytes_max(mut self, bytes: usize) -> Self {
         self.config.multicast.buffer_bytes_max = bytes;
         self
     }
 
-    /// The probability that a given member misses a given message: `10^-nines`.
+    /// Sets the target probability that a given member misses a given message to `10^-nines`.
     pub const fn reliability(mut self, nines: u8) -> Self {
         self.config.multicast.reliability = Reliability { nines };
         self
@@ -392,8 +397,7 @@ impl Builder {
         self
     }
 
-    /// Lowers the number of unused topic names that the member caches, so that a small run reaches
-    /// it.
+    /// Lowers the limit on cached unused topic names, so that a small simulation can reach it.
     #[cfg(feature = "simulation")]
     #[doc(hidden)]
     pub const fn topic_names_max(mut self, names: usize) -> Self {
@@ -408,8 +412,8 @@ impl Builder {
         self
     }
 
-    /// Replaces the group's link key once it is this old, at least 10 s. This needs certified mode,
-    /// and rules that let this member rotate. Default: never.
+    /// Rotates the fleet's shared encryption key once it is `time` old (at least 10 s). Requires
+    /// certificates, and access rules that let this member rotate. Default: never.
     pub const fn rotate_every(mut self, time: Duration) -> Self {
         self.config.link.rotate_every = time;
         self
@@ -422,11 +426,11 @@ impl Builder {
         self
     }
 
-    /// When this member uses separate ports for replies, which the system chooses and which change
-    /// every few seconds. Default: during a flood. Other members must be able to reach them as they
-    /// reach its own port. If a firewall blocks them, the member notices, and uses them only every
-    /// other time. It uses none while it is reached by a relay, or if it is bound to one address
-    /// and [advertises](Self::advertise) another.
+    /// Sets when this member receives replies on separate ephemeral ports, which change every few
+    /// seconds. Default: while it is flooded with traffic. Other members must be able to reach
+    /// these ports as they reach the main one. If a firewall blocks them, the member detects that
+    /// and uses them only every other time. They are not used behind a relay, or if the member
+    /// binds one address and [advertises](Self::advertise) another.
     pub const fn reply_ports(mut self, reply_ports: ReplyPorts) -> Self {
         self.reply_ports = reply_ports;
         self
@@ -593,7 +597,8 @@ impl Builder {
         }
     }
 
-    /// The reply ports of a member that is reached at `address`.
+    /// Creates the manager of the ephemeral sockets for replies. They are disabled if the
+    /// advertised `address` has a different IP from the bound one.
     fn replies(&self, address: SocketAddr) -> ReplySockets {
         let bound = self.bind.ip();
         let is_translated = !bound.is_unspecified() && bound != address.ip();
@@ -606,8 +611,8 @@ impl Builder {
         Dropper::new(probability, seed).map(Some)
     }
 
-    /// Chooses the dissemination and the size of datagrams. Refuses a member without a key that
-    /// other machines could reach.
+    /// Chooses the dissemination mode and datagram size. Fails if other machines could reach the
+    /// member and it has no group key or certificate.
     fn choose_path(&mut self) -> Result<(), StartError> {
         let by_default = match self.multicast {
             Some(_) => Dissemination::Multicast,
@@ -646,7 +651,8 @@ impl Builder {
         Ok(())
     }
 
-    /// Whether datagrams may exceed the default size. A size that was set is a limit.
+    /// Whether jumbo datagrams are allowed: no datagram size was set, and the member uses neither
+    /// loopback nor a relay.
     fn may_use_jumbo(&self) -> bool {
         self.datagram_bytes.is_none() && !self.bind.ip().is_loopback() && !self.relay.is_some()
     }
@@ -660,7 +666,7 @@ impl Builder {
         self.datagram_bytes.unwrap_or(by_default)
     }
 
-    /// Reads certificates, anchors and rules, if there are any. Takes the region from them if none
+    /// Loads any certificates, trust roots and access rules. Uses the certificate's region if none
     /// is set.
     fn load_credentials(&mut self) -> Result<Option<Loaded>, SecurityError> {
         let loaded = self.credentials.load(self.signing_key.is_some())?;
@@ -689,8 +695,8 @@ impl Builder {
         Ok((group, signing))
     }
 
-    /// Seals under the oldest epoch that has a key, unless the settings name another epoch that has
-    /// one.
+    /// Selects the key generation (epoch) to encrypt with: the configured one if `keys` has it,
+    /// otherwise the oldest.
     fn choose_epoch(&mut self, keys: &GroupKeys) {
         let (epochs, epoch) = (keys.epochs(), &mut self.config.link.epoch);
         let is_named = *epoch != Epoch::default() && epochs.contains(epoch);
@@ -699,7 +705,7 @@ impl Builder {
         }
     }
 
-    /// The seeds, as addresses and as names to look up.
+    /// Splits the seeds into socket addresses and host names that need DNS resolution.
     fn split_seeds(&self) -> (Vec<SocketAddr>, Vec<HostPort>) {
         let (mut addresses, mut names) = (Vec::new(), Vec::new());
         for seed in &self.seeds {

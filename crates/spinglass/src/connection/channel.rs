@@ -11,44 +11,48 @@ use spinglass_core::wire::Malformed;
 
 use super::framing::{Assembler, Writer};
 
-/// An acknowledgment waits this long for a reply, to share its datagram.
+/// How long an acknowledgment is delayed, so that it can share a datagram with a reply.
 const ACK_DELAY: Duration = Duration::from_millis(5);
-/// Segments after which an acknowledgment leaves at once.
+/// The number of received segments that triggers an immediate acknowledgment.
 const ACK_SEGMENTS: u32 = 2;
-/// A longer bitmap does not share a packet with a segment.
+/// The maximum size of a selective-acknowledgment bitmap that shares a packet with a data segment.
 pub(super) const SHARED_BITMAP_BYTES: usize = 16;
 const RTO_MIN: Duration = Duration::from_millis(25);
 const RTO_INITIAL: Duration = Duration::from_millis(50);
-/// Timeouts double up to so many of the shortest round trips, within these bounds. Only three of
-/// those may exceed the upper one: others can include seconds in which the path was full.
+/// The cap on retransmission backoff, in minimum RTTs, clamped to `BACKOFF_MIN..=BACKOFF_MAX`. The
+/// upper bound rises to three minimum RTTs if that is longer; other RTT figures may include seconds
+/// of queueing.
 const BACKOFF_ROUND_TRIPS: u32 = 16;
 const BACKOFF_MIN: Duration = Duration::from_millis(500);
 const BACKOFF_MAX: Duration = Duration::from_secs(2);
-/// A sample that is so many times shorter than the estimate replaces it. Earlier packets have then
-/// waited for the path, and the timeout would stay long for dozens of round trips.
+/// An RTT sample this many times shorter than the estimate replaces it. The estimate then reflects
+/// past queueing, and would keep the timeout long for dozens of round trips.
 const STALE_FACTOR: u32 = 4;
 /// A segment is lost once a packet that was sent this many later has arrived. On a path that has
 /// reordered packets, only the time counts, as in RFC 8985.
 const REORDERING: u64 = 3;
-/// A channel that waits for room on its path checks it at least this often.
+/// The maximum interval at which a channel blocked by congestion control rechecks its path's
+/// capacity.
 const ROOM_RECHECK: Duration = Duration::from_millis(50);
 
-/// The bounds on which both ends agree.
+/// The window, message and header size limits that both ends of a channel use.
 #[derive(Debug)]
 pub(crate) struct Limits {
-    /// Segments from the first unacknowledged one on that may be sent.
+    /// The send window in segments, counted from the first unacknowledged one.
     pub(crate) window: usize,
     pub(crate) message_bytes: usize,
-    /// Bytes of a packet beside its segment, at most.
+    /// The maximum bytes of overhead in a packet, besides its data segment.
     pub(crate) header_bytes: usize,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Packet {
-    /// This packet's number, and the highest one received. Numbers are never repeated.
+    /// This packet's sequence number, which is never reused. `echo` is the highest number received
+    /// from the peer.
     pub(crate) number: u64,
     pub(crate) echo: u64,
-    /// The first missing segment, and a bit for each received one from there on.
+    /// The cumulative acknowledgment: the index of the first missing segment. `received` has a bit
+    /// for each segment from there on.
     pub(crate) next: u64,
     pub(crate) received: Vec<u8>,
     pub(crate) segment: Option<(u64, Bytes)>,
@@ -75,23 +79,26 @@ pub(crate) struct Channel {
     limits: &'static Limits,
     writer: Writer,
     assembler: Assembler,
-    /// Segments from the index `first` on, the indices of the lost ones, and the bytes in flight.
+    /// The sent segments and their delivery states, starting at index `first`. `lost` lists those
+    /// to retransmit, and `in_flight` counts outstanding bytes.
     sent: VecDeque<(Bytes, State)>,
     first: u64,
     lost: BTreeSet<u64>,
     in_flight: usize,
-    /// The highest packet numbers sent and received.
+    /// The highest packet number sent. `echo` is the highest one received.
     number: u64,
     echo: u64,
     /// Numbers and times of the packets whose round trips are being measured.
     timed: VecDeque<(u64, Instant)>,
-    /// The path's round trip, continued with samples that include both hosts' delays.
+    /// The RTT estimate, initialized from the network path's and updated with samples that include
+    /// both hosts' processing delays.
     rtt: Option<Rtt>,
     /// When the channel last had a segment to send while its path had no capacity.
     blocked_at: Option<Instant>,
     timeouts: u32,
     has_reordered: bool,
-    /// The start of the retransmission timer, and of the wait for any acknowledgment.
+    /// When the retransmission timer last started. `waiting_since` is when the wait for any
+    /// acknowledgment began.
     timer: Instant,
     waiting_since: Instant,
     send_at: Option<Instant>,
@@ -129,14 +136,16 @@ impl Channel {
         }
     }
 
-    /// Queues a message in two parts. One that `may_wait` does so like an acknowledgment.
+    /// Queues a message given as header and payload. With `may_wait`, sending may be delayed by
+    /// `ACK_DELAY` to share a datagram.
     pub(crate) fn push(&mut self, tag: u64, parts: (Vec<u8>, Bytes), may_wait: bool, now: Instant) {
         let at = if may_wait { now + ACK_DELAY } else { now };
         self.send_at = Some(self.send_at.map_or(at, |earlier| earlier.min(at)));
         self.writer.push(tag, parts);
     }
 
-    /// Takes back the last message with a tag. Returns `false` if the peer may receive it.
+    /// Removes the latest unsent message with `tag` from the queue. Returns `false` if the peer may
+    /// still receive it.
     pub(crate) fn withdraw(&mut self, tag: u64) -> bool {
         let is_withdrawn = self.writer.withdraw(tag);
         self.send_at = self.send_at.filter(|_| self.writer.bytes() > 0);
@@ -147,7 +156,7 @@ impl Channel {
         self.writer.bytes() + self.assembler.bytes()
     }
 
-    /// Bytes of messages that no segment has taken yet.
+    /// The bytes of queued messages that have not yet been cut into segments.
     pub(super) const fn unsent_bytes(&self) -> usize {
         self.writer.bytes()
     }
@@ -162,7 +171,8 @@ impl Channel {
         self.waiting_since
     }
 
-    /// For how long retransmissions have been without effect. A pause of this process has none.
+    /// How long retransmissions have gone unacknowledged. Zero before the third timeout, so that a
+    /// pause of this process does not count.
     pub(crate) fn silence(&self) -> Duration {
         if self.timeouts >= 3 { self.timer.since(self.waiting_since) } else { Duration::ZERO }
     }
@@ -171,7 +181,8 @@ impl Channel {
         self.rtt
     }
 
-    /// Takes the path's round trip, unless it has one.
+    /// Initializes the channel's RTT estimate from the network path's, unless the channel already
+    /// has one.
     pub(crate) fn learn_rtt(&mut self, of_path: impl FnOnce() -> Option<Rtt>) {
         self.rtt = self.rtt.or_else(of_path);
     }
@@ -184,7 +195,8 @@ impl Channel {
         (rto * (1 << self.timeouts.saturating_sub(1).min(8))).min(most)
     }
 
-    /// Takes a packet, and returns the messages that it completes.
+    /// Processes an incoming packet's acknowledgments and data, and returns the messages that are
+    /// now fully reassembled.
     pub(crate) fn receive(
         &mut self,
         packet: Packet,
@@ -260,7 +272,7 @@ impl Channel {
         }
     }
 
-    /// The place in `sent` of the segment to send now.
+    /// Selects the timed-out, lost or new segment to send now, and returns its index in `sent`.
     fn next_segment(&mut self, bytes_max: usize, has_room: bool, now: Instant) -> Option<usize> {
         if self.sent.is_empty() {
             (self.timer, self.waiting_since) = (now, now);
@@ -283,8 +295,8 @@ impl Channel {
         })
     }
 
-    /// The next packet to send, of at most `packet_bytes`. A segment needs `room` on the path, and
-    /// uses it up.
+    /// Returns the next packet to send, of at most `packet_bytes`. Data segments need `room`, the
+    /// path's remaining byte budget, and are deducted from it.
     pub(crate) fn poll(
         &mut self,
         packet_bytes: usize,

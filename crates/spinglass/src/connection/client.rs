@@ -15,18 +15,20 @@ use super::wire::{Data, Frame, Handshake, Kind, Role, Step};
 use super::{CallError, IDLE_MAX, Priority, REQUEST_BYTES_MAX, Request, SILENCE_MAX};
 use crate::env;
 
-/// Hellos, a timeout apart, after which a member counts as unavailable.
+/// The number of unanswered handshake requests, one retransmission timeout apart, after which a
+/// member counts as unavailable.
 const HELLOS: u32 = 3;
-/// Unanswered hellos after which a member on an unmeasured path counts as unavailable. The wait
-/// between them starts at `HELLO_WAIT_INITIAL` and doubles.
+/// The number of unanswered handshake requests after which a member with unknown RTT counts as
+/// unavailable. Their interval starts at `HELLO_WAIT_INITIAL` and doubles.
 const HELLOS_UNMEASURED: u32 = 4;
 const HELLO_WAIT_INITIAL: Duration = Duration::from_millis(100);
-/// The next attempt comes after so many times the failed one's duration, within these bounds.
+/// The delay before reconnecting, as a multiple of the failed attempt's duration, clamped to
+/// `RETRY_MIN..=RETRY_MAX`.
 const RETRY_FACTOR: u32 = 10;
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(30);
-/// Timeouts of the path that a call may take without progress: for the request, the work at the
-/// server, the answer, and one retransmission.
+/// How many RTT-based timeouts a call may go without progress: one each for the request, the
+/// server's work, the response and a retransmission.
 pub(crate) const CALL_TIMEOUTS: u32 = 4;
 
 pub(super) type CallId = u64;
@@ -36,16 +38,16 @@ enum Phase {
     /// The request waits for the connection.
     Unsent(Bytes),
     Sending,
-    /// The request has left, and the server has said nothing about it.
+    /// The request has been sent, and no response from the server has begun.
     Waiting,
-    /// The answer comes in this lane.
+    /// The response is arriving on the connection's stream (lane) of this priority.
     Receiving(Priority),
 }
 
 #[derive(Debug)]
 struct Call {
     priority: Priority,
-    /// The lane of its request.
+    /// The priority stream (lane) of the connection that carries the call's request.
     lane: Priority,
     phase: Phase,
     phase_since: Instant,
@@ -61,7 +63,8 @@ struct Attempt {
     started: Instant,
     hellos: u32,
     last_hello: Instant,
-    /// Once it has failed: when the next one may begin. A late welcome still counts.
+    /// The earliest time for another connection attempt, set when this one fails. A late handshake
+    /// reply is still accepted.
     retry_at: Option<Instant>,
 }
 
@@ -77,10 +80,11 @@ enum State {
 struct Peer {
     state: State,
     connection: u64,
-    /// Whether the last attempt has failed. Calls of high priority do not wait for the next one.
+    /// Whether the last connection attempt failed. If so, high-priority calls fail instead of
+    /// waiting for the next attempt.
     was_unavailable: bool,
     calls: BTreeMap<CallId, Call>,
-    /// The calls in [`Phase::Unsent`].
+    /// The ids of the calls whose requests are still waiting to be sent ([`Phase::Unsent`]).
     unsent: Vec<CallId>,
     used: Instant,
 }
@@ -93,7 +97,7 @@ pub(super) struct Client {
     /// Peers that may have something to send.
     active: BTreeSet<MemberId>,
     last_call: CallId,
-    /// The results of calls. The host empties this.
+    /// The results of completed calls, which the node's task drains and delivers to the callers.
     pub(super) finished: Finished,
     sweep_at: Instant,
     rng: Prng,
@@ -133,8 +137,8 @@ impl Client {
         self.active.insert(to);
     }
 
-    /// The time at which a call has been without progress for `patience` and a few timeouts of its
-    /// path. `None` while it waits for its connection, or if it has ended.
+    /// When the call times out: `patience` plus a few RTT-based timeouts after its last progress.
+    /// `None` if it is waiting for a connection or has ended.
     pub(super) fn deadline(&self, to: MemberId, id: CallId, patience: Duration) -> Option<Instant> {
         let peer = self.peers.get(&to)?;
         let (call, State::Open(session)) = (peer.calls.get(&id)?, &peer.state) else { return None };
@@ -214,7 +218,8 @@ impl Client {
 }
 
 impl Peer {
-    /// Ends the connection and all calls. Nothing is due then.
+    /// Closes the connection and fails all its calls with `error`. Always returns `None`, since no
+    /// timer remains.
     fn close(&mut self, error: CallError, finished: &mut Finished) -> Option<Instant> {
         finished.extend(std::mem::take(&mut self.calls).into_keys().map(|id| (id, Err(error))));
         (self.state, self.unsent) = (State::Closed, Vec::new());
@@ -232,7 +237,8 @@ impl Peer {
         }
     }
 
-    /// Returns the result of the frame's call, if that ends.
+    /// Applies a response frame to its call, and returns the call's result if the frame completes
+    /// or aborts it.
     fn on_frame(
         &mut self,
         lane: Priority,
@@ -322,7 +328,8 @@ impl Peer {
 }
 
 impl Attempt {
-    /// Repeats the hello when that is due. Returns when to call again, unless it has failed.
+    /// Retransmits the handshake request if it is due. Returns when to poll again, or `None` if the
+    /// connection attempt has failed.
     fn poll(&mut self, path: Path, cx: &mut Cx<'_>) -> Option<Instant> {
         let hellos_max = if path.rtt.is_some() { HELLOS } else { HELLOS_UNMEASURED };
         let wait = |hellos: u32| match path.rtt {

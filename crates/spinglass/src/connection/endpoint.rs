@@ -12,33 +12,37 @@ use super::client::Client;
 use super::server::Server;
 use super::wire::{Datagram, Handshake, Role, Step};
 
-/// The way to a member.
+/// The network path to a member: its address and, if measured, the round-trip time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Path {
     pub(crate) address: SocketAddr,
     pub(crate) rtt: Option<Rtt>,
 }
 
-/// A datagram to send.
+/// An outgoing datagram: destination address, priority and payload.
 pub(crate) type Transmit = (SocketAddr, Priority, Vec<u8>);
 
-/// The core, as connections see it.
+/// The interface through which connections query the node for peer addresses, send capacity and
+/// access rules.
 pub(crate) trait Network {
     fn own(&self) -> MemberId;
     fn packet_bytes(&self) -> usize;
     fn path(&self, to: MemberId) -> Option<Path>;
-    /// The bytes that a path takes now, from a lane with so many in flight.
+    /// The bytes that congestion control now allows to `to`, for a stream of priority `lane` with
+    /// `in_flight` unacknowledged bytes.
     fn room(&self, to: SocketAddr, lane: Priority, in_flight: usize) -> usize;
-    /// Whether the rules let a member publish on a topic.
+    /// Whether the access rules allow `member` to publish on `topic`.
     fn may_publish(&self, member: MemberId, topic: &str) -> bool;
 }
 
-/// The host's part in one step.
+/// The context for one step of the connection state machine: the time, signing key, network view
+/// and outgoing datagrams.
 pub(super) struct Cx<'a> {
     pub(super) now: Instant,
     pub(super) signer: &'a SigningKey,
     pub(super) network: &'a dyn Network,
-    /// Set if a lane waits for room. The host then polls again once there may be more.
+    /// Set if congestion control blocked a send. The node's task then polls again when capacity may
+    /// be available.
     pub(super) is_blocked: bool,
     pub(super) out: Vec<Transmit>,
 }
@@ -60,7 +64,8 @@ impl Endpoint {
         Self { client: Client::new(Prng::new(seed)), server: Server::default() }
     }
 
-    /// Handles a datagram. Any member may have sent it in the name of `from`.
+    /// Parses a datagram and passes it to the client or server side. `from` is not yet
+    /// authenticated: any member could have forged it.
     pub(super) fn receive(&mut self, from: MemberId, bytes: &Bytes, cx: &mut Cx<'_>) {
         match Datagram::parse(bytes) {
             Ok(Datagram::Handshake(hello @ Handshake { step: Step::Hello, .. })) => {
@@ -75,7 +80,8 @@ impl Endpoint {
         }
     }
 
-    /// Runs timers and makes datagrams. Returns when to call it again, unless input comes before.
+    /// Runs due timers and queues outgoing datagrams in `cx`. Returns when to poll again if no
+    /// input arrives first.
     pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         self.client.poll(cx).into_iter().chain(self.server.poll(cx)).min()
     }

@@ -6,14 +6,15 @@ use bytes::{Buf as _, Bytes, BytesMut};
 use spinglass_core::wire::Malformed;
 
 const LENGTH_BYTES: usize = 4;
-/// A larger buffer is not kept for the next message.
+/// The message size above which the reassembly buffer is released instead of reused.
 const BUFFER_BYTES: usize = 16 << 10;
 
 #[derive(Debug, Default)]
 pub(super) struct Writer {
-    /// The parts of messages, with their tags.
+    /// The queued messages, each as a tag for withdrawing it, and its unsent header and payload
+    /// bytes.
     queue: VecDeque<(u64, [Bytes; 2])>,
-    /// Whether the first message has partly left.
+    /// Whether part of the first queued message has already been sent.
     has_begun: bool,
     bytes: usize,
 }
@@ -29,7 +30,8 @@ impl Writer {
         self.queue.push_back((tag, [head.into(), payload]));
     }
 
-    /// Removes the last message with a tag, if nothing of it has left.
+    /// Removes the latest message with `tag` unless part of it was already sent. Returns whether it
+    /// was removed.
     pub(super) fn withdraw(&mut self, tag: u64) -> bool {
         let at = self.queue.iter().rposition(|(it, _)| *it == tag);
         let removed =
@@ -67,12 +69,12 @@ impl Assembler {
         self.buffer.len() + self.early.values().map(Bytes::len).sum::<usize>()
     }
 
-    /// The first missing segment.
+    /// The index of the first segment that has not been received.
     pub(super) const fn next(&self) -> u64 {
         self.next
     }
 
-    /// The size of the [`bitmap`](Self::bitmap).
+    /// The length in bytes of the selective-acknowledgment [`bitmap`](Self::bitmap).
     pub(super) fn bitmap_bytes(&self) -> usize {
         self.early.last_key_value().map_or(0, |(last, _)| (last - self.next) as usize / 8 + 1)
     }
@@ -86,7 +88,8 @@ impl Assembler {
         bitmap
     }
 
-    /// Takes a segment within the `window`. Returns whether it has arrived in order.
+    /// Buffers a segment for reassembly if it lies within the receive `window`. Returns whether it
+    /// arrived in order.
     pub(super) fn push(&mut self, index: u64, segment: Bytes, window: usize) -> bool {
         let is_in_order = index == self.next && self.early.is_empty();
         if (self.next..self.next + window as u64).contains(&index) {

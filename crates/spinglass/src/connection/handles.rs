@@ -13,15 +13,16 @@ use super::service::{Caller, Connections, Service};
 use super::{CallError, Priority, Request};
 use crate::env;
 
-/// Calls that wait for a listener. Further ones are refused.
+/// The maximum number of incoming calls queued for one service's listener. Further calls are
+/// refused.
 const WAITING_MAX: usize = 4096;
 
-/// The calls to one service.
+/// The receiving end of the queue of incoming calls to one service.
 pub(crate) type Listener = mpsc::Receiver<Incoming>;
 
 impl Connections {
-    /// Receives the calls to a service, in place of an earlier listener, from members that may
-    /// publish on this topic.
+    /// Registers a listener for calls to `service`, replacing any earlier one. Only members allowed
+    /// to publish on `topic` may call.
     pub(crate) fn listen(&self, service: TopicId, topic: &str) -> Listener {
         let (calls, listener) = mpsc::channel(WAITING_MAX);
         let mut state = self.lock();
@@ -37,7 +38,8 @@ impl Connections {
         listener
     }
 
-    /// Begins a call.
+    /// Queues a request to another member, and returns a handle for awaiting the response or
+    /// cancelling the call.
     pub(crate) fn call(self: &Arc<Self>, request: &Request) -> Call {
         let (result, receiver) = oneshot::channel();
         let (server, answer_topic) = (request.to, Arc::clone(&request.answer_topic));
@@ -49,7 +51,7 @@ impl Connections {
         Call { connections: Arc::clone(self), server, id, result: receiver }
     }
 
-    /// Makes a call that changes nothing at its server, and repeats it once after a reset.
+    /// Makes a read-only call and awaits the response, retrying once if the connection is reset.
     pub(crate) async fn fetch(
         self: Arc<Self>,
         request: Request,
@@ -74,8 +76,8 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// Waits for the answer, until the call has been without progress for `patience` and a few
-    /// timeouts of its path. After a [timeout](CallError::Timeout) it is still open.
+    /// Waits for the response. Fails with a [timeout](CallError::Timeout) after `patience` plus a
+    /// few RTT-based timeouts without progress; the call then stays open.
     pub(crate) async fn answer(&mut self, patience: Duration) -> Result<Bytes, CallError> {
         let Some(id) = self.id else { return Err(CallError::Unavailable) };
         let mut wait = patience;

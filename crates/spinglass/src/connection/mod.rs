@@ -33,27 +33,30 @@ pub(crate) use self::wire::reencode;
 
 /// The largest request: a message, and the headers of the layer that sends it.
 const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 1024;
-/// Either end gives a connection up when its retransmissions have had no effect for this long.
+/// Either end closes a connection when its retransmissions have gone unacknowledged for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// A client forgets a connection that has been idle for this long, and a server somewhat later.
 const IDLE_MAX: Duration = Duration::from_secs(300);
 
-/// The two lanes of a connection. Neither waits for the other's lost segments.
+/// Selects one of a connection's two independent reliable streams (lanes). Packet loss in one does
+/// not block the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Priority {
     /// Sent ahead of topic traffic on the same path. A large message gets normal priority.
     High,
-    /// Takes turns with topic traffic on the same path.
+    /// Shares the network path's capacity with publish/subscribe traffic, without precedence.
     Normal,
 }
 
-/// A call to make.
+/// An outgoing remote call: the target member and service, the request body, and limits on the
+/// response.
 #[derive(Debug, Clone)]
 pub(crate) struct Request {
     pub(crate) to: MemberId,
-    /// The name under which the called member listens.
+    /// The id of the service to call, under which the target member registered its listener.
     pub(crate) service: TopicId,
-    /// The rules must let that member publish on this topic, or its answer is refused.
+    /// The topic on which the access rules must allow the called member to publish, or its response
+    /// is rejected.
     pub(crate) answer_topic: Arc<str>,
     pub(crate) priority: Priority,
     pub(crate) body: Bytes,
@@ -63,11 +66,12 @@ pub(crate) struct Request {
 /// Why a call has no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CallError {
-    /// The member accepts no connection, so nothing was sent. It may be a released agent.
+    /// No connection could be opened, so nothing was sent. The member may run an older release
+    /// without connections.
     Unavailable,
     /// The connection has ended, as after a restart. The request may have arrived.
     Reset,
-    /// The member has no such service, has no room, or the rules deny the call.
+    /// The called member has no such service or is at capacity, or the access rules deny the call.
     Refused,
     /// The call has made no progress for the time that its caller allows.
     Timeout,

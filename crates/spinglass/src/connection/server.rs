@@ -14,24 +14,27 @@ use super::wire::{Data, Frame, Handshake, Kind, Role, Step};
 use super::{IDLE_MAX, Priority, REQUEST_BYTES_MAX, SILENCE_MAX};
 use crate::env;
 
-/// A further connection replaces the least recent one: of its member, or else of all.
+/// The maximum number of connections from one member. Beyond it, or beyond `CONNECTIONS_MAX`
+/// overall, a new one evicts the least recently used.
 const MEMBER_CONNECTIONS_MAX: usize = 4;
 const CONNECTIONS_MAX: usize = 8192;
-/// A connection's calls that wait for their answers. Further ones are refused.
+/// The maximum number of unanswered calls on one connection. Further calls are refused.
 const CALLS_MAX: usize = 8192;
 /// The byte limit for one connection's unanswered requests, and for its unsent answers.
 const CONNECTION_BYTES_MAX: usize = 32 << 20;
-/// The byte limit for the answers of all connections. If their buffers hold more, the largest are
-/// reset.
+/// The byte limit on queued responses across all connections. If their buffers exceed it, the
+/// connections that buffer most are reset.
 const TOTAL_BYTES_MAX: usize = 256 << 20;
-/// An answer of this size needs no room, and no announcement in an idle lane.
+/// Responses up to this size are exempt from the queue limits, and on an idle stream need no
+/// advance notice to the client.
 const SMALL_ANSWER_BYTES: usize = 512;
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A client, and its number for the connection.
+/// Identifies a connection by the client's member id and the random number that the client chose
+/// for it.
 type ConnectionId = (MemberId, u64);
 
-/// Where the answer to a call goes.
+/// Identifies the connection and call to which a response must be sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Ticket {
     connection: ConnectionId,
@@ -47,18 +50,19 @@ impl Ticket {
 #[derive(Debug)]
 struct Connection {
     session: Session,
-    /// The answer to the hello, until the client has used the connection.
+    /// The handshake reply, kept for retransmission until the client first sends data.
     welcome: Option<Handshake>,
     heard: Instant,
     /// The requests that have partly arrived.
     partial: BTreeMap<u64, Vec<u8>>,
-    /// The calls that wait for their answers, with the sizes of their requests, and their sum.
+    /// The request size of each unanswered call, by call id. `open_bytes` is the sum.
     open: BTreeMap<u64, usize>,
     open_bytes: usize,
 }
 
 impl Connection {
-    /// Returns the service and the body of the request that a frame completes.
+    /// Applies a frame to its call. If that completes a request, returns the request's service id
+    /// and body.
     fn on_frame(
         &mut self,
         Frame { kind, call, bytes }: Frame,
@@ -91,7 +95,7 @@ impl Connection {
         self.open_bytes >= CONNECTION_BYTES_MAX
     }
 
-    /// Returns whether the call was open.
+    /// Removes `call` from the unanswered calls, and returns whether it was among them.
     fn end(&mut self, call: u64) -> bool {
         self.open.remove(&call).map(|bytes| self.open_bytes -= bytes).is_some()
     }
@@ -112,9 +116,10 @@ pub(super) struct Server {
     active: BTreeSet<ConnectionId>,
     /// Connections that clients have used since the last poll, and that are not known here.
     unknown: BTreeSet<ConnectionId>,
-    /// Bytes of all answers that wait to be sent, at most.
+    /// An upper bound on the bytes of responses currently queued for sending, across all
+    /// connections.
     queued_bytes: usize,
-    /// Requests, each with its service. The host empties this.
+    /// Fully received requests with their service ids, which the node's task drains and dispatches.
     pub(super) requests: Vec<(Ticket, TopicId, Bytes)>,
     sweep_at: Instant,
 }
@@ -142,7 +147,8 @@ impl Server {
         }
     }
 
-    /// Unused connections go first, so that replayed hellos end none that is in use.
+    /// Evicts a connection if `member` or the server is at its limit. Never-used connections go
+    /// first, so that replayed handshakes cannot evict an active one.
     fn make_room(&mut self, member: MemberId) {
         let rank = |(id, it): (&ConnectionId, &Connection)| (it.welcome.is_none(), it.heard, *id);
         let own = self.connections.range((member, 0)..=(member, u64::MAX));
@@ -180,7 +186,8 @@ impl Server {
         }
     }
 
-    /// Answers a call that is still open, or refuses it if there is no answer or no room for it.
+    /// Queues the response to an open call, or refuses the call if `answer` is `None` or the send
+    /// queues are full.
     pub(super) fn respond(
         &mut self,
         Ticket { connection: id, call }: Ticket,

@@ -18,9 +18,11 @@ use super::{CallError, Priority};
 use crate::runtime::clock::Clock;
 use crate::runtime::layer::{Layer, Next, Turn};
 
-/// Larger datagrams, as on loopback, would only make a lane's window hold more memory.
+/// The maximum size of a connection's packets. Larger ones, possible on loopback, would only make
+/// the send window use more memory.
 const PACKET_BYTES_MAX: usize = 8 << 10;
-/// The most that a lane sends in one turn. Its datagrams share the core's outbox with probes.
+/// The maximum bytes that one stream of a connection sends per event-loop iteration, since it
+/// shares the outgoing queue with probes.
 const TURN_BYTES_MAX: usize = 128 << 10;
 
 /// A caller that waits for an answer.
@@ -31,10 +33,11 @@ pub(super) struct Caller {
     pub(super) result: oneshot::Sender<Result<Bytes, CallError>>,
 }
 
-/// A layer that answers calls.
+/// A registered listener for incoming calls, with the topic that authorizes its callers.
 #[derive(Debug)]
 pub(super) struct Service {
-    /// The rules must let a caller publish on this topic.
+    /// The topic on which the access rules must allow a member to publish for it to call this
+    /// service.
     pub(super) topic: Arc<str>,
     pub(super) calls: mpsc::Sender<Incoming>,
 }
@@ -45,12 +48,14 @@ pub(super) struct State {
     pub(super) callers: BTreeMap<CallId, Caller>,
     pub(super) services: BTreeMap<TopicId, Service>,
     pub(super) is_closed: bool,
-    /// Whether a handle has changed something since the last turn.
+    /// Whether a call or response handle has modified this state since the last event-loop
+    /// iteration.
     is_changed: bool,
     task: Option<Waker>,
 }
 
-/// The connections of one node.
+/// A node's reliable request/response connections to other members, shared between its task and
+/// call handles.
 #[derive(Debug)]
 pub(crate) struct Connections {
     state: Mutex<State>,
@@ -74,7 +79,7 @@ impl Connections {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state, and wakes the node's task.
+    /// Runs `change` on the locked connection state, and wakes the node's task to act on it.
     pub(super) fn change<T>(&self, change: impl FnOnce(&mut State, Instant) -> T) -> T {
         let mut state = self.lock();
         let result = change(&mut state, self.clock.monotonic());
@@ -85,7 +90,8 @@ impl Connections {
         result
     }
 
-    /// Passes results to their callers and requests to their services, as far as the rules allow.
+    /// Delivers completed results to their callers and incoming requests to their services,
+    /// refusing those that the access rules deny.
     fn dispatch(self: &Arc<Self>, mut state: MutexGuard<'_, State>, network: &dyn Network) {
         let State { endpoint: Endpoint { client, server }, callers, services, .. } = &mut *state;
         for (id, result) in client.finished.drain(..) {
@@ -114,12 +120,14 @@ impl Connections {
     }
 }
 
-/// The connections' part in their node's event loop.
+/// Drives a node's reliable connections from its event loop: passes in datagrams, runs timers and
+/// sends the output.
 #[derive(Debug)]
 pub(crate) struct ConnectionLayer {
     connections: Arc<Connections>,
     signer: Arc<SigningKey>,
-    /// Whether a lane waits for room on its path, which any turn may bring.
+    /// Whether congestion control has blocked a send, which is then retried in every event-loop
+    /// iteration.
     is_blocked: bool,
     due: Option<Instant>,
 }
@@ -130,7 +138,8 @@ impl ConnectionLayer {
         Self { connections, signer, is_blocked: false, due: None }
     }
 
-    /// Handles datagrams, and whatever else is due. Returns those to send, and when to step again.
+    /// Feeds received datagrams to the connections and runs their due timers. Returns the datagrams
+    /// to send, and when to step again.
     pub(crate) fn step(
         &mut self,
         received: Vec<(MemberId, Vec<u8>)>,

@@ -15,19 +15,22 @@ use super::channel::{Channel, Limits};
 use super::endpoint::Cx;
 use super::wire::{self, Data, Frame, HEADER_BYTES_MAX, Kind, Role};
 
-/// A larger message has normal priority, so that it does not hold up small ones.
+/// The maximum size of a high-priority message. Larger ones get normal priority, so that they do
+/// not delay small ones.
 const HIGH_PRIORITY_BYTES: usize = 32 << 10;
-/// The first few messages of a lane take turns, in parts of this size.
+/// The chunk size in which the first `INTERLEAVED` queued messages of a stream are sent
+/// round-robin.
 const PART_BYTES: usize = 4 << 10;
 pub(super) const INTERLEAVED: usize = 4;
-/// The window suffices for 35 Mbit/s at a round trip of 600 ms.
+/// The channel limits for each stream of a connection. The window suffices for 35 Mbit/s at an RTT
+/// of 600 ms.
 const LIMITS: Limits =
     Limits { window: 2048, message_bytes: PART_BYTES + 16, header_bytes: HEADER_BYTES_MAX };
 
 #[derive(Debug)]
 pub(super) struct Lane {
     pub(super) channel: Channel,
-    /// The unsent bytes of messages, by call, and what each counts for in `queued_bytes`.
+    /// The queued messages, as (call id, unsent bytes, size charged to `queued_bytes`).
     queue: VecDeque<(u64, Bytes, usize)>,
     queued_bytes: usize,
     /// When a segment last arrived.
@@ -39,12 +42,13 @@ impl Lane {
         self.queue.is_empty() && self.channel.is_flushed()
     }
 
-    /// Sends a frame without bytes, before all parts that wait.
+    /// Queues an empty control frame for `call`, ahead of all waiting message chunks.
     pub(super) fn notify(&mut self, kind: Kind, call: u64, now: Instant) {
         self.channel.push(call, Frame { kind, call, bytes: Bytes::new() }.encode(), false, now);
     }
 
-    /// Passes parts to the channel until it has so many `bytes`. Notes the calls that are complete.
+    /// Moves message chunks into the channel until it holds `bytes` unsent bytes. Appends to
+    /// `complete` each call whose last chunk was moved.
     fn refill(&mut self, bytes: usize, complete: &mut Vec<u64>, now: Instant) {
         while self.channel.unsent_bytes() < bytes
             && let Some((call, mut rest, cost)) = self.queue.pop_front()
@@ -94,7 +98,8 @@ impl Session {
         &mut self.lanes[priority as usize]
     }
 
-    /// The lane of a message with this priority and size.
+    /// Selects the priority stream (lane) for a message: `priority`, except that large messages get
+    /// normal priority.
     pub(super) const fn lane_for(priority: Priority, bytes: usize) -> Priority {
         if bytes > HIGH_PRIORITY_BYTES { Priority::Normal } else { priority }
     }
@@ -124,7 +129,8 @@ impl Session {
         self.lanes.iter().map(|lane| lane.channel.bytes()).sum()
     }
 
-    /// For how long the retransmissions of a lane have been without effect.
+    /// The longest time for which retransmissions on either of the connection's streams have gone
+    /// unacknowledged.
     pub(super) fn silence(&self) -> Duration {
         self.lanes.iter().map(|lane| lane.channel.silence()).max().unwrap_or_default()
     }
@@ -133,7 +139,8 @@ impl Session {
         wire::is_authentic(datagram, &self.key)
     }
 
-    /// Takes an authentic datagram, and returns the frames that it completes.
+    /// Processes an already authenticated data packet, and returns the frames that are now fully
+    /// reassembled.
     pub(super) fn receive(&mut self, data: Data, now: Instant) -> Result<Vec<Frame>, Malformed> {
         let lane = self.lane_mut(data.lane);
         if data.packet.segment.is_some() {
@@ -142,7 +149,8 @@ impl Session {
         lane.channel.receive(data.packet, now)?.iter().map(Frame::parse).collect()
     }
 
-    /// Sends what the path has room for. Returns the calls whose messages no longer wait.
+    /// Sends as many packets as congestion control allows. Returns the ids of the calls whose
+    /// messages have fully left the queue.
     pub(super) fn transmit(&mut self, to: SocketAddr, cx: &mut Cx<'_>) -> Vec<u64> {
         let (mut complete, packet_bytes) = (Vec::new(), cx.network.packet_bytes());
         for (lane, priority) in self.lanes.iter_mut().zip([Priority::High, Priority::Normal]) {
@@ -163,7 +171,8 @@ impl Session {
         complete
     }
 
-    /// When to transmit again.
+    /// The earliest time at which this connection must send data, a retransmission or an
+    /// acknowledgment, if any.
     pub(super) fn due(&self) -> Option<Instant> {
         self.lanes.iter().filter_map(|lane| lane.channel.due()).min()
     }

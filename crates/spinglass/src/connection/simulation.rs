@@ -28,11 +28,13 @@ const SERVER: usize = 1;
 struct Link {
     delay: Duration,
     jitter: Duration,
-    /// The time for a byte, and the bytes that a lane may have in flight.
+    /// The time to transmit one byte on the simulated link. `window` limits each stream's bytes in
+    /// flight.
     byte_time: Duration,
     window: usize,
     loss_ppm: u32,
-    /// The share of datagrams that are altered, and that of those which an earlier one replaces.
+    /// The probability, in parts per million, that a datagram is corrupted, and separately that a
+    /// replay of an earlier one replaces it.
     tamper_ppm: u32,
 }
 
@@ -45,7 +47,8 @@ const LAN: Link = Link {
     tamper_ppm: 0,
 };
 
-/// A member, its link, and the place of the other member.
+/// One simulated member's view of the network: its own id, the link's properties, and its peer's
+/// index.
 struct View(MemberId, Link, usize);
 
 impl Network for View {
@@ -79,7 +82,8 @@ struct Member {
     busy_until: Instant,
 }
 
-/// A client and a server. A request has its number and the size of its answer.
+/// A simulated client and server joined by a faulty link. Each request carries its sequence number
+/// and the response size to return.
 struct World {
     now: Instant,
     rng: Prng,
@@ -87,11 +91,12 @@ struct World {
     members: [Member; 2],
     flying: BTreeMap<(Instant, usize), (usize, Bytes)>,
     sent: Vec<(usize, Bytes)>,
-    /// The open calls, each with its number and the size of its answer.
+    /// The unfinished calls, each with its sequence number in the test and its expected response
+    /// size.
     open: BTreeMap<CallId, (u64, usize)>,
     results: Vec<Option<(Instant, Result<(), CallError>)>>,
     executed: BTreeSet<u64>,
-    /// The calls that the server keeps waiting, if it does.
+    /// If set, the server collects calls here instead of answering them.
     held: Option<Vec<Ticket>>,
 }
 
@@ -273,7 +278,8 @@ fn every_call_ends_and_none_arrives_twice_or_altered() {
     }
 }
 
-/// The link carries 128 kbit/s, so each answer takes a minute, and the last ones wait for longer.
+/// Large calls on a 128 kbit/s link succeed, although each response takes a minute and the last
+/// ones queue for longer.
 #[test]
 fn a_call_that_makes_progress_has_no_timeout_and_holds_up_no_small_one() {
     let byte_time = Duration::from_nanos(62_500);
@@ -289,7 +295,8 @@ fn a_call_that_makes_progress_has_no_timeout_and_holds_up_no_small_one() {
     }
 }
 
-/// The link needs 8 s for the answer alone. Its jitter lets dozens of datagrams overtake one.
+/// Transfers a 20 MB response that takes 8 s at line rate, once with loss and once with jitter that
+/// reorders dozens of datagrams.
 #[test]
 fn a_long_path_that_loses_or_reorders_is_filled_and_little_is_sent_twice() {
     let long =

@@ -12,13 +12,15 @@ use super::channel::{Packet, SHARED_BITMAP_BYTES};
 use crate::env;
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass connection v1";
-/// Bytes of a data datagram beside its segment, at most, while its numbers are below 2^42.
+/// The maximum overhead of a data datagram besides its segment, as long as sequence numbers stay
+/// below 2^42.
 pub(super) const HEADER_BYTES_MAX: usize =
     1 + 8 + 4 * 6 + 1 + SHARED_BITMAP_BYTES + SESSION_TAG_BYTES;
-/// The first byte of a data datagram is this, plus 2 from the server, plus 1 in the normal lane.
+/// The base value of a data datagram's type byte. Add 2 if the server sent it, and 1 if it has
+/// normal priority.
 const DATA: u8 = 4;
 
-/// The end of a connection that has sent a datagram.
+/// Identifies which end of a connection sent a datagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     Client,
@@ -39,7 +41,7 @@ pub(super) enum Step {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Handshake {
     pub(super) step: Step,
-    /// Drawn by the client.
+    /// The connection id, chosen at random by the client.
     pub(super) connection: u64,
     /// The sender's half of the key exchange.
     pub(super) share: [u8; 32],
@@ -74,7 +76,7 @@ impl Handshake {
     }
 }
 
-/// A packet of one of a connection's lanes.
+/// A data datagram: a packet on one of a connection's two priority streams (lanes).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Data {
     pub(super) sender: Role,
@@ -109,7 +111,7 @@ impl Data {
     }
 }
 
-/// Whether a data datagram has the tag that this key gives it.
+/// Whether the authentication tag at the end of a data datagram is valid under the session `key`.
 pub(super) fn is_authentic(datagram: &[u8], key: &SessionKey) -> bool {
     datagram.split_last_chunk().is_some_and(|(text, tag)| key.verify(text, tag))
 }
@@ -150,7 +152,8 @@ impl Datagram {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// A part of a request or an answer. An empty one says that an answer waits for its turn.
+    /// A non-final chunk of a request or response. An empty one signals that a response is queued
+    /// for sending.
     Part,
     /// The last part of a request or an answer.
     Last,
@@ -158,7 +161,8 @@ pub(super) enum Kind {
     Abort,
 }
 
-/// A message in a lane.
+/// A chunk of a call's request or response, or an abort notice, as carried on a connection's
+/// stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Frame {
     pub(super) kind: Kind,
@@ -167,7 +171,7 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The encoding in two parts, so that the bytes are not copied.
+    /// Encodes the frame as a separate header and payload, so that the payload is not copied.
     pub(super) fn encode(self) -> (Vec<u8>, Bytes) {
         let mut head = vec![self.kind as u8];
         head.put_varint(self.call);

@@ -31,7 +31,8 @@ pub(crate) fn verify(key: &PublicKey, text: &[u8], signature: &Signature) -> boo
     spinglass_crypto::verify(key, text, signature)
 }
 
-/// The cryptography that a node's core uses.
+/// Returns the crypto provider for the protocol core: `crypto` itself, or in a simulation a wrapper
+/// with cheap fake signatures.
 pub(crate) fn for_core(crypto: RealCrypto) -> Box<dyn Crypto> {
     if_simulated!(Box::new(simulated::crypto::CheapSignatures(crypto)));
     Box::new(crypto)

@@ -9,10 +9,11 @@ use super::{blocking, timeout};
 use crate::alarms::{Alarm, Alarms};
 
 const ALARM: &str = "disk";
-/// The time after which an operation counts as hung.
+/// How long a file operation may take before the `disk` alarm is raised.
 const HUNG_AFTER: Duration = Duration::from_secs(10);
 
-/// The disk of a node. Cheap to clone.
+/// Runs a node's file operations on another thread, and raises an alarm while one hangs. Cheap to
+/// clone.
 #[derive(Debug, Clone)]
 pub struct Disk(Arc<Alarms>);
 
@@ -21,7 +22,8 @@ impl Disk {
         Self(Arc::clone(alarms))
     }
 
-    /// Runs an operation on files.
+    /// Runs a blocking file operation on another thread, and raises the `disk` alarm while it
+    /// hangs.
     ///
     /// # Errors
     /// The operation has panicked, or the runtime is shutting down.

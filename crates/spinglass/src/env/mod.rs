@@ -4,7 +4,7 @@
 //! unchanged on the seeded executor in `simulated`. That exists only with the feature `simulation`,
 //! which no released program has. So that a seed decides everything, their selects are `biased`.
 
-/// Returns this value if a simulation runs on this thread.
+/// Returns `$value` from the enclosing function if a simulation is running on this thread.
 macro_rules! if_simulated {
     ($value:expr) => {
         #[cfg(any(test, feature = "simulation"))]

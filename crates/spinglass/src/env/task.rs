@@ -39,7 +39,7 @@ impl UnwindSafe for Scoped {}
 impl RefUnwindSafe for Scoped {}
 
 impl Scoped {
-    /// Starts the task.
+    /// Spawns `future` as a background task that is cancelled when the returned handle is dropped.
     pub fn spawn(future: impl Future<Output = ()> + Send + 'static) -> Self {
         let (cancel, cancelled) = oneshot::channel();
         // Without the box, the task would have room for the future twice.
@@ -73,7 +73,8 @@ impl Scoped {
     }
 }
 
-/// Starts work on the disk, on another thread. The result is missing if the runtime shuts down.
+/// Runs blocking disk work on another thread, and returns a receiver for its result, which fails if
+/// the runtime shuts down.
 pub fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> oneshot::Receiver<T> {
@@ -96,7 +97,7 @@ pub(crate) enum Worked {
     Done,
     /// The attempt failed. The batch is retried after this delay.
     Failed(Duration),
-    /// The worker ends.
+    /// The worker thread must exit without processing further batches.
     Stop,
 }
 

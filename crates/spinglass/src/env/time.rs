@@ -8,7 +8,8 @@ use std::time::{Duration, SystemTime};
 #[cfg(any(test, feature = "simulation"))]
 use super::simulated;
 
-/// A wait of this length never ends. A longer one could overflow the clock.
+/// An effectively infinite duration (30 years) at which waits are capped, so that deadlines cannot
+/// overflow.
 const FOREVER: Duration = Duration::from_secs(30 * 365 * 86_400);
 
 /// A reading of the monotonic clock.
@@ -16,7 +17,7 @@ const FOREVER: Duration = Duration::from_secs(30 * 365 * 86_400);
 pub struct Instant(pub(super) std::time::Instant);
 
 impl Instant {
-    /// The present.
+    /// Reads the monotonic clock, or the process's virtual clock in a simulation.
     #[must_use]
     pub fn now() -> Self {
         if_simulated!(simulated::now());
@@ -60,7 +61,7 @@ impl Sub for Instant {
     }
 }
 
-/// A reading of the wall clock.
+/// Returns the current wall-clock time, which is virtual in a simulation.
 #[must_use]
 pub fn wall() -> SystemTime {
     if_simulated!(simulated::wall());
@@ -94,7 +95,7 @@ impl Sleep {
         }
     }
 
-    /// Moves the deadline, and cancels the former one.
+    /// Replaces the timer with a new one for `deadline`, so that the old deadline causes no wakeup.
     pub(crate) fn replace(&mut self, deadline: Instant) {
         match &mut self.0 {
             Timer::Real(sleep) => sleep.set(tokio::time::sleep_until(deadline.0.into())),
@@ -154,13 +155,13 @@ pub struct Ticks {
 }
 
 impl Ticks {
-    /// Starts the timer.
+    /// Creates a timer that ticks immediately, and then once per `period`.
     #[must_use]
     pub fn every(period: Duration) -> Self {
         Self { period, next: Instant::now() }
     }
 
-    /// Waits for the next tick. Cancelling this call loses none.
+    /// Waits for the next tick. Cancel-safe: dropping the future does not lose a tick.
     pub async fn tick(&mut self) {
         sleep_until(self.next).await;
         let (next, now) = (self.next + self.period, Instant::now());

@@ -19,7 +19,8 @@ pub(crate) enum UdpSocket {
 }
 
 impl UdpSocket {
-    /// Binds a socket. `open` makes the system's.
+    /// Binds a UDP socket to `address`. `open` creates the OS socket, and is not called in a
+    /// simulation.
     pub(crate) fn bind(
         address: SocketAddr,
         open: impl FnOnce() -> io::Result<Socket>,
@@ -31,7 +32,7 @@ impl UdpSocket {
         Ok(Self::Real(tokio::net::UdpSocket::from_std(socket.into())?, state))
     }
 
-    /// The system's socket, to set options.
+    /// Borrows the OS socket for setting socket options. Fails for a simulated socket.
     pub(crate) fn options(&self) -> io::Result<SockRef<'_>> {
         match self {
             Self::Real(socket, _) => Ok(SockRef::from(socket)),
@@ -66,7 +67,8 @@ impl UdpSocket {
         }
     }
 
-    /// Sends a run of datagrams to one address. `WouldBlock` means that the buffer is full.
+    /// Sends `segments` to one address as a batch of datagrams of `segment_bytes` each.
+    /// `WouldBlock` means that the send buffer is full.
     pub(crate) fn send(
         &self,
         to: SocketAddr,
@@ -92,7 +94,8 @@ impl UdpSocket {
         }
     }
 
-    /// Receives at most one run into each buffer, and returns the number of runs.
+    /// Receives at most one batch of coalesced datagrams into each buffer, and returns the number
+    /// of buffers filled.
     pub(crate) fn receive(
         &self,
         buffers: &mut [IoSliceMut<'_>],
@@ -134,7 +137,7 @@ impl UdpSocket {
     }
 }
 
-/// Sends one datagram from a new port of this address.
+/// Sends one datagram to `to` from a temporary socket bound to `from`.
 pub(crate) fn send_once(from: SocketAddr, to: SocketAddr, datagram: &[u8]) -> io::Result<()> {
     if_simulated!(simulated::net::Socket::bind(from).map(|socket| socket.send(to, datagram)));
     let socket = std::net::UdpSocket::bind(from)?;

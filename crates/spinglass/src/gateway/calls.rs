@@ -11,7 +11,8 @@ use crate::MemberId;
 use crate::connection::{Incoming, Listener, Priority, Request};
 use crate::pubsub::topics::id_of;
 
-/// The largest answer: a client's session with full queues.
+/// The maximum size of a response between gateways, large enough for a client's session with full
+/// queues.
 const ANSWER_BYTES_MAX: usize = 64 << 20;
 
 const fn priority(is_urgent: bool) -> Priority {
@@ -19,8 +20,8 @@ const fn priority(is_urgent: bool) -> Priority {
 }
 
 impl Gateway {
-    /// Calls the member that [listens](Self::listen) under a topic's name. The call may arrive
-    /// twice. `None` if it is refused, or makes no progress for `patience` and a few round trips.
+    /// Calls member `to`, which must [listen](Self::listen) on `topic`. The request may arrive
+    /// twice. Returns `None` if it is refused, or stalls for `patience` plus a few round trips.
     pub async fn call(
         &self,
         to: MemberId,
@@ -40,20 +41,21 @@ impl Gateway {
         Arc::clone(&self.shared.connections).fetch(request, patience).await.ok()
     }
 
-    /// Receives the calls of the members that may publish on a topic.
+    /// Starts listening for other gateways' calls under the name `topic`. Only members allowed to
+    /// publish on that topic may call.
     #[must_use]
     pub fn listen(&self, topic: &str) -> Calls {
         Calls(self.shared.connections.listen(id_of(topic), topic))
     }
 
-    /// Whether the rules let another member subscribe to a topic.
+    /// Whether the access rules allow another member to subscribe to `topic`.
     pub async fn may_member_subscribe(&self, member: MemberId, topic: &'static str) -> bool {
         let allows = self.shared.inspect(move |it| it.allows(member, &Action::Subscribe(topic)));
         !self.has_rules() || allows.await == Some(Some(true))
     }
 }
 
-/// The calls from other gateways.
+/// A queue of incoming remote calls from the gateways of other members.
 #[derive(Debug)]
 pub struct Calls(Listener);
 
@@ -69,7 +71,7 @@ impl Calls {
 pub struct IncomingCall(Incoming);
 
 impl IncomingCall {
-    /// The member that calls.
+    /// The id of the member that sent this call.
     #[must_use]
     pub const fn caller(&self) -> MemberId {
         self.0.caller
@@ -81,7 +83,8 @@ impl IncomingCall {
         &self.0.request
     }
 
-    /// Sends the answer. A small urgent one goes before the topics on its path.
+    /// Sends the response. If it is urgent and small, it takes priority over topic traffic on the
+    /// same network path.
     pub fn respond(self, answer: Vec<u8>, is_urgent: bool) {
         self.0.responder.respond(priority(is_urgent), answer.into());
     }

@@ -26,7 +26,8 @@ use crate::rpc::{QueuePolicy, Service, WorkerBuilder};
 use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::{Alarm, Draft, Group, MemberId, Subscription, TopicId};
 
-/// A handle that is cheap to clone, and does not keep the node running.
+/// A node's API for a gateway to another messaging protocol, such as MQTT. It is cheap to clone,
+/// and does not keep the node running.
 #[derive(Debug, Clone)]
 pub struct Gateway {
     shared: Arc<Shared>,
@@ -34,13 +35,15 @@ pub struct Gateway {
     routes: Arc<Mutex<Routes>>,
 }
 
-/// A client's message, in the two forms in which it is forwarded.
+/// A gateway client's message, convertible to a plain form for subscribers and an encoded form for
+/// other gateways.
 pub trait Forward {
-    /// The message's topic.
+    /// The name of the topic on which the gateway's client published the message.
     fn topic(&self) -> &Arc<str>;
-    /// The form for subscribers and ordinary queue groups.
+    /// Returns the message as delivered to native subscribers and ordinary queue groups.
     fn plain(&self) -> Draft;
-    /// The form for the queue groups of gateways.
+    /// Returns the message in the gateway's own encoding, for queue groups whose workers are
+    /// gateways.
     fn encoded(&self) -> Draft;
 }
 
@@ -56,7 +59,8 @@ impl Gateway {
         self.routes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Items on the gateways' reserved topics, with an index and limits of their own.
+    /// Returns the handle for expiring keyed records (items) on the gateways' reserved topics,
+    /// which have their own index and limits.
     #[must_use]
     pub const fn items(&self) -> &Items {
         &self.items
@@ -101,20 +105,21 @@ impl Gateway {
         self.routes().gateways = count;
     }
 
-    /// A topic that has subscribers, and exceeded that budget since the last call.
+    /// Takes the name of a subscribed topic that was not forwarded since the last call because the
+    /// limit on forwarded topics was reached.
     #[must_use]
     pub fn take_skipped_topic(&self) -> Option<Arc<str>> {
         self.routes().skipped.take()
     }
 
-    /// A subscription with a changing set of patterns, which causes no gateway to forward. It ends
-    /// if the node has no room for a pattern.
+    /// Creates a subscription whose topic patterns can be changed, and which does not trigger
+    /// forwarding by gateways. It ends if the node has no capacity for a pattern.
     #[must_use]
     pub fn subscribe(&self) -> (PatternSet, Subscription) {
         PatternSet::new(Arc::clone(&self.shared))
     }
 
-    /// The name of a topic that such a subscription has matched.
+    /// Looks up the name of a topic that one of the gateway's pattern subscriptions has matched.
     #[must_use]
     pub fn topic_name(&self, topic: TopicId) -> Option<Arc<str>> {
         self.shared.names.text(topic)
@@ -134,19 +139,19 @@ impl Gateway {
         self.shared.rpc.transient_groups(topic)
     }
 
-    /// The id of a queue group of gateways. It is never 0.
+    /// Derives the numeric id of a gateway queue group from its name. The id is never 0.
     #[must_use]
     pub fn queue_group_id(name: &str) -> u32 {
         Service::transient_group_id(name)
     }
 
-    /// Whether the rules let this member publish on a topic.
+    /// Whether the access rules allow this member to publish on `topic`.
     #[must_use]
     pub fn may_publish(&self, topic: &str) -> bool {
         !self.has_rules() || self.shared.rules.check(&Action::Publish(topic)).is_ok()
     }
 
-    /// Whether the rules let this member subscribe to a topic.
+    /// Whether the access rules allow this member to subscribe to `topic`.
     #[must_use]
     pub fn may_subscribe(&self, topic: &str) -> bool {
         !self.has_rules() || self.shared.rules.check(&Action::Subscribe(topic)).is_ok()
@@ -156,7 +161,8 @@ impl Gateway {
         self.shared.rules.revision() > 0
     }
 
-    /// The SPIFFE ID of another member, if rules make it matter.
+    /// Returns the SPIFFE ID in another member's certificate; `None` if it is unknown or no access
+    /// rules are in force.
     pub async fn certified_name(&self, member: MemberId) -> Option<String> {
         self.has_rules().then_some(())?;
         let name = self.shared.act(move |driver, now| {
@@ -165,7 +171,8 @@ impl Gateway {
         name.await?
     }
 
-    /// Decides on which topics the member with this SPIFFE ID may publish.
+    /// Returns a predicate that tests whether the member with the SPIFFE ID `name` may publish on a
+    /// topic.
     pub fn publish_check(&self, name: Option<&str>) -> impl Fn(&str) -> bool {
         let name = name.and_then(|name| SpiffeId::parse(name).ok());
         move |topic| {

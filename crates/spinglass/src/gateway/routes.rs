@@ -11,12 +11,13 @@ use crate::pubsub::names::Name;
 use crate::pubsub::topics::id_of;
 use crate::runtime::layer::{Layer, Next, Turn};
 
-/// Cached decisions. When the cache is full, it is cleared.
+/// The maximum number of cached per-topic forwarding decisions. The cache is cleared when it is
+/// full.
 const CACHE_MAX: usize = 16_384;
 
-/// Streams that all gateways together open while the fleet has released members. Those follow
-/// 4,096, and free none while their sender runs. Vague demand gets less, so that it cannot crowd
-/// out specific subscriptions.
+/// The limit on topic streams across all gateways while the fleet has members of older releases,
+/// which track 4,096 and free none while the sender runs. Broad subscriptions get a lower limit, so
+/// that they cannot crowd out specific ones.
 const fn budget(kind: DemandKind) -> usize {
     match kind {
         DemandKind::Name => 3_000,
@@ -66,18 +67,20 @@ impl Routes {
         route
     }
 
-    /// Whether a topic has a stream within the budget, or gets one now.
+    /// Reserves a stream for the topic if the gateways' stream limit allows. Returns whether the
+    /// topic now has one.
     fn open(&mut self, id: TopicId, kind: DemandKind) -> bool {
         self.opened.contains(&id)
             || self.opened.len() * self.gateways.max(1) < budget(kind) && self.opened.insert(id)
     }
 }
 
-/// Copies the demand from the node's task to a gateway.
+/// Copies the set of topics that the fleet subscribes to from the node's task into a gateway's
+/// routing state.
 #[derive(Debug)]
 pub(super) struct DemandFeed {
     routes: Weak<Mutex<Routes>>,
-    /// The table's revision at the last copy.
+    /// The membership table's revision when the subscribed topics were last copied to the gateway.
     revision: Option<u64>,
 }
 

@@ -23,7 +23,8 @@ impl PatternSet {
         (Self { shared, queue, patterns: Vec::new() }, subscription)
     }
 
-    /// Replaces the patterns. Topics that match before and after are not interrupted.
+    /// Replaces the subscription's topic patterns. Delivery continues uninterrupted on topics that
+    /// match both before and after.
     pub fn set(&mut self, patterns: &[Pattern]) {
         let (queue, start, rating) = (|| Arc::clone(&self.queue), Start::Live, Rating::ALL);
         let added = patterns.iter().filter(|it| !self.patterns.contains(it)).cloned();

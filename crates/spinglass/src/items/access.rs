@@ -17,7 +17,8 @@ pub(super) fn check_write(shared: &Shared, topic: &str) -> Result<(), ItemError>
     check_carrier(shared, &carrier(topic))
 }
 
-/// Checks a topic or a pattern. A pattern leaves out the topics that are denied.
+/// Checks that the access rules let this member read items on a topic or pattern. Reads by pattern
+/// skip denied topics instead of failing.
 pub(super) fn check_read(shared: &Shared, topics: &str) -> Result<(), ItemError> {
     if !Pattern::has_wildcards(topics) {
         check_subscribe(shared, topics)?;
@@ -41,7 +42,8 @@ pub(super) fn check_subscribe(shared: &Shared, topic: &str) -> Result<(), ItemEr
     shared.rules.check(&Action::Subscribe(topic)).map_err(denied)
 }
 
-/// Checks a publisher's certificate. `None` if it is invalid, or the member is excluded.
+/// Verifies a publisher's certificate and returns its identity; `None` if the certificate is
+/// invalid or the member is excluded from the fleet.
 pub(super) fn identify(driver: &mut Driver, now: Now, claimed: &Credentials) -> Option<Author> {
     let id = claimed.id();
     let held = driver.node().certificate_of(id, now);

@@ -6,7 +6,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use super::Item;
 use crate::{Filter, Name, Time, Value};
 
-/// A column's name, and its value for an item at a time.
+/// A built-in column for item filters: its name, and a function that computes its value from an
+/// item and the current time.
 type Column = (&'static str, fn(&Item, SystemTime) -> Value);
 
 const COLUMNS: [Column; 9] = [
@@ -41,7 +42,7 @@ fn text_or_hex(bytes: &[u8]) -> Value {
 
 pub(super) struct Condition {
     filter: Filter,
-    /// The columns whose names occur in its text. Others need not be computed.
+    /// The built-in columns whose names occur in the filter's SQL. The others need not be computed.
     columns: Vec<Column>,
 }
 
@@ -51,7 +52,8 @@ impl Condition {
         Self { filter, columns: COLUMNS.into_iter().filter(|it| text.contains(it.0)).collect() }
     }
 
-    /// A field hides the column of its name, since released programs test such fields.
+    /// Whether `item` satisfies the filter. An item field shadows a built-in column of the same
+    /// name, because existing programs filter on such fields.
     pub(super) fn matches(&self, item: &Item, now: SystemTime) -> bool {
         let fields = item.fields();
         if self.columns.is_empty() {

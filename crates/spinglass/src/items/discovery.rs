@@ -12,25 +12,30 @@ use spinglass_core::MemberId;
 
 use crate::connection::CallError;
 
-/// The first interval between hellos. It doubles up to this part of a discovery.
+/// The initial interval between a new replica's requests for digests (hellos). It doubles up to
+/// 1/`HELLO_PART` of the discovery period.
 const HELLO_INTERVAL_MS: u64 = 500;
 const HELLO_PART: u64 = 4;
-/// A congested link delays a discovery for this long at most. By then, holders have also announced
-/// their digests five times unasked.
+/// The maximum time by which congestion can extend the discovery of a topic's publishers. By then,
+/// replicas have announced their digests five times unprompted.
 const CONGESTION_DELAY_MAX_MS: u64 = 30_000;
-/// The longest that failing inventory calls can delay a discovery.
+/// How long failed requests for other replicas' digest lists may be retried, delaying the discovery
+/// of a topic's publishers.
 const CALLS_MAX_MS: u64 = 120_000;
-/// The round trips in which a subscription becomes known and a hello is answered, with repairs.
+/// The number of round trips allowed for a new subscription to propagate and its digest request to
+/// be answered, including retransmissions.
 const DISCOVERY_ROUND_TRIPS: u32 = 16;
-/// Maximum number of holders that are called. The announcements of further ones must do.
+/// The maximum number of replicas asked directly for their digest lists. For any others, discovery
+/// relies on their announcements.
 const HOLDERS_MAX: usize = 256;
-/// A holder counts as gone after so many failed calls in a row without a message from it.
+/// The number of consecutive failed calls, with no message in between, after which a remote replica
+/// is considered gone.
 const FAILURES_MAX: u8 = 3;
 
 /// Whether a node is in contact with other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reach {
-    /// None, although there are others.
+    /// The node cannot reach any other member, although others exist.
     CutOff,
     /// The node is the only member.
     Alone,
@@ -41,7 +46,8 @@ pub(super) enum Reach {
 }
 
 impl Reach {
-    /// The time in which a subscription becomes known, and holders announce what they have.
+    /// The time in milliseconds to allow for a subscription to propagate and for other replicas to
+    /// announce their digests.
     const fn discovery_ms(self) -> u64 {
         match self {
             Self::Alone => 0,
@@ -57,13 +63,15 @@ enum Call {
     Due,
     Open,
     Done,
-    /// The call failed. The holder may be gone, or a released agent, which accepts no connection.
+    /// The call for the replica's digest list failed. The replica may be gone, or run an older
+    /// release that accepts no connections.
     Failed,
 }
 
 #[derive(Debug, Clone)]
 struct Holder {
-    /// A topic on which it has sent a message, and so may publish.
+    /// A topic on which the remote replica has sent a message, and on which it is therefore allowed
+    /// to publish.
     topic: Arc<str>,
     call: Call,
     failures: u8,
@@ -72,15 +80,18 @@ struct Holder {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Discovery {
     pub(super) since: u64,
-    /// The time by which congestion has moved `since`.
+    /// The total milliseconds by which congestion has postponed the discovery's start time,
+    /// `since`.
     delay_ms: u64,
-    /// The time that it needs on the slowest path that was seen meanwhile.
+    /// The milliseconds that discovery needs on the slowest network path observed since it began.
     path_ms: u64,
     hello_at: u64,
-    /// Until this time, congestion may be the reason why a call has failed.
+    /// The time in milliseconds until which a failed call is not final, because congestion may have
+    /// caused it.
     retry_until: u64,
     holders: BTreeMap<MemberId, Holder>,
-    /// Whether an inventory has come from a holder that knows all sources itself.
+    /// Whether a digest list has arrived from a replica that itself knows every publisher of the
+    /// topics.
     has_all_sources: bool,
 }
 
@@ -89,7 +100,8 @@ impl Discovery {
         Self { since: now_ms, hello_at: now_ms, ..Self::default() }
     }
 
-    /// Continues it for some of its topics, whose follow makes its own calls.
+    /// Copies this discovery's progress for a narrower topic pattern. Calls in flight become due
+    /// again, since the copy makes its own.
     pub(super) fn narrowed(&self) -> Self {
         let mut narrowed = self.clone();
         let open = narrowed.holders.values_mut().filter(|it| it.call == Call::Open);
@@ -109,8 +121,9 @@ impl Discovery {
             || self.has_waited(reach, now_ms) && self.holders.values().all(is_settled)
     }
 
-    /// Extends the wait for this round trip, up to the time between regions: callers wait little
-    /// longer. On a congested link it starts again, since all answers of a holder may be lost.
+    /// Extends the discovery period to suit `rtt`, up to the cross-region period, since callers
+    /// wait little longer. Congestion restarts the period, since all answers of a replica may be
+    /// lost.
     pub(super) fn on_paths(
         &mut self,
         reach: Reach,
@@ -139,7 +152,8 @@ impl Discovery {
         }
     }
 
-    /// Whether the holders are to be asked for their digests now.
+    /// Returns whether to ask other replicas for their digests now, and if so schedules the next
+    /// request.
     pub(super) fn poll_hello(&mut self, reach: Reach, now_ms: u64) -> bool {
         let (Reach::Region | Reach::Regions) = reach else { return false };
         let is_due = (self.hello_at..self.since + reach.discovery_ms()).contains(&now_ms);
@@ -152,7 +166,8 @@ impl Discovery {
         is_due
     }
 
-    /// Notes a message on one of the discovery's topics.
+    /// Records that `from` sent a message on `topic`, which makes it a candidate to call for its
+    /// digest list.
     pub(super) fn on_message(
         &mut self,
         from: MemberId,
@@ -170,8 +185,8 @@ impl Discovery {
         self.holders.entry(from).and_modify(|holder| holder.failures = 0);
     }
 
-    /// The next holder to call, and its topic. Each call that ends makes room for two, since the
-    /// first inventory often makes all others needless.
+    /// Returns the next replica to call for its digest list, and a topic it holds. Concurrency
+    /// starts low and each finished call allows two more, since the first list often suffices.
     pub(super) fn poll_call(&mut self) -> Option<(MemberId, Arc<str>)> {
         let count = |call| self.holders.values().filter(|it| it.call == call).count();
         (count(Call::Open) <= 1 + count(Call::Done) + count(Call::Failed)).then_some(())?;
@@ -181,7 +196,8 @@ impl Discovery {
         Some((*id, Arc::clone(&holder.topic)))
     }
 
-    /// Takes the result of a call: whether its inventory has all sources.
+    /// Records the result of a call for a replica's digest list. `Ok(true)` means that the list
+    /// covers all publishers, so no more calls are needed.
     pub(super) fn on_call_end(&mut self, id: MemberId, result: Result<bool, CallError>) {
         let Some(holder) = self.holders.get_mut(&id) else { return };
         holder.failures = holder.failures.saturating_add(1);

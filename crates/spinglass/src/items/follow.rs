@@ -12,19 +12,23 @@ use super::{FOLLOWS_MAX, ItemError, PATTERNS_MAX};
 use crate::connection::CallError;
 use crate::env::Scoped;
 
-/// The topic of the messages for all replicas.
+/// The reserved topic for control messages that every item replica receives, such as digest and
+/// page requests.
 pub(super) const CONTROL_TOPIC: &str = "&items";
-/// A node follows a topic for this long after its last use.
+/// How long a node keeps replicating an item topic after its last use.
 const LINGER_MS: u64 = 600_000;
-/// For this long after its last use, a topic is not given up for another: writes may need repairs.
+/// How long after its last use an item topic cannot be evicted for another, since its writes may
+/// still need retransmission.
 const BUSY_MS: u64 = 15_000;
 
-/// The multicast topic that carries an item topic, or the pattern of such topics.
+/// Maps an item topic or pattern to the reserved multicast topic or pattern that carries its
+/// replication messages.
 pub(super) fn carrier(topics: &str) -> String {
     format!("{CONTROL_TOPIC}/{topics}")
 }
 
-/// Checks a topic or a pattern of items.
+/// Parses an item topic or pattern, checking that it also fits the limits with the `&items/` prefix
+/// added.
 pub(super) fn parse(topics: &str) -> Result<Pattern, ItemError> {
     Pattern::new(&carrier(topics)).and_then(|_| Pattern::new(topics)).map_err(|error| {
         ItemError::Invalid(match error {
@@ -36,7 +40,8 @@ pub(super) fn parse(topics: &str) -> Result<Pattern, ItemError> {
     })
 }
 
-/// Keeps a follow from ending.
+/// A reference-counted guard that keeps the node replicating the items of a topic pattern while it
+/// is held.
 pub(super) type Lease = Arc<Pattern>;
 
 struct Follow {
@@ -60,7 +65,8 @@ impl Follows {
         self.follows.keys()
     }
 
-    /// The oldest follow that has all topics of a pattern.
+    /// Returns the longest-replicated pattern that matches every topic that `wanted` matches, if
+    /// any.
     pub(super) fn covering(&self, wanted: &Pattern) -> Option<Pattern> {
         // As a topic, a `+` or `#` is matched only by a wildcard. But a `+` does not cover a `#`.
         let levels = |it: &Pattern| it.as_str().split('/').count();
@@ -75,7 +81,8 @@ impl Follows {
             .map(|(pattern, _)| pattern.clone())
     }
 
-    /// Follows a pattern, by a new task if necessary.
+    /// Ensures that items matching `pattern` are replicated, calling `start` to spawn a receiver if
+    /// needed. Returns a guard that keeps them so.
     pub(super) fn lease(
         &mut self,
         pattern: &Pattern,
@@ -100,7 +107,8 @@ impl Follows {
         Ok(Arc::clone(&follow.lease))
     }
 
-    /// At a limit, ends the follow unused for longest, if possible one without writes.
+    /// If `new` would exceed the limit on replicated topics or patterns, evicts the least recently
+    /// used one, preferring one without local writes.
     fn make_room(
         &mut self,
         new: &Pattern,
@@ -123,12 +131,13 @@ impl Follows {
         Ok(())
     }
 
-    /// Whether a follow receives this topic.
+    /// Whether any pattern whose items this node replicates matches `topic`.
     pub(super) fn receives(&self, topic: &str) -> bool {
         self.patterns().any(|pattern| pattern.matches(topic))
     }
 
-    /// Ends a follow, and discards the topics that no other one has.
+    /// Stops replicating `pattern`, and discards the items of topics that no other replicated
+    /// pattern matches.
     pub(super) fn end(&mut self, pattern: &Pattern, replica: &mut Replica) {
         self.follows.remove(pattern);
         for id in replica.source_ids() {
@@ -138,27 +147,28 @@ impl Follows {
         }
     }
 
-    /// Whether all sources of a follow's topics are known.
+    /// Whether the discovery of publishers has finished for the topic pattern that `lease` holds.
     pub(super) fn is_discovered(&self, lease: &Lease, now_ms: u64) -> Result<bool, ItemError> {
         let follow = self.follows.get(lease).ok_or(ItemError::TooManyTopics)?;
         Ok(follow.discovery.is_over(self.reach, now_ms))
     }
 
-    /// Whether all sources of a pattern's topics are known. It is `false` unless a follow has all
-    /// of its topics.
+    /// Whether all publishers on the topics matching `pattern` are known. Always `false` unless one
+    /// replicated pattern covers all those topics.
     pub(super) fn knows_sources(&self, pattern: &Pattern, now_ms: u64) -> bool {
         self.covering(pattern)
             .is_some_and(|it| self.follows[&it].discovery.is_over(self.reach, now_ms))
     }
 
-    /// Takes the longest round trip, and the state of the node's link.
+    /// Adjusts the timing of every publisher discovery to the longest known RTT and to congestion
+    /// on the node's link.
     pub(super) fn on_paths(&mut self, rtt: Duration, is_congested: bool, now_ms: u64) {
         for follow in self.follows.values_mut() {
             follow.discovery.on_paths(self.reach, rtt, is_congested, now_ms);
         }
     }
 
-    /// Notes another member's message on a topic.
+    /// Reports `from` as a replica of `topic` to each unfinished discovery whose pattern matches.
     pub(super) fn on_message(&mut self, from: MemberId, topic: &Arc<str>, now_ms: u64) {
         for (pattern, Follow { discovery, .. }) in &mut self.follows {
             if !discovery.is_over(self.reach, now_ms) && pattern.matches(topic) {
@@ -167,7 +177,8 @@ impl Follows {
         }
     }
 
-    /// The next call for an inventory: its pattern, the holder, and a topic of that.
+    /// Returns the next call to make for a digest list: the pattern to ask about, the member to
+    /// call, and a topic that it holds.
     pub(super) fn poll_call(&mut self) -> Option<(Pattern, MemberId, Arc<str>)> {
         self.follows.iter_mut().find_map(|(pattern, follow)| {
             let (holder, topic) = follow.discovery.poll_call()?;
@@ -186,7 +197,8 @@ impl Follows {
         }
     }
 
-    /// Ends unused follows. `has_paused` says that the node was not running for a while.
+    /// Stops replicating unused patterns, and restarts publisher discovery if the node was isolated
+    /// or, per `has_paused`, not running.
     pub(super) fn tick(&mut self, reach: Reach, has_paused: bool, replica: &mut Replica, now: u64) {
         let was_apart = has_paused || !matches!(self.reach, Reach::Region | Reach::Regions);
         self.reach = reach;
@@ -204,7 +216,7 @@ impl Follows {
         unused.iter().for_each(|pattern| self.end(pattern, replica));
     }
 
-    /// A pattern whose holders are to be asked for their digests.
+    /// Returns a topic pattern for which a request for other replicas' digests is now due.
     pub(super) fn poll_hello(&mut self, now_ms: u64) -> Option<Pattern> {
         self.follows.iter_mut().find_map(|(pattern, follow)| {
             follow.discovery.poll_hello(self.reach, now_ms).then(|| pattern.clone())

@@ -8,11 +8,11 @@ use spinglass_core::table::Row;
 
 use super::record::Record;
 
-/// The member that has put an item.
+/// The identity of the member that wrote an item.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Publisher {
-    /// The publisher's member id.
+    /// The id of the member that wrote the item, derived from its signing key.
     pub id: MemberId,
     /// The publisher's name. Without certificates, any member can claim any name.
     pub name: String,
@@ -20,7 +20,8 @@ pub struct Publisher {
     pub certified: Option<String>,
 }
 
-/// One version of an item. It is cheap to clone.
+/// One version of an expiring keyed record that only its publisher can change. It is cheap to
+/// clone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item {
     pub(super) topic: Arc<str>,
@@ -32,19 +33,19 @@ pub struct Item {
 pub(super) type ItemId = (Arc<str>, Arc<str>, MemberId);
 
 impl Item {
-    /// The topic.
+    /// The name of the topic on which the item was published.
     #[must_use]
     pub fn topic(&self) -> &str {
         &self.topic
     }
 
-    /// The key. Each publisher has keys of its own.
+    /// The item's key, which is unique per topic and publisher.
     #[must_use]
     pub fn key(&self) -> &str {
         &self.record.key
     }
 
-    /// The publisher.
+    /// The member that wrote the item, and the only one that can change it.
     #[must_use]
     pub fn publisher(&self) -> &Publisher {
         &self.publisher
@@ -56,13 +57,13 @@ impl Item {
         self.record.fields()
     }
 
-    /// The opaque content.
+    /// The item's application-defined payload bytes.
     #[must_use]
     pub fn payload(&self) -> &[u8] {
         self.record.payload()
     }
 
-    /// When the item was put, by its publisher's corrected clock.
+    /// When this version was written, by the publisher's skew-corrected wall clock.
     #[must_use]
     pub fn updated(&self) -> SystemTime {
         UNIX_EPOCH + Duration::from_millis(self.record.header.written_ms)
@@ -79,7 +80,8 @@ impl Item {
     }
 }
 
-/// An item that has appeared or changed, or else the last version of one that is gone.
+/// A change to the item index: a new or updated item if `is_live`, otherwise the last version of a
+/// removed one.
 #[derive(Debug, Clone)]
 pub(super) struct Change {
     pub(super) item: Item,

@@ -9,7 +9,7 @@ use spinglass_core::{MemberId, Pattern};
 use super::record::{Record, Version};
 use super::replica::Limits;
 
-/// Entries of any list in a message.
+/// The maximum number of entries in any list within an item replication message.
 pub(super) const LIST_MAX: usize = 256;
 
 const HELLO: u8 = 1;
@@ -18,14 +18,14 @@ const ANNOUNCE: u8 = 3;
 const BATCH: u8 = 4;
 const PAGE_END: u8 = 5;
 
-/// A digest of the records that a replica holds of one source.
+/// An anti-entropy summary of the records that a replica holds for one publisher on one topic.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Digest {
-    /// The latest version.
+    /// The highest version among the records that the digest summarizes.
     pub(super) head: Version,
-    /// The XOR of all fingerprints.
+    /// The XOR of the hashes of all summarized records, for detecting differences between replicas.
     pub(super) hash: u64,
-    /// When all records have expired.
+    /// The Unix time in milliseconds by which all summarized records will have expired.
     pub(super) retain_ms: u64,
     /// The size of all records, by which a requester estimates the response.
     pub(super) bytes: u64,
@@ -46,31 +46,34 @@ impl Credentials {
     }
 }
 
-/// Asks one member for a page of a source's records in the buckets whose hashes differ.
+/// An anti-entropy request to one member for a page of a publisher's records on a topic, from the
+/// buckets whose hashes differ.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Request {
     pub(super) topic: Arc<str>,
     pub(super) publisher: MemberId,
     pub(super) to: MemberId,
-    /// The key hash at which the page starts, and the size at which it is full.
+    /// The key hash at which the requested page starts. `bytes` is the size at which the page ends.
     pub(super) start: u64,
     pub(super) bytes: u64,
     pub(super) buckets: Vec<u64>,
 }
 
-/// Follows the records of a page.
+/// A marker sent after a page of item records, which gives the requester the start of the next
+/// page.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PageEnd {
     pub(super) topic: Arc<str>,
     pub(super) publisher: MemberId,
     pub(super) requester: MemberId,
     pub(super) start: u64,
-    /// The start of the next page; 0 after the last one.
+    /// The key hash at which the next page starts; 0 after the last page.
     pub(super) next: u64,
     pub(super) bytes: u64,
 }
 
-/// Records of one source.
+/// A batch of one publisher's item records on one topic, with its credentials and the sender's
+/// digest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Batch {
     pub(super) topic: Arc<str>,
@@ -83,17 +86,19 @@ pub(super) struct Batch {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Message {
-    /// A new follower asks for the digests of all matching topics.
+    /// A request for the digests of all matching topics, from a member that has just begun to
+    /// replicate them.
     Hello(Pattern),
     Request(Request),
-    /// Digests of a topic's sources, by publisher.
+    /// Announces the sender's digest of each publisher's records on a topic.
     Announce(Arc<str>, Vec<(MemberId, Digest)>),
     Batch(Batch),
     PageEnd(PageEnd),
 }
 
 impl Message {
-    /// The item topic whose followers get this message; `None` if all replicas do.
+    /// The item topic whose replicas receive this message; `None` for a control message to all
+    /// replicas.
     pub(super) fn topic(&self) -> Option<&Arc<str>> {
         match self {
             Self::Hello(_) | Self::Request(_) => None,
@@ -198,7 +203,7 @@ impl Message {
     }
 }
 
-/// The answer to a call: messages, each behind its length.
+/// Encodes `messages` as the response to a remote call, each prefixed with its length.
 pub(super) fn encode_answer(messages: &[Message]) -> Vec<u8> {
     let mut out = Vec::new();
     for bytes in messages.iter().map(Message::encode) {
@@ -208,7 +213,7 @@ pub(super) fn encode_answer(messages: &[Message]) -> Vec<u8> {
     out
 }
 
-/// The encoded messages of an answer, as far as it is valid.
+/// Splits a call's response into its length-prefixed messages, stopping at the first malformed one.
 pub(super) fn split_answer(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut reader = Reader::new(bytes);
     std::iter::from_fn(move || {
@@ -231,7 +236,7 @@ impl Digest {
     }
 }
 
-/// Reads at least one entry, up to the end of the message.
+/// Reads a non-empty list of at most `LIST_MAX` entries, which extends to the end of the message.
 fn list<'a, T>(
     reader: &mut Reader<'a>,
     read: impl Fn(&mut Reader<'a>) -> Result<T, Malformed>,

@@ -53,21 +53,23 @@ use crate::node::{NodeStatus, Shared};
 
 /// Maximum number of live items of one publisher on one topic.
 pub const ITEMS_MAX: usize = 10_000;
-/// Bytes of their keys, fields and payloads.
+/// The maximum total bytes of the keys, fields and payloads of one publisher's live items on one
+/// topic.
 pub const PUBLISHER_BYTES_MAX: usize = 4 << 20;
 /// Maximum bytes of one item's fields and payload.
 pub const ITEM_BYTES_MAX: usize = 64 << 10;
-/// Bytes of a key.
+/// The maximum length of an item key in bytes.
 pub const KEY_BYTES_MAX: usize = 255;
 /// The longest TTL: seven days.
 pub const TTL_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
 /// The memory limit for all items that a node holds.
 const INDEX_BYTES_MAX: usize = 64 << 20;
-/// Topics and patterns that a node follows, and how many of them may be patterns.
+/// The maximum number of item topics and patterns that a node replicates. At most `PATTERNS_MAX`
+/// may have wildcards.
 const FOLLOWS_MAX: usize = 256;
 const PATTERNS_MAX: usize = 16;
 
-/// The result of a query.
+/// The items that match a query, and whether that result is known to be complete.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Answer {
@@ -78,15 +80,15 @@ pub struct Answer {
     pub complete: bool,
 }
 
-/// The size of a node's index.
+/// The item count, memory use and replicated topics of a node's item index.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct ItemStats {
-    /// Live items.
+    /// The number of items held that are neither expired nor deleted.
     pub items: usize,
     /// Memory that counts against the index's limit.
     pub bytes: usize,
-    /// The topics and patterns that the node follows.
+    /// The topics and patterns whose items the node currently replicates.
     pub followed: Vec<String>,
 }
 
@@ -116,7 +118,8 @@ impl Items {
         }
     }
 
-    /// A handle to a new index for the topics of a gateway.
+    /// Returns a handle to a new, separate item index with the topic prefix and limits of `space`,
+    /// for a gateway.
     pub(crate) fn in_space(&self, space: ItemSpace) -> Self {
         Self { space, service: Arc::default(), ..self.clone() }
     }
@@ -160,8 +163,8 @@ impl Items {
         self.service().await?.write(&pattern, |it, now| it.put(topic, key, &value, ttl_ms, now))
     }
 
-    /// Withdraws this member's item. Returns whether this node held it: an item from before a
-    /// restart is withdrawn even if the node has not fetched it yet.
+    /// Deletes this member's item, and returns whether this node held it. An item written before a
+    /// restart is deleted even if the node has not fetched it yet.
     ///
     /// # Errors
     /// As [`put`](Self::put).
@@ -181,8 +184,8 @@ impl Items {
         Ok(pattern)
     }
 
-    /// The items of a topic or a pattern that match a condition. It can name their fields, and
-    /// columns such as `key`, `topic`, `publisher` and `age`.
+    /// Returns the items on a topic or pattern that match `condition`, which can refer to item
+    /// fields and to columns such as `key`, `topic`, `publisher` and `age`.
     ///
     /// A node that does not follow the topic yet fetches it first, for at most `timeout`. It then
     /// follows it for ten minutes, and answers from memory.
@@ -200,8 +203,8 @@ impl Items {
         Ok(reader.snapshot()?.0)
     }
 
-    /// Reports the present matches, then [`ItemEvent::Synced`], then each change. A node that does
-    /// not follow the topics yet first fetches them, for at most 10 s.
+    /// Watches matching items: yields the current ones, then [`ItemEvent::Synced`], then each
+    /// change. Topics that are not yet replicated here are first fetched, for at most 10 s.
     ///
     /// # Errors
     /// As [`query`](Self::query).
@@ -223,13 +226,14 @@ impl Items {
         watch::Reader::new(self.service().await?, pattern, condition)
     }
 
-    /// The node's corrected wall clock, by which items expire.
+    /// The current time on the node's skew-corrected wall clock, against which item expiry is
+    /// checked.
     #[must_use]
     pub fn now(&self) -> SystemTime {
         UNIX_EPOCH + self.status.borrow().wall()
     }
 
-    /// The size of this node's index.
+    /// Returns the item count, memory use and replicated topics of this node's item index.
     #[must_use]
     pub fn stats(&self) -> ItemStats {
         self.service.get().map(|service| service.stats()).unwrap_or_default()

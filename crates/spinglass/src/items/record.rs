@@ -9,15 +9,18 @@ use spinglass_crypto::SigningKey;
 
 use super::replica::Limits;
 
-/// Separates these signatures from all others that a member makes.
+/// The domain-separation prefix for item record signatures, which distinguishes them from a
+/// member's other signatures.
 const LABEL: &[u8] = b"spinglass item 1\0";
 const SIGNATURE_BYTES: usize = 64;
 /// Memory that the index needs for a record besides its bytes.
 const OVERHEAD_BYTES: usize = 224;
-/// An entry of a checkpoint: the hash of a key, and the oldest version of it that stays valid.
+/// The encoded size of a checkpoint entry: a key's hash, and the oldest version of that key that
+/// stays valid.
 const ENTRY_BYTES: usize = 24;
 
-/// The publisher's incarnation in the upper half, and a counter in the lower. No clock is involved.
+/// An item record's version: the publisher's incarnation in the upper 64 bits, and a counter in the
+/// lower. No clock is involved.
 pub(super) type Version = u128;
 
 /// Signs and verifies records.
@@ -41,19 +44,22 @@ impl Signer for SigningKey {
 pub(super) struct Header {
     pub(super) version: Version,
     pub(super) written_ms: u64,
-    /// Zero in tombstones and checkpoints.
+    /// The Unix time in milliseconds at which the item expires; zero for tombstones and
+    /// checkpoints.
     pub(super) expires_ms: u64,
-    /// When this record and all earlier ones of its source have expired.
+    /// The Unix time in milliseconds by which this record and all earlier ones of its publisher on
+    /// the topic have expired.
     pub(super) retain_ms: u64,
 }
 
-/// A parsed record. A checkpoint has an empty key.
+/// A parsed, signed item record: a value, a tombstone, or a compaction checkpoint, which has an
+/// empty key.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Record {
     pub(super) header: Header,
     pub(super) key: Arc<str>,
     pub(super) key_hash: u64,
-    /// A hash of all bytes.
+    /// A hash of the whole encoded record, used in digests and to break version ties.
     pub(super) fingerprint: u64,
     bytes: Box<[u8]>,
     fields_at: usize,
@@ -137,12 +143,13 @@ impl Record {
         self.key.len() + self.bytes.len() - SIGNATURE_BYTES - self.fields_at
     }
 
-    /// Bytes of memory in the index.
+    /// The bytes of memory that this record takes in the item index, including overhead.
     pub(super) fn cost(&self) -> usize {
         self.bytes.len() + self.key.len() + OVERHEAD_BYTES
     }
 
-    /// Orders the records of one key, even if a publisher has used a version twice.
+    /// The sort key that decides which record of a key wins: its version, then its hash in case the
+    /// publisher reused a version.
     pub(super) const fn rank(&self) -> (Version, u64) {
         (self.header.version, self.fingerprint)
     }
@@ -151,7 +158,8 @@ impl Record {
         self.key.is_empty()
     }
 
-    /// The payload of a checkpoint that keeps these records.
+    /// Encodes the payload of a compaction checkpoint: the sorted key hashes and versions of the
+    /// records in `kept`.
     pub(super) fn checkpoint_of<'a>(kept: impl Iterator<Item = &'a Self>) -> Vec<u8> {
         let mut entries: Vec<_> = kept.map(|it| (it.key_hash, it.header.version)).collect();
         entries.sort_unstable();

@@ -22,19 +22,24 @@ use crate::pubsub::topics::id_of;
 use crate::table::display_name;
 use crate::{Alarm, Event, Group, Groups, Subscription};
 
-/// Changes that a watch may lag behind. Beyond that, it compares snapshots.
+/// The number of item changes buffered for a watch. A watch that lags further catches up by diffing
+/// a snapshot.
 const CHANGES_MAX: usize = 1024;
 /// Ticks between two checks of all publishers' certificates and rights.
 const RECHECK_TICKS: u64 = 20;
-/// After a longer pause between two ticks, the node may have missed changes.
+/// A gap between timer ticks longer than this means that the process was paused, and may have
+/// missed item changes.
 const PAUSE: Duration = Duration::from_secs(2);
-/// The time for which a call for a page may make no progress.
+/// How long a call to another item replica may go without progress before it times out.
 const CALL_PATIENCE: Duration = Duration::from_secs(1);
-/// The time after which it ends anyway, so that a holder cannot block a source by a trickle.
+/// The overall timeout of a call to another item replica, so that a trickling response cannot block
+/// a fetch forever.
 const CALL_TIME_MAX: Duration = Duration::from_secs(300);
-/// A page is full at its requested size, so its last records may exceed that.
+/// The maximum size of a response with item records. It has a margin, since a page's last records
+/// may exceed the requested size.
 const ANSWER_BYTES_MAX: usize = 2 * REQUESTED_BYTES_MAX as usize + MESSAGE_BYTES_MAX;
-/// Rounds for which a new node waits for its seeds, or for the members that it remembers.
+/// The number of gossip rounds for which a new node counts as joining while it waits for its seeds
+/// or remembered peers.
 const JOIN_ROUNDS: u32 = 30;
 
 pub(super) struct State {
@@ -92,7 +97,8 @@ impl Service {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Uses the state, and passes the resulting changes to the watches.
+    /// Runs `act` on the locked replica state with the current time, then broadcasts the resulting
+    /// item changes to watches.
     pub(super) fn with<T>(&self, act: impl FnOnce(&mut State, Now) -> T) -> Result<T, ItemError> {
         let mut state = self.lock();
         if state.is_closed || self.status.has_changed().is_err() {
@@ -123,7 +129,8 @@ impl Service {
         })?
     }
 
-    /// Follows a topic or a pattern, and wakes the sending task.
+    /// Starts or continues replicating the items that match `pattern`, and wakes the sending task.
+    /// Returns a guard that keeps them replicated.
     pub(super) fn follow(
         self: &Arc<Self>,
         state: &mut State,
@@ -178,7 +185,8 @@ impl Service {
         (state.is_closed, state.follows) = (true, Follows::new(Reach::CutOff));
     }
 
-    /// Gaps need no handling: the next digest shows what is missing.
+    /// Passes the subscription's messages to the replica until it ends. Lost messages are ignored,
+    /// since the next digest reveals what is missing.
     async fn receive_all(&self, mut subscription: Subscription) {
         while let Some(event) = subscription.next().await {
             if let Event::Message(message) = event {
@@ -187,7 +195,8 @@ impl Service {
         }
     }
 
-    /// The name under which this space listens for calls.
+    /// The service id under which this item index accepts calls from other replicas, derived from
+    /// its topic prefix.
     fn service_name(&self) -> TopicId {
         id_of(&carrier(self.space.prefix))
     }
@@ -212,7 +221,7 @@ impl Service {
         Ok(())
     }
 
-    /// Calls a holder of a topic.
+    /// Sends `request` to member `to`, which replicates `topic`, and awaits the response.
     async fn call(&self, to: MemberId, topic: &str, request: &Message) -> Result<Bytes, CallError> {
         let call = connection::Request {
             to,
@@ -256,7 +265,8 @@ impl Service {
         self.has_output.notify_one();
     }
 
-    /// Handles a message that a member may publish on a carrier, or drops it if it is invalid.
+    /// Parses and authorizes a replication message that arrived on the multicast topic `carrier`,
+    /// and applies it to the replica. Drops it if it is invalid.
     async fn receive(&self, sender: MemberId, carrier: TopicId, bytes: &[u8]) -> Option<()> {
         let message = Message::parse(bytes, &self.space.limits).ok()?;
         let topic = message.topic().cloned();
@@ -353,8 +363,8 @@ impl Service {
         None
     }
 
-    /// Discards the sources of publishers that have lost their certificate or their right. That
-    /// takes two refusals in a row, since a busy node may postpone the check of a certificate.
+    /// Discards the items of publishers that have lost their certificate or permission. Two
+    /// consecutive checks must fail, since a busy node may postpone verifying a certificate.
     async fn recheck(&self, refused_before: &BTreeSet<SourceId>) -> Option<BTreeSet<SourceId>> {
         let (ids, mut refused) = (self.lock().replica.source_ids(), BTreeSet::new());
         for ids in ids.chunks(FOLLOWS_MAX) {

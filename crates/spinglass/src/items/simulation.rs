@@ -21,7 +21,7 @@ const TOPIC: &str = "ships";
 const EPOCH_MS: u64 = 1_800_000_000_000;
 const HOUR_MS: u64 = 3_600_000;
 
-/// A checksum in place of Ed25519, which would take most of the time.
+/// A fake signer that uses a checksum, because Ed25519 would dominate the simulation's run time.
 struct Checksum(PublicKey);
 
 impl Signer for Checksum {
@@ -41,10 +41,11 @@ fn author(credentials: Credentials) -> Author {
     Author { publisher: Arc::new(publisher), credentials }
 }
 
-/// A publisher and a key.
+/// Identifies an item in the reference model by its publisher and key.
 type Key = (MemberId, String);
 
-/// An item's key, and the number of the write that made it.
+/// Returns an item's publisher and key, and the sequence number of the test write stored in its
+/// payload.
 fn entry(item: &Item) -> (Key, u64) {
     let number = u64::from_le_bytes(item.payload().try_into().unwrap());
     ((item.publisher().id, item.key().into()), number)
@@ -54,9 +55,10 @@ struct Member {
     replica: Replica,
     side: u64,
     skew_ms: i64,
-    /// The items according to the reported changes.
+    /// The write number of each live item, rebuilt only from the replica's change notifications, as
+    /// a watcher would see it.
     watched: BTreeMap<Key, u64>,
-    /// The number of the latest write of each key that it has made or was sent.
+    /// For each key, the sequence number of the latest write that this member has made or received.
     latest: BTreeMap<Key, u64>,
 }
 
@@ -70,7 +72,7 @@ impl Member {
     }
 }
 
-/// The model's last write of a key. A deletion expires at 0.
+/// The last write to a key in the reference model. A deletion has `expires_ms` 0.
 struct Write {
     number: u64,
     expires_ms: u64,
@@ -83,24 +85,26 @@ struct World {
     loss_ppm: u32,
     members: Vec<Member>,
     flying: BTreeMap<u64, Vec<(usize, MemberId, Message)>>,
-    /// Numbers writes and incarnations.
+    /// The counter that assigns unique sequence numbers to both writes and member incarnations.
     counter: u64,
     model: BTreeMap<Key, Write>,
-    /// Keys whose last write may have been lost with its publisher's memory.
+    /// The keys exempt from comparison with the model, because their last write may have been lost
+    /// when its publisher restarted.
     unsure: BTreeSet<Key>,
-    /// The numbers of the writes that have been sent, by fingerprint.
+    /// Maps the hash of each sent record to the sequence number of the write that created it.
     numbers: BTreeMap<u64, u64>,
     sent: Vec<Message>,
-    /// Member 0's link, if it is slow: bytes per ms, and when it has passed what it queues.
+    /// The optional rate limit on member 0's link: bytes per millisecond, and the time at which its
+    /// queue drains.
     slow_link: Option<(u64, u64)>,
-    /// Whether no member accepts connections, as released agents.
+    /// Whether all members refuse connections, as agents of older releases do.
     is_legacy: bool,
     /// The answers to calls, by the time at which they arrive.
     answers: BTreeMap<u64, Vec<Answer>>,
 }
 
 struct Answer {
-    /// The caller, and its incarnation.
+    /// The index and incarnation of the member that made the call and will receive this response.
     to: (usize, u64),
     request: Request,
     result: Result<Vec<Message>, CallError>,
@@ -296,7 +300,7 @@ impl World {
         self.members[at].replica.is_complete(&Pattern::new("#").unwrap(), self.now(at))
     }
 
-    /// All members have the same items, which are the model's.
+    /// Asserts that all members hold the same items, and that these match the reference model.
     fn assert_converged(&self) {
         let mut items = self.members[0].items();
         for (at, member) in self.members.iter().enumerate() {
@@ -310,8 +314,8 @@ impl World {
         assert_eq!(items, expected);
     }
 
-    /// Notes the writes that no member holds any more, or that a checkpoint may drop: those that
-    /// their publisher has lost, or takes for expired.
+    /// Exempts from model checks the writes that no member still holds, or that compaction may drop
+    /// because their publisher has lost them or considers them expired.
     fn excuse_losses(&mut self, has_checkpoints: bool) {
         for (key, write) in &self.model {
             let holds = |it: &Member| it.latest.get(key) == Some(&write.number);
@@ -424,7 +428,8 @@ async fn a_publisher_remembers_the_deletion_of_its_last_item() {
     }
 }
 
-/// Restarts the first members. Returns how many records are sent in the next `seconds`.
+/// Restarts the first `members` members with empty state, and returns how many records are sent in
+/// the next `seconds` as they catch up.
 fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
     world.run(10_000);
     (0..members).for_each(|at| world.restart(at, None));
@@ -459,7 +464,8 @@ fn readers_that_start_together_share_the_responses() {
     }
 }
 
-/// Member 2 still has an item whose tombstone the others have dropped by a checkpoint.
+/// Builds a simulation in which partitioned member 2 still holds a deleted item whose tombstone the
+/// others have compacted away.
 fn with_a_stale_member() -> World {
     let mut world = World::new(1, 3, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
     world.write(0, 0, Some(HOUR_MS)).unwrap();

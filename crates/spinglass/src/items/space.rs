@@ -3,11 +3,13 @@
 use super::replica::Limits;
 use crate::compat::RELEASED_GATEWAY_SPACE;
 
-/// The topics of an index of items, and its limits.
+/// The configuration of a separate item index: the topic prefix that it covers, its limits, and its
+/// alarm for being full.
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct ItemSpace {
-    /// The start of all its topics. Empty for applications, which have all that are not reserved.
+    /// The prefix of all topics in this index. Empty for the application index, which covers all
+    /// unreserved topics.
     pub(super) prefix: &'static str,
     pub(super) limits: Limits,
     /// The kind, text and advice of the alarm about a full index.
@@ -25,13 +27,15 @@ impl ItemSpace {
         ],
     };
 
-    /// The space of the topics that begin with `prefix`, with the limits of applications.
+    /// Creates an item namespace for the topics that begin with `prefix`, with the same limits as
+    /// application items.
     #[must_use]
     pub const fn new(prefix: &'static str) -> Self {
         Self { prefix, ..Self::APPLICATION }
     }
 
-    /// Sets the largest item, and one publisher's number of items on a topic and their bytes.
+    /// Sets the maximum size of one item, and the maximum count and total bytes of one publisher's
+    /// items on a topic.
     #[must_use]
     pub const fn quota(mut self, item_bytes: usize, items: usize, content_bytes: usize) -> Self {
         // Runs of a publisher that could not reach each other may together exceed its quota.
@@ -41,14 +45,16 @@ impl ItemSpace {
         self
     }
 
-    /// Sets the memory for one publisher's items on a topic, and for the whole index.
+    /// Sets the memory limits in bytes for one publisher's items on a topic, and for the whole
+    /// index.
     #[must_use]
     pub const fn memory(mut self, source_bytes: usize, index_bytes: usize) -> Self {
         self.limits = Limits { source_bytes, index_bytes, ..self.limits };
         self
     }
 
-    /// Sets the alarm about a full index.
+    /// Sets the kind, description and advice of the alarm that is raised when this item index is
+    /// full.
     #[must_use]
     pub const fn alarm(self, kind: &'static str, says: &'static str, advice: &'static str) -> Self {
         Self { full_alarm: [kind, says, advice], ..self }

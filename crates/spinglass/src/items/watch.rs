@@ -20,18 +20,20 @@ use super::{Answer, Item, ItemError, access};
 use crate::env::{self, Instant, timeout_at};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(TICK_MS);
-/// A new watch that is still incomplete after this time says so.
+/// How long a new watch waits for its initial fetch before it reports its items as incomplete.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Progress {
     Fetching,
-    /// Waiting would not help.
+    /// The fetch cannot complete, because the node is cut off from the others or its item index is
+    /// full.
     Stalled,
     Complete,
 }
 
-/// A selection of items, whose topics the node follows as long as it exists.
+/// Reads the items that match a pattern and a condition. The node keeps replicating their topics
+/// while this exists.
 pub(super) struct Reader {
     service: Arc<Service>,
     pattern: Pattern,
@@ -70,7 +72,7 @@ impl Reader {
         })
     }
 
-    /// Waits until the node has fetched what it can.
+    /// Waits until fetching the matching items from other members has completed or stalled.
     pub(super) async fn fetched(&self) {
         while self.service.with(|it, now| self.progress(it, now)) == Ok(Ok(Progress::Fetching)) {
             env::sleep(POLL_INTERVAL / 4).await;
@@ -86,7 +88,7 @@ impl Reader {
         self.condition.as_ref().is_none_or(|condition| condition.matches(item, now()))
     }
 
-    /// The present matches, and all changes after them.
+    /// Returns the currently matching items, and a receiver for all later item changes.
     pub(super) fn snapshot(&self) -> Result<(Answer, Receiver<Change>), ItemError> {
         let (mut items, progress, changes) = self.service.with(|state, now| {
             let items = state.replica.items(|topic| self.reads(topic));
@@ -98,19 +100,21 @@ impl Reader {
     }
 }
 
-/// An event of an [`ItemWatch`].
+/// A change in the set of matching items, or in its completeness, as reported by an [`ItemWatch`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ItemEvent {
-    /// An item matches, and did not before.
+    /// An item has begun to match the watch's topics and condition.
     Entered(Item),
     /// A matching item was put again, and still matches.
     Changed(Item),
     /// An item was deleted, has expired or no longer matches. This is its last reported version.
     Left(Item),
-    /// All present matches have been reported. It comes again whenever `complete` changes.
+    /// All currently matching items have been reported. This event repeats whenever `complete`
+    /// changes.
     Synced {
-        /// See [`Answer::complete`].
+        /// Whether this node has every item that reachable members have announced. See
+        /// [`Answer::complete`].
         complete: bool,
     },
 }
@@ -140,7 +144,7 @@ impl ItemWatch {
         }
     }
 
-    /// The next event. Cancelling this call loses nothing.
+    /// Waits for the watch's next event. Cancel-safe: dropping the future loses no event.
     ///
     /// # Errors
     /// The node has stopped, or has no room for the pattern. The watch has ended.
@@ -184,7 +188,8 @@ impl ItemWatch {
         Ok(())
     }
 
-    /// Reports the difference to the present state.
+    /// Takes a snapshot of the matching items, and queues an event for each difference from those
+    /// reported so far.
     fn catch_up(&mut self) -> Result<(), ItemError> {
         let (answer, changes) = self.reader.snapshot()?;
         self.changes = changes;

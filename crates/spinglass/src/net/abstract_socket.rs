@@ -16,14 +16,15 @@ fn address(_: &str) -> io::Result<SocketAddr> {
     Err(ErrorKind::Unsupported.into())
 }
 
-/// Takes a name until the socket is closed. The socket does not block.
+/// Binds a non-blocking abstract Unix socket, which holds `name` until it is closed.
 pub(crate) fn bind(name: &str) -> io::Result<UnixDatagram> {
     let socket = UnixDatagram::bind_addr(&address(name)?)?;
     socket.set_nonblocking(true)?;
     Ok(socket)
 }
 
-/// Sends a datagram to a name. Returns whether a socket has the name.
+/// Sends a one-byte datagram to the abstract Unix socket `name`. Returns whether such a socket
+/// exists.
 pub(crate) fn notify(name: &str) -> bool {
     let send = || {
         let (address, socket) = (address(name)?, UnixDatagram::unbound()?);

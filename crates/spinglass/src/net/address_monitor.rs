@@ -33,53 +33,58 @@ use crate::runtime::inbox::Command;
 /// The interval between two checks of the machine's addresses: each takes a few calls to the
 /// system.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
-/// Checks in a row that must agree before the member leaves an address that the machine still has.
+/// The number of consecutive checks that must find the same new address before it replaces one that
+/// the machine still has.
 const AGREEING_CHECKS: u32 = 2;
-/// Checks without a datagram after which others are asked which address they see.
+/// The number of checks without an incoming datagram after which this member asks peers which
+/// source address they see for it.
 const QUIET_CHECKS: u32 = 5;
-/// Members that are asked at once, and checks until the next ones are asked.
+/// The maximum number of peers asked for this member's observed address per attempt. Attempts
+/// repeat every `ASK_AGAIN_CHECKS` checks.
 const ASKED_MAX: usize = 3;
 const ASK_AGAIN_CHECKS: u32 = 15;
-/// The time for which unanswered questions lengthen the wait for the next ones.
+/// How long an unanswered address probe keeps increasing the timeout of later probes.
 const FAILURES_TTL: Duration = Duration::from_secs(30);
 /// Maximum number of members whose routes are checked if there is none to a seed.
 const MEMBERS_CHECKED_MAX: usize = 8;
-/// The kind of the alarm about an address.
+/// The alarm kind raised when this machine loses its bound address, or has no usable one.
 const KIND: &str = "address";
 
-/// The settings for a member's address.
+/// The configuration of the task that keeps a member's advertised address up to date.
 #[derive(Debug, Clone)]
 pub(crate) struct AddressMonitor {
     /// The address that the member's socket is bound to.
     pub(crate) bound: SocketAddr,
-    /// Whether the advertised address was set by `advertise`, and so stays.
+    /// Whether the user set the advertised address with `advertise`, so that it must never be
+    /// changed automatically.
     pub(crate) is_given: bool,
     /// The interface and the group for IP multicast.
     pub(crate) multicast: Option<MulticastPath>,
 }
 
-/// The results of the last checks.
+/// The addresses and traffic counts that the address monitor remembers between its periodic checks.
 #[derive(Debug)]
 struct Observed {
-    /// The machine's own address by which others are reached.
+    /// The local IP address from which this machine currently reaches other members.
     local: Option<IpAddr>,
     /// The interface for IP multicast.
     interface: Option<InterfaceAddress>,
-    /// Another address that the last checks have found, and how many of them did.
+    /// A candidate for the new local address, and the number of consecutive checks that have found
+    /// it.
     next: Option<(IpAddr, u32)>,
-    /// The number of datagrams that arrived, and the checks since it last changed.
+    /// The total of datagrams received as of the last check. `quiet` counts the checks since it
+    /// changed.
     datagrams: u64,
     quiet: u32,
-    /// How often others were asked in vain, and when last.
+    /// The number of recent unanswered address probes, and the time of the last one.
     failures: Option<(u32, Instant)>,
     /// The machine's address on a backup network, while the first network is silent.
     backup: watch::Receiver<Option<IpAddr>>,
 }
 
-/// Chooses the address to advertise at the start, for a socket that is bound to all: the address of
-/// the interface for IP multicast, or else the one where the route to the first seed begins, or the
-/// route to any other machine while no seed's name can be looked up. Without a network it is
-/// `bound` itself.
+/// Chooses the initial address to advertise for a socket bound to a wildcard: the IP multicast
+/// interface's address, else the source address of the route to the first seed, or of the default
+/// route if no seed name resolves. Without a network, returns `bound`.
 pub(crate) async fn choose(
     bound: SocketAddr,
     multicast: Option<MulticastPath>,
@@ -99,9 +104,8 @@ pub(crate) async fn choose(
     routes.next().map_or(bound, at_port)
 }
 
-/// Addresses on other networks, from the blocks for documentation (RFC 5737, RFC 3849): the route
-/// there is the one to any other network. Nothing is sent to them. A socket of IPv6 receives IPv4,
-/// too.
+/// Returns documentation addresses (RFC 5737, RFC 3849) for looking up the default route; nothing
+/// is sent to them. An IPv6 socket gets both families, since it also receives IPv4.
 fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
     let wide = SocketAddr::from((Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1), bound.port()));
     let narrow = SocketAddr::from((Ipv4Addr::new(192, 0, 2, 1), bound.port()));
@@ -152,8 +156,8 @@ async fn follow_routes(
 }
 
 impl AddressMonitor {
-    /// Checks the machine's addresses once. Returns whether there is one, or `None` if the node is
-    /// gone.
+    /// Updates the advertised address and the address alarm from the machine's current addresses.
+    /// Returns whether a usable one exists, or `None` if the node has stopped.
     async fn check(&self, seen: &mut Observed, shared: &Shared) -> Option<bool> {
         self.follow_interface(seen, shared)?;
         let bound = self.bound.ip();
@@ -231,7 +235,8 @@ impl AddressMonitor {
         }))
     }
 
-    /// Moves IP multicast along if its interface gets another address, or vanishes and returns.
+    /// Rejoins the IP multicast group if its interface has changed address, or was removed and
+    /// added again.
     fn follow_interface(&self, seen: &mut Observed, shared: &Shared) -> Option<()> {
         let Some(interface) = seen.interface else { return Some(()) };
         let same = |entry: &InterfaceAddress| *entry == interface;
@@ -249,8 +254,9 @@ impl AddressMonitor {
         Some(())
     }
 
-    /// Asks others which address they see, if no datagram has arrived for a while. They answer to
-    /// the address from which a question arrived, but send all else to the advertised one.
+    /// After a period without incoming datagrams, asks peers which source address they see, and
+    /// advertises it. Peers reply to a probe's source, but send all other traffic to the advertised
+    /// address.
     async fn ask_others(&self, seen: &mut Observed, shared: &Shared, rng: &mut Prng) -> Option<()> {
         let datagrams = paths::received(shared).await?;
         seen.quiet = if datagrams == seen.datagrams { seen.quiet + 1 } else { 0 };

@@ -16,20 +16,25 @@ use crate::net::paths::{self, Backoff};
 use crate::net::socket::route_to;
 use crate::node::Shared;
 
-/// The pause between two checks, and the same while all seeds are on one network.
+/// The interval between reachability checks of the seeds' networks. `IDLE_INTERVAL` applies while
+/// all seeds are on one network.
 const INTERVAL: Duration = Duration::from_secs(2);
 const IDLE_INTERVAL: Duration = Duration::from_secs(10);
-/// Checks in a row that must agree before the member leaves a network, and before it returns.
+/// The number of consecutive checks that must agree before failing over to a backup network.
+/// Failing back takes `RETURN_CHECKS`.
 const LEAVE_CHECKS: u32 = 2;
 const RETURN_CHECKS: u32 = 5;
-/// Members that are asked over one network in a check, and those whose routes are looked up.
+/// The maximum number of members probed per network in one check. They are chosen by route from up
+/// to `CANDIDATES_MAX` peers.
 const ASKED_MAX: usize = 3;
 const CANDIDATES_MAX: usize = 64;
-/// Checks after a move within which other members follow, if the network has failed for them too.
+/// The number of checks to wait for other members to fail over to the backup network too, before
+/// raising the `stranded` alarm.
 const FOLLOW_CHECKS: u32 = 3;
 const STRANDED: &str = "stranded";
 
-/// The network in use, by its position in the order of the seeds.
+/// The network failover state: the network in use and a candidate to switch to, as indices in seed
+/// order.
 #[derive(Debug, Default)]
 struct Choice {
     current: usize,
@@ -37,7 +42,8 @@ struct Choice {
 }
 
 impl Choice {
-    /// Takes the first network that has answered in a check, if any.
+    /// Records the most preferred network that answered in a check, and switches to it once enough
+    /// consecutive checks agree.
     fn update(&mut self, working: Option<usize>) {
         let before = self.candidate.take();
         let Some(network) = working.filter(|it| *it != self.current) else { return };
@@ -50,8 +56,8 @@ impl Choice {
     }
 }
 
-/// Sets `backup` to this machine's address on a later network while the first one is silent. Ends
-/// with the node.
+/// Sets `backup` to this machine's address on a fallback network while no member answers on the
+/// primary one. Runs until the node stops.
 pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAddr>>) -> Option<()> {
     let mut rng = Prng::new(crate::env::random());
     let (mut choice, mut responder, mut checks_alone) = (Choice::default(), None, 0);
@@ -100,7 +106,8 @@ async fn is_alone_on(shared: &Shared, network: IpAddr) -> Option<bool> {
     Some(here == 0 || here * 2 < others.len() || shared.inspect(CoreNode::hears_nobody).await?)
 }
 
-/// Asks a few members on a network, the `last` responder first. Returns the one that has answered.
+/// Probes a few members over `network`, the `last` responder first. Returns the address of the
+/// first that answers.
 async fn probe(
     shared: &Shared,
     network: IpAddr,

@@ -17,7 +17,8 @@ use crate::error::StartError;
 use crate::node::Shared;
 use crate::runtime::inbox::Command;
 
-/// A borrower on a busy machine may take a moment to move.
+/// The maximum number of attempts to bind an address that another local member holds temporarily.
+/// On a busy machine it may be slow to release it.
 const ATTEMPTS: u32 = 250;
 const RETRY_AFTER: Duration = Duration::from_millis(20);
 
@@ -25,24 +26,28 @@ fn name(address: SocketAddr) -> String {
     format!("port/{address}")
 }
 
-/// The duty to give up an address on request.
+/// A temporarily held seed address, with the Unix socket on which another local member can request
+/// its release.
 #[derive(Debug)]
 pub(crate) struct Loan {
     address: SocketAddr,
     requests: UnixDatagram,
 }
 
-/// A member's socket, and how it got its address.
+/// A member's bound UDP socket, with whether its address is held temporarily or was taken over from
+/// another local member.
 #[derive(Debug)]
 pub(crate) struct Bound {
     pub(crate) socket: BatchedSocket,
-    /// Without a loan, no member can ask for the address.
+    /// Listens for requests to release a temporarily held address. If `None`, no other member can
+    /// claim the address.
     pub(crate) loan: Option<Loan>,
     /// Whether another member has just given the address up, and will now contact this one.
     pub(crate) had_borrower: bool,
 }
 
-/// Binds a socket to an address that is free.
+/// Binds a free address temporarily, and opens a socket on which another local member can request
+/// its release.
 pub(crate) fn borrow(
     address: SocketAddr,
     multicast: Option<MulticastPath>,
@@ -53,7 +58,8 @@ pub(crate) fn borrow(
     Ok(Bound { socket, loan, had_borrower: false })
 }
 
-/// Binds a socket to an address, and has a member that has only borrowed it move away.
+/// Binds a socket to `address`, first asking any local member that holds it temporarily to move to
+/// another port.
 pub(crate) async fn claim(
     address: SocketAddr,
     multicast: Option<MulticastPath>,
@@ -79,7 +85,8 @@ pub(crate) async fn claim(
     bind(true)
 }
 
-/// Asks all borrowers of addresses that overlap with this one. Returns whether there are any.
+/// Asks local members that temporarily hold an address overlapping `address` to release it. Returns
+/// whether there are any.
 fn ask_borrowers(address: SocketAddr) -> bool {
     let mut ips = vec![address.ip()];
     if address.ip().is_unspecified() {
@@ -91,7 +98,8 @@ fn ask_borrowers(address: SocketAddr) -> bool {
 }
 
 impl Loan {
-    /// Waits for a request, and then moves the member to any port of the same IP address.
+    /// Waits until another member claims the temporarily held address, then moves this member to a
+    /// free port on the same IP.
     pub(crate) async fn serve(self, multicast: Option<MulticastPath>, shared: Arc<Shared>) {
         while self.requests.recv(&mut [0]).await.is_ok() {
             let Ok(socket) = BatchedSocket::bind((self.address.ip(), 0).into(), multicast) else {

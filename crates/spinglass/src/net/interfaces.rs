@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 #[cfg(target_os = "linux")]
 pub(crate) use super::netlink::addresses;
 
-/// An address of an interface.
+/// An IP address of this machine, with the index of the network interface that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct InterfaceAddress {
     /// The interface's number, which changes if the interface vanishes and returns.

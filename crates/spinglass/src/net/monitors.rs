@@ -11,10 +11,10 @@ use crate::net::seed::{HostPort, Seed};
 use crate::net::{paths, peer_monitor, resolver};
 use crate::node::Shared;
 
-/// How a member is reached.
+/// Whether other members reach this one directly, through a relay, or either way.
 #[derive(Debug)]
 pub(crate) enum Reachability {
-    /// Directly, at its machine's address.
+    /// Reachable directly, at a local address that the enclosed monitor keeps up to date.
     Direct(AddressMonitor),
     /// Reachable through a relay, or directly where possible.
     Either,
@@ -22,7 +22,8 @@ pub(crate) enum Reachability {
     ByRelay,
 }
 
-/// Starts the tasks of a member that is reached at `address`.
+/// Spawns the background tasks that monitor the seeds, peers and network address of a member that
+/// advertises `address`.
 pub(crate) fn spawn(
     address: SocketAddr,
     reached: Reachability,

@@ -7,20 +7,25 @@ use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 
 use super::interfaces::InterfaceAddress;
 
-/// Types of messages, and flags, of `rtnetlink(7)`.
+/// The `NLMSG_DONE` message type of `rtnetlink(7)`, which ends a dump. Further message types and
+/// flags follow.
 const END: u16 = 3;
 const NEW_ADDRESS: u16 = 20;
 const GET_ADDRESSES: u16 = 22;
 const REQUEST_ALL: u16 = 0x301;
-/// Attributes of an address: that of the other end, on a link with two ends, and the local one.
+/// The netlink attribute for an interface's address, or its peer's on a point-to-point link.
+/// `IFA_LOCAL` is the local address.
 const IFA_ADDRESS: u16 = 1;
 const IFA_LOCAL: u16 = 2;
-/// Flags of an address that can't be used yet, or that another machine has, too.
+/// The netlink flags of an address that is still tentative, or that failed duplicate address
+/// detection.
 const IFA_UNUSABLE: u8 = 0x40 | 0x08;
-/// Bytes of the header of a message, and of the header of an address in it.
+/// The size in bytes of a netlink message header. `ADDRESS_HEAD` is that of the address header that
+/// follows it.
 const MESSAGE_HEAD: usize = 16;
 const ADDRESS_HEAD: usize = 8;
-/// Bytes of the kernel's largest answer, and the most answers that are read: some 30,000 addresses.
+/// The size of the kernel's largest netlink response. At most `ANSWERS_MAX` are read, enough for
+/// about 30,000 addresses.
 const ANSWER_BYTES: usize = 32 << 10;
 const ANSWERS_MAX: usize = 64;
 
@@ -47,7 +52,8 @@ pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
     Ok(found)
 }
 
-/// Reads an answer's messages. Returns whether the last one was among them.
+/// Parses a netlink response and appends its addresses to `found`. Returns whether the listing has
+/// ended.
 fn read(mut messages: &[u8], found: &mut Vec<InterfaceAddress>) -> bool {
     while let Some((head, kind)) = number(messages, 0).zip(short(messages, 4)) {
         if kind != NEW_ADDRESS {
@@ -62,7 +68,8 @@ fn read(mut messages: &[u8], found: &mut Vec<InterfaceAddress>) -> bool {
     false
 }
 
-/// The address in a message, if it can be used.
+/// Parses the body of a netlink address message; `None` if it is malformed or the address is
+/// unusable.
 fn address(body: &[u8]) -> Option<InterfaceAddress> {
     let (flags, interface) = (*body.get(2)?, number(body, 4)?);
     let (mut own, mut attributes) = (None, body.get(ADDRESS_HEAD..)?);

@@ -19,23 +19,27 @@ use crate::node::Shared;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::inbox::Command;
 
-/// Members that are asked at each attempt: each may be behind something itself.
+/// The maximum number of members probed per attempt to find a direct path, since each may itself be
+/// behind a NAT or firewall.
 const ASKED_MAX: usize = 3;
-/// The number of times that each gets a question, since datagrams may be lost.
+/// The maximum number of times that a reachability probe is sent to one member, since datagrams may
+/// be lost.
 const TIMES: usize = 2;
-/// The shortest wait for an answer. The wait after the second copy of a question is twice as long.
+/// The minimum timeout for a reachability probe. The timeout after its retransmission is twice as
+/// long.
 const ANSWER_TIME_MIN: Duration = Duration::from_millis(500);
-/// How often failures double that: then both waits together cover a round trip of 6 s.
+/// The maximum number of times that failures double the probe timeout. The waits for a probe and
+/// its retry then cover an RTT of 6 s.
 const DOUBLINGS_MAX: u32 = 2;
-/// The interval between two checks for an answer.
+/// The polling interval while waiting for the reply to a reachability probe.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
-/// A direct path is tried again after this time without a datagram. Members receive something every
-/// round of the table, which is 1 s.
+/// A direct path is retested after this long without an incoming datagram. Table gossip normally
+/// arrives every second.
 const QUIET_TIME: Duration = Duration::from_secs(5);
 /// The first delay before a direct path is tried: the member must meet another one first.
 const AGAIN_MIN: Duration = Duration::from_millis(500);
-/// The longest delay; it doubles each time. For this, a member behind a firewall sends a dozen
-/// datagrams every five minutes.
+/// The cap on the doubling delay between attempts to find a direct path. At the cap, a firewalled
+/// member sends a dozen datagrams every five minutes.
 const AGAIN_MAX: Duration = Duration::from_secs(300);
 
 /// The path by which others reach a member that has a relay.
@@ -51,7 +55,8 @@ pub enum PathChoice {
     Relay,
 }
 
-/// Chooses the path again and again, until the node is gone.
+/// Switches between the relay and a direct path according to repeated reachability probes, until
+/// the node stops.
 pub(crate) async fn choose(shared: Arc<Shared>) {
     // The core's recording holds the questions that follow from these random numbers.
     let mut rng = Prng::new(env::random());
@@ -103,15 +108,16 @@ async fn monitor_direct_path(
     }
 }
 
-/// The number of datagrams that arrived by the member's own socket. Those from neighbours do not
-/// count: they do not show that the advertised address works. `None` if the node is gone.
+/// Counts the datagrams received directly on the member's socket, except those from local
+/// neighbours, which do not prove that the advertised address works. `None` if the node has
+/// stopped.
 pub(crate) async fn received(shared: &Shared) -> Option<u64> {
     let count = |host: &RuntimeHost| host.stats.datagrams_direct - host.local_datagrams;
     shared.inspect_task(move |task| count(task.host())).await
 }
 
-/// The address at which unsolicited datagrams reach this member, if any. The outer `None`: the node
-/// is gone.
+/// Probes through other members for an address at which unsolicited datagrams reach this one. The
+/// outer `None` means that the node has stopped.
 async fn attempt(
     shared: &Shared,
     backoff: &mut Backoff,
@@ -145,8 +151,8 @@ async fn attempt(
     Some(None)
 }
 
-/// How long a caller waits for answers, beyond what the measured round trip demands. A member that
-/// others cannot reach has measured nothing, so callers wait longer after each failure.
+/// The number of doublings of the minimum probe timeout. An unreachable member has no RTT
+/// measurement, so it waits longer after each failure.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Backoff(u32);
 
@@ -156,7 +162,7 @@ impl Backoff {
     }
 }
 
-/// The time after which the first answer from `whom` is overdue.
+/// The RTT-based timeout for the first reachability probe sent to `whom`.
 fn answer_timeout(node: &CoreNode, whom: SocketAddr, task: Task) -> Duration {
     let member = node.members().find(|member| member.address == whom);
     let rtt = member.and_then(|member| node.rtt(member.id));
@@ -165,8 +171,8 @@ fn answer_timeout(node: &CoreNode, whom: SocketAddr, task: Task) -> Duration {
     if task == Task::Look { timeout } else { timeout + node.longest_rtt() * 2 }
 }
 
-/// Asks another member a question. Returns the answer, if it comes. The outer `None`: the node is
-/// gone.
+/// Sends a reachability probe to `whom`, retrying once, and returns the reply if one arrives. The
+/// outer `None` means that the node has stopped.
 pub(crate) async fn ask(
     shared: &Shared,
     (whom, task): (SocketAddr, Task),

@@ -14,19 +14,21 @@ use crate::alarms::link::LinkAlarm;
 use crate::env::sleep;
 use crate::node::Shared;
 
-/// The interval between two checks.
+/// The interval between checks for peer-related alarms, such as lost contact or a duplicate
+/// identity.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Maximum number of agents with the same name that an alarm lists.
 const NAMESAKES_LISTED_MAX: usize = 3;
 /// Digits of a member's id that messages show: enough to be unambiguous.
 const ID_DIGITS: usize = 8;
-/// The kinds of alarms.
+/// The alarm kind raised when this member has lost contact with all others.
 const CUT_OFF: &str = "cut_off";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
 const CLOCKS: &str = "clocks";
 
-/// The result of one check.
+/// A snapshot of the node's view of its peers, from which connectivity, identity, clock and limit
+/// alarms are derived.
 #[derive(Debug)]
 struct PeerStatus {
     hears_nobody: bool,
@@ -38,14 +40,16 @@ struct PeerStatus {
     twin: Option<(SocketAddr, bool)>,
     /// How many other members are known.
     others: usize,
-    /// The table's revision.
+    /// The membership table's revision, used to skip the search for duplicate names while the table
+    /// is unchanged.
     revision: u64,
     /// This agent's name, and other agents of its region with the same name; `None` if the table
     /// has not changed.
     namesakes: Option<(String, Vec<(MemberId, SocketAddr)>)>,
 }
 
-/// Checks once a second until the node is gone.
+/// Updates the connectivity, identity, name, clock and limit alarms once a second, until the node
+/// stops.
 pub(crate) async fn watch(shared: Arc<Shared>) {
     let (mut revision, mut limits) = (None, LimitAlarms::default());
     let mut link = LinkAlarm::default();

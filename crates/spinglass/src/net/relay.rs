@@ -14,7 +14,7 @@ use crate::env::Scoped;
 use crate::error::StartError;
 use crate::net::paths::PathChoice;
 
-/// Runs of datagrams taken from a tunnel in one turn of the loop.
+/// The maximum number of datagram batches read from the relay tunnel per event-loop iteration.
 const RUNS_PER_TURN: usize = 64;
 
 /// A builder's settings for relays.
@@ -27,16 +27,17 @@ pub(crate) struct RelayPlan {
 }
 
 impl Builder {
-    /// The relay through which others reach this member, such as `wss://relay.example.org`, if it
-    /// may open TCP connections only. It advertises the address that the relay gives it, unless
-    /// [`path`](Self::path) says otherwise or finds a better one.
+    /// Sets the relay server through which others reach this member, such as
+    /// `wss://relay.example.org`, for networks that allow only outgoing TCP. The member advertises
+    /// the address that the relay assigns, unless [`path`](Self::path) selects or finds a direct
+    /// one.
     pub fn relay(mut self, url: impl Into<String>) -> Self {
         self.relay.url = Some(url.into());
         self
     }
 
-    /// A file with roots that the relay's certificate is checked against, in PEM; may be called
-    /// again. Default: the roots that the system trusts.
+    /// Adds a PEM file of root certificates for verifying the relay. May be called more than once.
+    /// Default: the system's trust store.
     pub fn relay_trust_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.relay.trust.push(path.into());
         self
@@ -48,8 +49,8 @@ impl Builder {
         self
     }
 
-    /// The path by which others reach this member, if it has a relay. Default:
-    /// [`PathChoice::Auto`].
+    /// Sets whether a member with a relay is reached through it, directly, or whichever works.
+    /// Default: [`PathChoice::Auto`].
     pub const fn path(mut self, path: PathChoice) -> Self {
         self.relay.path = path;
         self
@@ -57,7 +58,7 @@ impl Builder {
 }
 
 impl RelayPlan {
-    /// Whether the member chooses its path by itself.
+    /// Whether the member has a relay, and switches automatically between it and a direct path.
     pub(crate) fn is_auto(&self) -> bool {
         self.is_some() && self.path == PathChoice::Auto
     }
@@ -72,8 +73,8 @@ impl RelayPlan {
         self.url.is_some() && self.path != PathChoice::Direct
     }
 
-    /// Whether the relay, if there is one, is on this machine. A malformed URL counts as here,
-    /// since [`way`](Self::way) refuses it.
+    /// Whether the relay is absent or on this machine. A malformed URL counts as local, since
+    /// [`way`](Self::way) rejects it later.
     pub(crate) fn is_local(&self) -> bool {
         let is_local = |url: &String| url.parse().map_or(true, |url: RelayUrl| url.is_loopback());
         !self.is_some() || self.url.as_ref().is_none_or(is_local)
@@ -102,16 +103,17 @@ impl RelayPlan {
     }
 }
 
-/// A member's connection to a relay, before its loop begins.
+/// The relay settings and initial connection, held until the node's event loop starts.
 #[derive(Debug)]
 pub(crate) struct RelayStart {
     way: Way,
-    /// `None` if the relay can't be reached, and the member starts without it.
+    /// The initial connection to the relay; `None` if the relay was unreachable and the member
+    /// starts without it.
     first: Option<Connection>,
 }
 
 impl RelayStart {
-    /// Connects for the first time.
+    /// Opens the initial connection to the relay server during startup.
     ///
     /// # Errors
     /// The connection fails, so that a wrong setting shows at the start. An unreachable relay is

@@ -13,27 +13,29 @@ use spinglass_core::{Instant, Node as CoreNode, REPLY_PORT_LIFE, Reject};
 
 use crate::net::socket::BatchedSocket;
 
-/// When a member uses separate ports for replies.
+/// Selects when a member receives replies on separate ephemeral ports, which keep working while its
+/// main port is flooded.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum ReplyPorts {
-    /// Never.
+    /// Never uses separate reply ports: all replies arrive on the main port.
     Never,
-    /// During a flood: from the time when it refuses 1,000 datagrams in a second that no member can
-    /// have sent, until it has refused fewer for half a minute.
+    /// Uses separate reply ports during a flood: once 1,000 datagrams a second are rejected as not
+    /// from any member, until the rate has been lower for 30 s.
     #[default]
     WhenFlooded,
-    /// Always.
+    /// Always uses separate reply ports, even without a flood.
     Always,
 }
 
-/// Refused datagrams per second that count as a flood: far more than strays, damage and other
-/// groups cause, and a hundredth of what a member can refuse.
+/// The rejected datagrams per second that count as a flood: far more than stray, corrupt or other
+/// fleets' traffic, and 1% of the rate at which a member can reject them.
 const FLOOD_PER_SECOND: f64 = 1000.0;
 /// How often refused datagrams are counted.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// Time without a flood after which the member counts it as over.
 const CALM_AFTER: Duration = Duration::from_secs(30);
-/// The reasons for refusing datagrams that no member sent: before the check of the tag, or by it.
+/// The rejection reasons that count towards flood detection: failures at or before the
+/// authentication tag check, which indicate datagrams that no member sent.
 const MADE_UP: [Reject; 6] = [
     Reject::Length,
     Reject::Version,
@@ -43,12 +45,13 @@ const MADE_UP: [Reject; 6] = [
     Reject::Unsealed,
 ];
 
-/// The sockets for replies.
+/// Rotating ephemeral sockets on which a member receives replies while its main port is flooded.
 #[derive(Debug)]
 pub(crate) struct ReplySockets {
     mode: ReplyPorts,
     host: IpAddr,
-    /// The advertised socket, and the one before it.
+    /// The currently advertised reply socket, and its predecessor, which stays open for late
+    /// replies.
     pub(crate) sockets: [Option<BatchedSocket>; 2],
     /// The time when the sockets last changed.
     renewed_at: Option<Instant>,
@@ -73,8 +76,8 @@ impl ReplySockets {
         }
     }
 
-    /// Checks for a flood and for old ports. Returns the reply port to advertise, if it changes. A
-    /// member that is reached `by_relay` has none: others would send to a port of the relay's host.
+    /// Detects floods and rotates expired reply ports. Returns the port to advertise if it changed.
+    /// A member reached `by_relay` uses none, since peers would send to the relay's host.
     pub(crate) fn on_turn(
         &mut self,
         node: &CoreNode,
@@ -112,7 +115,7 @@ impl ReplySockets {
             .ok()
     }
 
-    /// Updates whether there is a flood.
+    /// Samples the rate of rejected datagrams, and records the start or end of a flood.
     fn detect_flood(&mut self, node: &CoreNode, now: Instant) {
         if self.last_check.is_some_and(|(at, _)| now.since(at) < CHECK_EVERY) {
             return;

@@ -11,15 +11,16 @@ use crate::env::{sleep, timeout};
 use crate::net::seed::HostPort;
 use crate::node::Shared;
 
-/// Addresses of one name that are tried; those that the resolver gives last are left out.
+/// The maximum number of resolved addresses tried per seed host name. Later ones in the DNS answer
+/// are ignored.
 const ADDRESSES_MAX: usize = 32;
 /// Time limit for a look-up: enough for all retries of a resolver.
 const LOOK_UP_TIME: Duration = Duration::from_secs(15);
-/// The first delay before a name is looked up again: a group that starts at once has its members in
-/// the DNS within seconds.
+/// The initial delay before a seed name is resolved again. It is short, since members that start
+/// together appear in DNS within seconds.
 const AGAIN_MIN: Duration = Duration::from_secs(1);
-/// The longest delay; it doubles each time, so that an agent whose seeds are gone asks the resolver
-/// once a minute. It is also the interval between checks whether a seed still answers.
+/// The cap on the doubling delay between DNS lookups of a seed name, so that dead seeds cost one
+/// lookup a minute. Also the interval for checking that a seed still answers.
 const AGAIN_MAX: Duration = Duration::from_secs(60);
 
 /// Resolves a name periodically, and passes the addresses to the node. Ends with the node. `own` is
@@ -60,7 +61,7 @@ pub(crate) async fn resolve(name: HostPort, own: SocketAddr, shared: Arc<Shared>
     }
 }
 
-/// An address of a name, if the resolver finds one now.
+/// Resolves `name` once, and returns its first address in the same IP family as `own`.
 pub(crate) async fn look_up_once(name: &HostPort, own: SocketAddr) -> Option<SocketAddr> {
     look_up(name, own).await.ok()?.first().copied()
 }

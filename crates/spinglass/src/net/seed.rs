@@ -8,18 +8,19 @@ use crate::error::SeedError;
 
 /// The default port of members.
 pub const PORT: u16 = 7710;
-/// Bytes of the longest name (RFC 1035, section 2.3.4).
+/// The maximum length of a DNS host name in bytes (RFC 1035, section 2.3.4).
 const NAME_BYTES_MAX: usize = 253;
 /// Bytes of the longest part of a name between two dots.
 const LABEL_BYTES_MAX: usize = 63;
 
-/// A member to join by: an address, or a name that is looked up while the node runs.
+/// An existing member through which to join the fleet: a socket address, or a host name that is
+/// resolved while the node runs.
 ///
 /// As text: `10.1.2.3:7710`, `[fd00::1]:7710`, `agents.example.org:7710`; without a port it is
 /// [`PORT`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Seed {
-    /// The member's address.
+    /// A seed given by IP address and port, which needs no DNS lookup.
     Address(SocketAddr),
     /// A name that the system's resolver looks up. The node tries each of its addresses.
     Name(HostPort),
@@ -33,13 +34,13 @@ pub struct HostPort {
 }
 
 impl HostPort {
-    /// The name.
+    /// The DNS host name, without the port.
     #[must_use]
     pub fn host(&self) -> &str {
         &self.host
     }
 
-    /// The port.
+    /// The UDP port to contact at each of the host's addresses.
     #[must_use]
     pub const fn port(&self) -> u16 {
         self.port

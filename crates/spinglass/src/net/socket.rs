@@ -19,14 +19,15 @@ use crate::error::StartError;
 /// The receive buffer requested from the system, whose administrator may allow less. It holds a
 /// burst from many members while this one is busy.
 const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
-/// The requested send buffer: the largest burst at the default pace.
+/// The send buffer size requested from the OS, which holds the largest burst under the default rate
+/// limit.
 const SEND_BUFFER_BYTES: usize = 1 << 20;
 /// The time to live of IP multicast, which crosses no router. Trees connect members further apart.
 const MULTICAST_TTL: u32 = 1;
-/// Runs of datagrams taken from a socket in one call. A shorter read counts as a drained socket, so
-/// this must not exceed the system's batch size, which is 1 on macOS.
+/// The maximum number of datagram batches read from a socket per call. A shorter read counts as
+/// draining the socket, so this must not exceed the OS batch size (1 on macOS).
 const RUNS_MAX: usize = if BATCH_SIZE < 8 { BATCH_SIZE } else { 8 };
-/// Bytes of the longest run of datagrams that the system joins.
+/// The maximum bytes in one batch of datagrams that the OS coalesces on receive.
 const RUN_BYTES_MAX: usize = 1 << 16;
 
 /// The group and the interface for IP multicast.
@@ -38,7 +39,7 @@ pub(crate) struct MulticastPath {
     pub(crate) interface: Ipv4Addr,
 }
 
-/// A socket with offload in both directions, and its receive buffers.
+/// A UDP socket that batches datagrams using send and receive offload, with its receive buffers.
 #[derive(Debug)]
 pub(crate) struct BatchedSocket {
     socket: UdpSocket,
@@ -46,7 +47,7 @@ pub(crate) struct BatchedSocket {
     metas: [RecvMeta; RUNS_MAX],
     /// How many of `metas` describe something received and not yet read.
     received: usize,
-    /// Whether the last call drained the socket.
+    /// Whether the last call of `receive` read every waiting datagram.
     is_emptied: bool,
 }
 
@@ -65,7 +66,8 @@ impl BatchedSocket {
         Self { socket, buffer, metas, received: 0, is_emptied: true }
     }
 
-    /// The member's own socket.
+    /// Binds the member's unicast UDP socket, and sets its outgoing interface for IP multicast if
+    /// `multicast` is given.
     ///
     /// # Errors
     /// The address can't be used.
@@ -91,7 +93,8 @@ impl BatchedSocket {
         })
     }
 
-    /// A socket that receives the group's IP multicast. Several may do so on one machine.
+    /// Opens a socket that joins the IP multicast group. Several such sockets can coexist on one
+    /// machine.
     ///
     /// # Errors
     /// The group can't be joined on that interface.
@@ -145,7 +148,7 @@ impl BatchedSocket {
         self.socket.segments_max()
     }
 
-    /// Sends a run of datagrams to one address in one call.
+    /// Sends `segments` to one address in a single call, as datagrams of `segment_bytes` each.
     ///
     /// # Errors
     /// `WouldBlock`: the socket's buffer is full. Anything else is for the caller to classify.
@@ -178,14 +181,14 @@ impl BatchedSocket {
         self.is_emptied
     }
 
-    /// How long the first of the datagrams received last has waited, if the system reports it.
-    /// `wall` is the time since the Unix epoch.
+    /// How long the first datagram of the last read waited in the kernel, if the OS timestamps it.
+    /// `wall` is the current time since the Unix epoch.
     pub(crate) fn wait(&self, wall: Duration) -> Option<Duration> {
         let came = self.metas.iter().take(self.received).next()?.timestamp?;
         Some(wall.saturating_sub(came))
     }
 
-    /// The datagrams received last.
+    /// Iterates over the batches of datagrams read by the last call of `receive`.
     pub(crate) fn runs(&mut self) -> impl Iterator<Item = Run<'_>> {
         let buffers = self.buffer.chunks_exact_mut(RUN_BYTES_MAX);
         self.metas.iter().zip(buffers).take(self.received).map(|(meta, buffer)| {

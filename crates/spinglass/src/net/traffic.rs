@@ -11,23 +11,24 @@ use spinglass_core::{DATAGRAM_BYTES_MIN, Datagram, Instant};
 
 use crate::net::probing::routes::{LocalRoutes, canonical};
 
-/// Addresses that are followed: far more than a member gossips with.
+/// The maximum number of peer addresses whose traffic is tracked: far more than a member gossips
+/// with.
 const ADDRESSES_MAX: usize = 4096;
 
-/// The traffic to and from a member's address, since the first datagram to it. It includes
-/// datagrams that were not genuine.
+/// Traffic counters for one peer address, since the first datagram sent to it. They include
+/// datagrams that failed authentication.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Traffic {
-    /// The address.
+    /// The peer address that these traffic counters describe.
     pub address: SocketAddr,
-    /// Bytes of UDP's payload sent there.
+    /// The UDP payload bytes sent to this peer.
     pub sent_bytes: u64,
-    /// Bytes of UDP's payload received from there.
+    /// The UDP payload bytes received from this peer.
     pub received_bytes: u64,
     /// Time since the first datagram to this address.
     pub since: Duration,
-    /// Time since the last datagram from it; `None` if there never was one.
+    /// The time since the last datagram from this peer; `None` if none has ever arrived.
     pub heard: Option<Duration>,
 }
 
@@ -38,17 +39,17 @@ pub(crate) struct Ledger {
     now: Instant,
 }
 
-/// The traffic of one advertised address.
+/// The byte counts and the last send and receive times for one peer's advertised address.
 #[derive(Debug, Default)]
 pub(crate) struct Entry {
     sent_bytes: u64,
     received_bytes: u64,
-    /// The times of the first and the last datagram to it.
+    /// When the first datagram was sent to this peer. `sent` is the time of the latest one.
     pub(crate) since: Instant,
     pub(crate) sent: Instant,
-    /// The time of the last datagram to it that a small MTU could drop.
+    /// When this peer was last sent a datagram large enough for a small MTU to drop it.
     pub(crate) large_sent: Option<Instant>,
-    /// The time of the last datagram from it, or from its member's local address.
+    /// When a datagram last arrived from this peer, from either its advertised or its LAN address.
     pub(crate) heard: Option<Instant>,
     /// The time of the last datagram from the advertised address itself, not from the local one.
     pub(crate) heard_from_address: Option<Instant>,
@@ -67,7 +68,7 @@ impl Entry {
 }
 
 impl Ledger {
-    /// Sets the time for the next notes.
+    /// Sets the timestamp with which subsequent sends and receives are recorded.
     pub(crate) const fn turn(&mut self, now: Instant) {
         self.now = now;
     }
@@ -76,12 +77,13 @@ impl Ledger {
         self.entries.get(&canonical(address))
     }
 
-    /// All entries, in no order.
+    /// Iterates over the traffic counters of all tracked peer addresses, in arbitrary order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (SocketAddr, &Entry)> {
         self.entries.iter().map(|(address, entry)| (*address, entry))
     }
 
-    /// Notes a run of `bytes` in datagrams of `segment_bytes`.
+    /// Records `bytes` sent to `to` in datagrams of `segment_bytes`. If too many peers are tracked,
+    /// evicts the least recently sent to.
     pub(crate) fn sent(&mut self, to: SocketAddr, bytes: usize, segment_bytes: usize) {
         let (to, now) = (canonical(to), self.now);
         if let Some(entry) = self.entries.get_mut(&to) {
@@ -98,7 +100,8 @@ impl Ledger {
         self.entries.insert(to, entry);
     }
 
-    /// Notes datagrams, run by run of one source.
+    /// Adds received datagrams to their senders' counters, mapping LAN addresses to advertised
+    /// ones. Untracked senders are ignored.
     pub(crate) fn received(&mut self, datagrams: &[Datagram<'_>], routes: &LocalRoutes) {
         for run in datagrams.chunk_by(|a, b| a.from == b.from) {
             let Some(source) = run.first().map(|first| canonical(first.from)) else { continue };

@@ -19,12 +19,13 @@ pub(crate) struct Fleet {
     pub(crate) size: usize,
     /// Whether the node knows other members, but has received nothing from them for some seconds.
     pub(crate) is_cut_off: bool,
-    /// The round trip of the slowest path.
+    /// The longest round-trip time measured to any other member.
     pub(crate) round_trip: Duration,
 }
 
 impl Fleet {
-    /// A number for the region: members with equal numbers may fail together.
+    /// A hash of the region's name, used as a failure domain: members with the same value may fail
+    /// together.
     pub(crate) fn failure_domain(&self) -> u32 {
         self.region.bytes().fold(0, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
     }
@@ -55,9 +56,11 @@ pub(crate) struct Seeds {
     own: Vec<SocketAddr>,
     has_any: bool,
     has_other_address: AtomicBool,
-    /// Names that are not known to stand for this node alone.
+    /// The seed host names that are unresolved, or that resolve to some address other than this
+    /// node's.
     names: Mutex<Vec<HostPort>>,
-    /// Remembered addresses that are no meeting points: most belong to programs that have ended.
+    /// Peer addresses from the state file at which no new program is expected to start. Most belong
+    /// to programs that have exited.
     incidental: Vec<SocketAddr>,
 }
 
@@ -75,7 +78,8 @@ impl Seeds {
         Self { has_other_address, ..seeds }
     }
 
-    /// Notes the addresses from the state file that are not among the `given` seeds.
+    /// Marks the `remembered` peer addresses as transient, unless they are among the `given` seeds
+    /// or use the default or this node's port.
     pub(crate) fn remembering(self, remembered: &[SocketAddr], given: &[SocketAddr]) -> Self {
         let is_usual = |port| port == crate::PORT || self.own.iter().any(|own| own.port() == port);
         let others = remembered.iter().filter(|it| !given.contains(it) && !is_usual(it.port()));
@@ -87,7 +91,8 @@ impl Seeds {
         !self.incidental.contains(&seed)
     }
 
-    /// Notes that another member has taken this node's address as a seed.
+    /// Records that this node has given up its seed address to another member, which now counts as
+    /// its seed.
     pub(crate) fn lose_own(&self) {
         self.has_other_address.store(true, Ordering::Relaxed);
     }
@@ -99,7 +104,8 @@ impl Seeds {
         self.own.iter().any(|own| *own == seed || is_wildcard_for(own))
     }
 
-    /// Notes the addresses of a seed's name.
+    /// Records the resolved addresses of a seed's host name, to track whether it refers to any
+    /// member but this node.
     pub(crate) fn resolved(&self, name: &HostPort, addresses: &[SocketAddr]) {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         names.retain(|other| other != name);

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::Shared;
 use crate::pubsub::group::Group;
 
-/// Unlike [`Node`](super::Node), a handle neither keeps the node running nor stops it on drop.
+/// A cloneable handle to a node for internal tasks. Unlike [`Node`](super::Node), it neither keeps
+/// the node running nor stops it on drop.
 #[derive(Clone)]
 pub(crate) struct NodeHandle(Arc<Shared>);
 

@@ -57,7 +57,8 @@ use crate::table::Table;
 /// Time that [`Node::close`] allows for sending queued messages.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
 
-/// The state that a node's handles and layers share. It dereferences to the event loop's part.
+/// The state shared by a node's handles and protocol layers. It dereferences to the `Exchange`,
+/// which the event loop also uses.
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) exchange: Arc<Exchange>,
@@ -74,15 +75,16 @@ pub(crate) struct Shared {
     pub(crate) store_file: Option<PathBuf>,
     /// How many members this node knew before its start.
     pub(crate) remembered: usize,
-    /// The seeds that may be other members.
+    /// Tracks whether any configured seed is a member other than this node.
     pub(crate) seeds: Seeds,
-    /// The lock on the state, which the node's task owns.
+    /// A weak reference to the lock on the state file. The node's task owns the lock.
     pub(crate) state_lock: Weak<File>,
     /// The number of layers that want this node to return quickly from a partition.
     pub(crate) rejoin_users: Arc<AtomicUsize>,
-    /// The core remembers one path question, so tasks take turns.
+    /// Serializes reachability probes between tasks, because the protocol core tracks only one at a
+    /// time.
     pub(crate) path_question: AssertUnwindSafe<tokio::sync::Mutex<()>>,
-    /// Requests, workers and queue groups.
+    /// The node's request/reply service, which also runs its workers and queue groups.
     pub(crate) rpc: rpc::Service,
     /// Reliable connections to other members.
     pub(crate) connections: Arc<Connections>,
@@ -97,14 +99,14 @@ impl Deref for Shared {
 }
 
 impl Shared {
-    /// This member's name.
+    /// This member's id: the hash of its public signing key.
     pub(crate) fn id(&self) -> MemberId {
         let key = self.signer.public_key();
         MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
     }
 
-    /// The time after which a member's answer is overdue, as far as it is known. Has the path
-    /// measured for the next call.
+    /// Returns the RTT-based response timeout for `member`, or zero if unknown. Also starts a path
+    /// measurement for later calls.
     pub(crate) async fn timeout_of(&self, member: MemberId) -> Duration {
         let measure = move |driver: &mut Driver, now| {
             driver.measure_path(now, member);
@@ -113,18 +115,20 @@ impl Shared {
         self.act(measure).await.flatten().unwrap_or_default()
     }
 
-    /// A wait for members that are not known yet: `least`, and so many round trips of the longest
-    /// path in use.
+    /// A timeout for responses from members not yet known: `least` plus `round_trips` times the
+    /// longest RTT in use.
     pub(crate) async fn fleet_timeout(&self, least: Duration, round_trips: u32) -> Duration {
         least + self.inspect(CoreNode::longest_rtt).await.unwrap_or_default() * round_trips
     }
 
-    /// Adds or removes a layer that wants fast rejoin.
+    /// Registers or unregisters a user of fast rejoin after a network partition, which stays
+    /// enabled while it has any users.
     pub(crate) async fn want_fast_rejoin(&self, is_wanted: bool) {
         self.act(self.fast_rejoin_change(is_wanted)).await;
     }
 
-    /// Returns a call for the node's task that adds or removes a layer that wants fast rejoin.
+    /// Updates the count of users of fast rejoin after a partition, and returns a closure that
+    /// applies the setting on the node's task.
     pub(crate) fn fast_rejoin_change(
         &self,
         is_wanted: bool,
@@ -137,7 +141,8 @@ impl Shared {
         move |it, now| it.set_fast_rejoin(now, users.load(Ordering::Relaxed) > 0)
     }
 
-    /// Reads from the core. `None` if the node is gone.
+    /// Runs `inspect` on the protocol state within the node's task, and returns its result; `None`
+    /// if the node has stopped.
     pub(crate) async fn inspect<T: Send + 'static>(
         &self,
         inspect: impl FnOnce(&CoreNode) -> T + Send + 'static,
@@ -145,8 +150,8 @@ impl Shared {
         self.inspect_task(|task| inspect(task.node())).await
     }
 
-    /// Reads from the task, which has more than the core: the sockets' counters, for example.
-    /// `None` if the node is gone.
+    /// Runs `inspect` on the node's task state, which includes socket counters as well as the
+    /// protocol state. `None` if the node has stopped.
     pub(crate) async fn inspect_task<T: Send + 'static>(
         &self,
         inspect: impl FnOnce(&Task) -> T + Send + 'static,
@@ -158,7 +163,8 @@ impl Shared {
         seen.await.ok()
     }
 
-    /// Makes calls to the core, and returns their result. `None` if the node is gone.
+    /// Runs `act` with mutable access to the protocol driver within the node's task, and returns
+    /// its result; `None` if the node has stopped.
     pub(crate) async fn act<T: Send + 'static>(
         &self,
         act: impl FnOnce(&mut Driver, Now) -> T + Send + 'static,
@@ -171,7 +177,7 @@ impl Shared {
     }
 }
 
-/// Facts about a member from before its task begins.
+/// A node's id and the kinds of keys that it uses, which are fixed at startup.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct NodeInfo {
     pub(crate) id: MemberId,
@@ -180,7 +186,8 @@ pub(crate) struct NodeInfo {
     pub(crate) is_ephemeral: bool,
 }
 
-/// A running member of the group.
+/// A running member of the fleet, and the entry point to its topics, store, items, table and
+/// services.
 ///
 /// Dropping it stops it at once, with a good-bye but without sending the queued messages;
 /// [`close`](Self::close) does it in good order. Its groups and subscriptions end with it.
@@ -194,7 +201,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts the description of a member.
+    /// Returns a builder with default settings, for configuring and starting a node.
     pub fn builder() -> Builder {
         Builder::default()
     }
@@ -212,14 +219,15 @@ impl Node {
         NodeHandle::new(&self.shared)
     }
 
-    /// Starts a gateway to another protocol, whose items have this space. Call it once.
+    /// Starts a gateway to another messaging protocol, with its own item index configured by
+    /// `space`. Call it only once.
     #[doc(hidden)]
     #[must_use]
     pub fn gateway_with(&self, space: ItemSpace) -> Gateway {
         Gateway::new(Arc::clone(&self.shared), self.items.in_space(space))
     }
 
-    /// A topic to publish and subscribe to.
+    /// Returns a handle for publishing and subscribing on the topic `name`.
     #[must_use]
     pub fn topic(&self, name: &str) -> TopicHandle {
         self.handle().topic(name)
@@ -247,19 +255,22 @@ impl Node {
         self.items.clone()
     }
 
-    /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.
+    /// Returns a handle to the fleet-wide table, which holds the attributes of this region's
+    /// members and a summary of each enclosing zone.
     #[must_use]
     pub fn table(&self) -> Table {
         Table::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
-    /// The services of the fleet: which machines serve what, and how they do.
+    /// Returns a handle for offering services, and for looking up their instances and health across
+    /// the fleet.
     #[must_use]
     pub fn services(&self) -> Services {
         Services::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
-    /// Directives: new link keys, revocations, bans.
+    /// Returns a handle for signed fleet-wide commands (directives): key rotations, revocations and
+    /// bans.
     #[must_use]
     pub fn directives(&self) -> Directives {
         Directives::new(Arc::clone(&self.shared))
@@ -277,14 +288,15 @@ impl Node {
         self.directives()
     }
 
-    /// This member's name.
+    /// This member's id: the hash of its public signing key.
     #[must_use]
     pub const fn id(&self) -> MemberId {
         self.known.id
     }
 
-    /// This member's incarnation. It may become a later one after the start: if the clock was set
-    /// back and the state file was lost, other members know a later one than the member has chosen.
+    /// The number that distinguishes this run of the member from earlier ones. It can rise after
+    /// startup, if peers know a higher one because the clock was set back and the state file was
+    /// lost.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.node_status.borrow().incarnation
@@ -308,7 +320,7 @@ impl Node {
         self.shared.inspect(|node| node.members().collect()).await.unwrap_or_default()
     }
 
-    /// The number of known members, as of the task's last turn.
+    /// The number of known members, as of the last event-loop iteration.
     #[must_use]
     pub fn member_count(&self) -> usize {
         self.node_status.borrow().members
@@ -329,16 +341,15 @@ impl Node {
         Ok(Groups::new(Arc::clone(&self.shared), Pattern::new(pattern)?))
     }
 
-    /// A topic's text, if this program has a handle or a subscription for the topic, or has just
-    /// received a message of it by a pattern. The texts of the last 4,096 other topics are known,
-    /// too.
+    /// Returns the name of a topic that this program has a handle or subscription for, or has just
+    /// received through a pattern. The last 4,096 other topic names are also cached.
     #[must_use]
     pub fn topic_text(&self, topic: TopicId) -> Option<Arc<str>> {
         self.shared.names.text(topic)
     }
 
-    /// Another member's region that lies within this node's region, or around it, such as `/usa`
-    /// for a node in `/`. Two such members cannot communicate.
+    /// Returns another member's region that contains or is nested in this node's, such as `/usa`
+    /// for a node in `/`. Members of nested regions cannot communicate.
     pub async fn region_in_the_way(&self) -> Option<String> {
         let see = |node: &CoreNode| node.region_in_the_way().map(ToString::to_string);
         self.shared.inspect(see).await.flatten()
@@ -361,14 +372,15 @@ impl Node {
         self.shared.alarms.clear(kind);
     }
 
-    /// Runs the file operations of the agent's layers. It is not a stable API.
+    /// Returns a runner for blocking file operations that raises this node's alarm if one hangs. It
+    /// is not a stable API.
     #[doc(hidden)]
     #[must_use]
     pub fn disk(&self) -> Disk {
         Disk::new(&self.shared.alarms)
     }
 
-    /// All counters of the node.
+    /// Returns the node's protocol and runtime counters, or their final values if it has stopped.
     pub async fn stats(&self) -> Stats {
         match self.shared.inspect_task(Task::stats).await {
             Some(stats) => stats,
@@ -377,13 +389,14 @@ impl Node {
         }
     }
 
-    /// The use of the node's bounded tables, and what their limits have cost.
+    /// Returns how full the node's bounded internal tables are, and how many entries their limits
+    /// have evicted or dropped.
     pub async fn limit_stats(&self) -> LimitStats {
         self.shared.inspect(CoreNode::limit_stats).await.unwrap_or_default()
     }
 
-    /// Round trip, loss and rate of the paths to the other regions beside this member's, and to the
-    /// zones that contain the rest. Each call also probes them, so a later one has newer figures.
+    /// Returns the RTT, loss and rate of the paths to sibling regions, and to the zones that hold
+    /// the rest of the fleet. Each call also probes them, so later calls get fresher figures.
     pub async fn zone_paths(&self) -> Vec<(ZonePath, PathStats)> {
         let read = |driver: &mut Driver, now| {
             driver.measure_zones(now);
@@ -405,8 +418,8 @@ impl Node {
         self.shared.inspect_task(Task::traffic).await.unwrap_or_default()
     }
 
-    /// The topics that this member has met since it started, with a tally of the messages that it
-    /// published and of the packets that it received, also for others.
+    /// Lists the topics that this member has seen since it started, with counts of messages
+    /// published and of packets received, including on behalf of others.
     pub async fn topics(&self) -> Vec<Topic> {
         // A task that is gone has none any more.
         let list = |node: &CoreNode| -> Vec<Topic> {
@@ -420,10 +433,9 @@ impl Node {
         topics
     }
 
-    /// Reports one in this many messages from now on: when this member sends, receives and delivers
-    /// it, and from which member it came. All members with the same `one_in` follow the same
-    /// messages, so their reports together show each message's path. The last caller gets the
-    /// reports, and earlier ones get no more.
+    /// Starts tracing one in `one_in` messages, reporting when this member sends, receives and
+    /// delivers each, and which member it came from. Members with the same `one_in` sample the same
+    /// messages, so their reports together show each path. Only the latest caller gets reports.
     ///
     /// # Errors
     /// The node is gone.
@@ -443,8 +455,8 @@ impl Node {
         Ok(())
     }
 
-    /// Leaves the ordered groups that are in memory, sends the published messages, stays a few
-    /// rounds to repair their losses, leaves the fleet and stops.
+    /// Shuts down gracefully: leaves in-memory ordered groups, sends queued messages, stays a few
+    /// gossip rounds to retransmit lost ones, then leaves the fleet.
     ///
     /// # Errors
     /// Not everything could be sent within five seconds, perhaps only to subscribers behind a slow
@@ -461,8 +473,8 @@ impl Node {
         self.leave(within).await
     }
 
-    /// Shuts the node down like [`close_within`](Self::close_within), for a node to which others
-    /// still hold a reference: they find it gone.
+    /// Shuts the node down like [`close_within`](Self::close_within), but by reference. Other
+    /// holders of the node then see it as closed.
     ///
     /// # Errors
     /// Not everything could be sent within that time; the node has stopped all the same.

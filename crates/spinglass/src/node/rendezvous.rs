@@ -13,13 +13,15 @@ use crate::env::{self, Instant, sleep, timeout};
 use crate::error::Closed;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
-/// Members that probe in each interval, on average, and the seeds that each probes.
+/// The average number of members that probe the seeds per interval. Each probes at most `SEEDS_MAX`
+/// seeds.
 const PROBERS: usize = 3;
 const SEEDS_MAX: usize = 4;
-/// How long a new seed listens for probes, and then waits for their sender's row.
+/// How long a node that starts alone listens for a probe from an existing fleet. It then waits up
+/// to `JOIN_TIME` to join.
 const LISTEN_TIME: Duration = Duration::from_millis(700);
 const JOIN_TIME: Duration = Duration::from_secs(5);
-/// How long an agent probes a seed that was a member.
+/// How long an agent keeps probing a seed address after the member there has left.
 const ABSENCE_MAX: Duration = Duration::from_secs(3_600);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -27,8 +29,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 type Members = [(MemberId, SocketAddr)];
 
 impl Node {
-    /// Helps programs that take turns at a seed's address to find each other. Call it once in each,
-    /// after the start.
+    /// Helps short-lived programs that successively bind the same seed address to join one fleet.
+    /// Call it once after startup.
     ///
     /// A new seed knows nobody, and others take seconds to find it. With this, they probe their
     /// seeds a few times a second, and a node that is alone waits 0.7 s for such a probe.
@@ -57,8 +59,8 @@ impl Node {
         Ok(())
     }
 
-    /// Probes the seeds that have left this node's region. A program that borrows the address of a
-    /// stopped agent then [meets](Self::rendezvous) the fleet, and does not start one of its own.
+    /// Starts probing seeds that have left this node's region, so that a program that takes over a
+    /// stopped agent's address [finds](Self::rendezvous) this fleet instead of forming its own.
     #[doc(hidden)]
     pub fn probe_absent_seeds(&self) {
         let mut seen_at = BTreeMap::new();
@@ -75,7 +77,8 @@ impl Node {
     }
 }
 
-/// Probes the seeds that are chosen, given the region's members. Ends with the node.
+/// Periodically probes the seeds that `is_chosen` accepts, given the region's members. Runs until
+/// the node stops.
 async fn probe_seeds(
     shared: Arc<Shared>,
     mut is_chosen: impl FnMut(&Members, SocketAddr) -> bool,

@@ -10,9 +10,9 @@ use crate::builder::AGENT_KEY;
 use crate::env;
 use crate::error::Closed;
 
-/// How long a wait without a limit lasts before the log lists possible reasons.
+/// How long `wait_for_members` waits before it logs possible reasons why members are missing.
 const DOUBT: Duration = Duration::from_secs(5);
-/// Maximum number of addresses that an error names.
+/// The maximum number of unresponsive addresses listed when a wait for members times out.
 const SILENT_MAX: usize = 4;
 
 /// The reason why a wait for members has failed.
@@ -28,7 +28,7 @@ pub enum WaitError {
     Closed(#[from] Closed),
 }
 
-/// Too few members arrived in time; with possible reasons.
+/// The error for a wait that timed out before enough members were known, with possible causes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Absent {
@@ -38,7 +38,7 @@ pub struct Absent {
     pub wanted: usize,
     /// The region of this member, such as `/usa/ithaca`.
     pub region: String,
-    /// Possible reasons, a sentence each.
+    /// Possible reasons why members are missing, each as a human-readable sentence.
     pub reasons: Vec<String>,
 }
 
@@ -53,7 +53,8 @@ impl fmt::Display for Absent {
 impl std::error::Error for Absent {}
 
 impl Shared {
-    /// See [`Node::wait_until_synchronized`].
+    /// Waits until a new member knows its region's subscribers. See
+    /// [`Node::wait_until_synchronized`].
     pub(crate) async fn wait_until_synchronized(&self) -> Result<(), Closed> {
         const POLL_INTERVAL: Duration = Duration::from_millis(5);
         while self.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
@@ -104,7 +105,8 @@ impl Node {
         self.shared.wait_until_synchronized().await
     }
 
-    /// Whether this member has learned all live members of its region, and has room among them.
+    /// Whether this member knows all live members of its region, and the region has capacity for
+    /// it.
     pub async fn knows_members(&self) -> bool {
         self.shared.inspect(|node| node.table().knows_members()).await.unwrap_or(false)
     }

@@ -12,18 +12,19 @@ use super::position::Position;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum OrderedEvent {
-    /// A message.
+    /// The next message in the group's total order.
     Message(OrderedMessage),
-    /// The next view.
+    /// The group's agreed membership (view) has changed at this point in the order.
     View(OrderedView),
     /// No sequencer is reachable, so nothing new is ordered: this member may be cut off from the
     /// others.
     Paused,
     /// A sequencer is reachable again, and ordering continues.
     Resumed,
-    /// This member was away for longer than the others keep messages: some were left out here.
+    /// This member missed messages here, because it was disconnected for longer than the others
+    /// retain them.
     Skipped {
-        /// The position of the last message that was left out.
+        /// The position in the total order of the last missed message.
         until: Position,
     },
     /// This reader was too slow. It gets nothing more: subscribe again.
@@ -37,7 +38,7 @@ pub struct OrderedMessage {
     pub position: Position,
     /// The member that sent the message.
     pub from: MemberId,
-    /// The message's content.
+    /// The application's bytes, as the sender published them.
     pub payload: Bytes,
 }
 
@@ -48,25 +49,28 @@ pub struct OrderedView {
     pub position: Position,
     /// The view's number, which rises by one from view to view.
     pub number: u64,
-    /// The members. The first one has been there for the longest time.
+    /// The group's members in this view, longest-standing first.
     pub members: Vec<MemberId>,
     /// The voting replicas that keep the group's log: members, and perhaps a witness.
     pub keepers: Vec<MemberId>,
 }
 
-/// Prefetches the start of each message, which left the CPU cache while it waited to commit. One
-/// loop fetches them side by side, where a reader waits for each.
+/// Prefetches the first byte of each message, which left the CPU cache while waiting to commit. One
+/// tight loop overlaps the cache misses, which a reader would take one by one.
 pub(super) fn fetch<'a>(messages: impl Iterator<Item = &'a Bytes>) {
     black_box(messages.fold(0, |all, it| all ^ it.first().copied().unwrap_or(0)));
 }
 
-/// An application's own answer to a message of this member.
+/// The type-erased result of applying one of this member's messages, which is returned to its
+/// sender.
 pub(super) type Answer = Box<dyn Any + Send>;
 
-/// Turns a copy of the application's state into bytes.
+/// A closure that owns a copy of the application's state and serializes it, so that it can run on
+/// another thread.
 pub(super) type Snapshot = Box<dyn FnOnce() -> Bytes + Send>;
 
-/// The application of a member, which the group's task calls.
+/// The callbacks through which an ordered group delivers messages, membership changes and snapshots
+/// to a member's state machine.
 pub(super) trait Application: Send {
     /// Applies the next message. Returns the caller's result, if this member sent it.
     fn message(&mut self, message: &OrderedMessage, is_own: bool) -> Option<Answer>;
@@ -74,11 +78,11 @@ pub(super) trait Application: Send {
     fn reads(&self) -> bool {
         true
     }
-    /// Takes the next view.
+    /// Notifies the application of a change in the group's agreed membership (view).
     fn view(&mut self, view: &OrderedView);
-    /// Nothing new is ordered for now, or it is again.
+    /// Notifies the application that message ordering has paused or resumed.
     fn paused(&mut self, is_paused: bool);
-    /// A snapshot of the state, for another member.
+    /// Serializes the application's state as a snapshot that another member can load.
     fn save(&mut self) -> Bytes;
     /// A snapshot to be encoded on another thread, if the state is quick to copy.
     fn snapshot(&mut self) -> Option<Snapshot> {
@@ -88,10 +92,11 @@ pub(super) trait Application: Send {
     fn load(&mut self, position: Position, state: &Bytes) -> bool;
 }
 
-/// The application of a group that has only readers: it has no state.
+/// A no-op state machine, for ordered groups that are consumed only through event subscriptions.
 #[derive(Debug)]
 pub(super) struct Stateless {
-    /// Whether this application must not replace a state machine, whose state would be lost.
+    /// Whether to reject non-empty snapshots, so that this no-op application cannot silently
+    /// discard a real state machine's state.
     pub(super) is_strict: bool,
 }
 

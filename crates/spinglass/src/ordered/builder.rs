@@ -21,13 +21,14 @@ use crate::pubsub::group::Group;
 
 /// Prefix of the topics for the log and for control messages. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";
-/// Maximum number of calls that wait for the task.
+/// The capacity of each command queue from an ordered group's handles to its task.
 const CALLS_MAX: usize = 64;
-/// A busy sender's messages wait to commit anyway, so they leave in larger bursts. At this size, 32
-/// processes on two cores get a message up to 0.2 s late (`order.rate`).
+/// The factor by which a busy sender's bursts grow, since ordered messages wait to commit anyway.
+/// At this value, 32 processes on two cores see up to 0.2 s of delay (`order.rate`).
 const STRETCH: usize = 3;
 
-/// A node's role in a group.
+/// The role in which a node joins an ordered group: full member, read-only learner or voting
+/// witness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum JoinAs {
     Member,
@@ -35,7 +36,8 @@ enum JoinAs {
     Witness,
 }
 
-/// A description of a member of an ordered group.
+/// Configures how a node joins or creates an ordered group, whose members deliver messages in one
+/// total order.
 #[derive(Debug)]
 pub struct OrderedBuilder {
     pub(crate) group: Group,
@@ -48,9 +50,9 @@ pub struct OrderedBuilder {
 }
 
 impl Group {
-    /// Makes this topic an ordered group, of which this node becomes a member: all members get the
-    /// same messages in the same order, whatever fails. Other subscribers of the topic get the
-    /// messages as usual, in each sender's order.
+    /// Returns a builder for joining this topic as an ordered group, whose members all get the same
+    /// messages in the same order despite failures. Other subscribers of the topic get the messages
+    /// as usual, in each sender's order.
     #[must_use]
     pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
         let (group, settings) = (self.clone(), Settings::lan());
@@ -67,14 +69,14 @@ impl Group {
 }
 
 impl OrderedBuilder {
-    /// Members are on several continents: times follow round trips of some 300 ms.
+    /// Selects timeouts for members on several continents, with round trips of about 300 ms.
     #[must_use]
     pub fn wide(self) -> Self {
         Self { settings: Settings { keepers: self.settings.keepers, ..Settings::wan() }, ..self }
     }
 
-    /// How many members keep the group's log, 7 at most. Default: 5, which tolerates the loss of
-    /// two at once; smaller groups have fewer.
+    /// Sets the number of voting replicas (keepers) of the group's log, at most 7. Default: 5,
+    /// which tolerates two simultaneous failures; smaller groups have fewer.
     #[must_use]
     pub fn keepers(mut self, keepers: usize) -> Self {
         self.settings.keepers = keepers;
@@ -94,7 +96,7 @@ impl OrderedBuilder {
         self
     }
 
-    /// Joins the group, or founds it with the other founders. It waits until there is a group that
+    /// Joins the ordered group, or creates it with the other founding members. Waits until a group
     /// admits this member.
     ///
     /// # Errors
@@ -103,8 +105,9 @@ impl OrderedBuilder {
         self.enter(JoinAs::Member).await
     }
 
-    /// Joins as a learner: gets its state and all messages in their order, but is in no view. A
-    /// group has 256 members at most, and any number of learners. It waits until there is a group.
+    /// Joins as a learner, which receives the state and all ordered messages without being a
+    /// member. A group has at most 256 members but unlimited learners. Waits until the group
+    /// exists.
     ///
     /// A learner founds no group, and has no file. If it publishes, it becomes a member first.
     ///
@@ -131,17 +134,20 @@ impl OrderedBuilder {
         self.witness().await
     }
 
-    /// Lets a gate decide who participates. Such a group asks for no witness.
+    /// Installs an admission policy (`Gate`) that decides which nodes take part. A group with one
+    /// does not recruit a witness.
     pub(crate) fn gate(self, gate: Arc<dyn Gate>) -> Self {
         Self { gate: Some(gate), ..self }
     }
 
-    /// Has a sole founder skip the wait for an existing group.
+    /// Makes a sole founding member create the group immediately, without first looking for an
+    /// existing one.
     pub(crate) fn found_now(self) -> Self {
         Self { founds_now: true, ..self }
     }
 
-    /// Has a member of a paused group change to another group on its topic that works.
+    /// Makes this member switch to another working group on the same topic while its own has no
+    /// reachable leader.
     pub(crate) fn yield_when_paused(self) -> Self {
         Self { yields_when_paused: true, ..self }
     }
@@ -154,7 +160,8 @@ impl OrderedBuilder {
         self.start(JoinAs::Member, Some(application)).await
     }
 
-    /// The topic of the log, if the rules let this node use it and the group's.
+    /// Returns the group's log topic, after checking that the access rules let this node publish
+    /// and subscribe on it and on the group's topic.
     pub(crate) fn topics(&self) -> Result<Group, OrderedError> {
         let log = self.group.named(&format!("{LOG}{}", self.group.name()));
         for topic in [&self.group, &log] {
@@ -165,7 +172,8 @@ impl OrderedBuilder {
         Ok(log)
     }
 
-    /// Checks that the options suit the role, and that the rules allow both.
+    /// Checks that the builder's options are valid for `role`, and that the access rules let a
+    /// founder or witness vote.
     fn check(&self, role: JoinAs) -> Result<(), OrderedError> {
         let Founders(founders) = self.founders;
         if usize::from(founders) > KEEPERS_MAX {
@@ -275,7 +283,8 @@ impl OrderedBuilder {
     }
 }
 
-/// Removes the node's registry entry unless a task takes it over.
+/// Removes the node's registry entry for an ordered group on drop, unless the group's task was
+/// started.
 struct RegistryGuard(Option<(Registry, TopicId, (u32, u64))>);
 
 impl RegistryGuard {
@@ -292,12 +301,12 @@ impl Drop for RegistryGuard {
     }
 }
 
-/// Whether these are the settings for several continents.
+/// Whether `settings` has WAN timeouts, judged by a silence timeout above the LAN default.
 pub(super) fn is_wide(settings: &Settings) -> bool {
     settings.silence > Settings::lan().silence
 }
 
-/// Opens a member's file on another thread.
+/// Opens and reads a member's write-ahead log file on another thread.
 async fn open(path: PathBuf, owner: Owner) -> Result<(WalWriter, Content), OrderedError> {
     let name = path.display().to_string();
     let opened = env::Disk::new(&owner.alarms).run(move || WalWriter::open(&path, &owner)).await;

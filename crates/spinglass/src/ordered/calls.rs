@@ -14,14 +14,14 @@ use super::snapshot_transfer::core_id;
 use crate::connection::{CallError, Incoming, Listener, Priority, Request};
 use crate::pubsub::group::Group;
 
-/// Maximum number of incoming calls that are answered in one turn.
+/// The maximum number of incoming snapshot or payload requests answered per event-loop iteration.
 const SERVED_MAX: usize = 16;
 
 type Answer = Pin<Box<dyn Future<Output = Result<Bytes, CallError>> + Send>>;
 
-/// A member's open calls, and those of others to it.
+/// An ordered group member's outgoing and incoming remote calls for snapshots and missing payloads.
 pub(super) struct Calls {
-    /// The topic of the group's log. Each member listens under the one below it for that member.
+    /// The topic of the group's log. Each member accepts calls under its own subtopic of it.
     log: Group,
     own_topic: Arc<str>,
     listener: Listener,
@@ -43,7 +43,8 @@ impl Calls {
         }
     }
 
-    /// Whether there is something for [`receive`](Self::receive).
+    /// Polls for incoming and completed calls. Returns whether [`receive`](Self::receive) has any
+    /// to process.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> bool {
         while self.incoming.len() < SERVED_MAX
             && let Poll::Ready(Some(call)) = self.listener.poll_recv(cx)
@@ -58,7 +59,8 @@ impl Calls {
         !self.incoming.is_empty() || !self.ended.is_empty()
     }
 
-    /// Answers the calls of others, and passes the results of this member's to the engine.
+    /// Serves incoming snapshot and payload requests from `engine`, and passes it the results of
+    /// completed outgoing calls.
     pub(super) fn receive(&mut self, engine: &mut Engine, now: Duration) {
         for Incoming { caller, request, responder } in self.incoming.drain(..) {
             if let Some(answer) = engine.serve(spinglass_order::MemberId(caller.0), request) {
@@ -68,7 +70,8 @@ impl Calls {
         self.ended.drain(..).for_each(|(fetch, result)| engine.on_fetched(now, &fetch, result));
     }
 
-    /// Makes the calls that the engine wants. One for a snapshot replaces an earlier one.
+    /// Starts a remote call for each fetch that `engine` has queued. A snapshot request cancels any
+    /// earlier one.
     pub(super) fn send(&mut self, engine: &mut Engine) {
         let is_for_snapshot = |it: &Fetch| matches!(it.request, ControlMessage::Wants(_));
         while let Some(fetch) = engine.poll_fetch() {

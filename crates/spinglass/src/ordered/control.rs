@@ -28,33 +28,36 @@ use spinglass_order::{
 
 use super::legacy::Credit;
 
-/// A message between members.
+/// A control message within an ordered group: consensus traffic, or a request or response for
+/// payloads, snapshots or reads.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ControlMessage {
     /// A protocol message, with its sender's incarnation. Only a vote has a signature.
     Protocol(Life, Message, Signature),
-    /// The sender lacks these packets.
+    /// Requests a range of missing message payloads that the given member incarnation published.
     Lacks(Life, Packets),
     /// One of the payloads that `Lacks` requested.
     Payload(Life, u64, Bytes),
     /// The sender has sent all of the requested payloads that it has.
     End(Life, Packets),
-    /// The sender requests a snapshot.
+    /// Requests the snapshot with this 16-byte id.
     Wants([u8; 16]),
     /// A snapshot chunk, at this offset.
     State([u8; 16], u64, Bytes),
-    /// The sender asks for a keeper's status, for this round of reads.
+    /// Asks a voting replica (keeper) for its log status, for the numbered round of linearizable
+    /// reads.
     ReadRequest(u64),
-    /// The response.
+    /// A voting replica's reply to `ReadRequest`: the round number and its log status.
     ReadResponse(u64, ReadStatus),
-    /// The sender has room for more of a snapshot.
+    /// Flow-control credit from a snapshot's receiver, which allows more chunks to be sent.
     Credit(Credit),
-    /// The response to a request for these packets may take so many milliseconds.
+    /// Announces a large response with these payloads and the milliseconds that it may take, so
+    /// that the requester does not retry.
     Wait(Life, Packets, u32),
 }
 
 impl ControlMessage {
-    /// A message of the protocol from this member, signed if it must be.
+    /// Wraps an outgoing consensus message, and signs it if it is a vote.
     pub(super) fn of(topic: [u8; 8], from: Life, message: Message, signer: &SigningKey) -> Self {
         let mut signature = Signature::default();
         if matches!(message.body, Body::Grant(_)) {
@@ -171,7 +174,8 @@ impl ControlMessage {
     }
 }
 
-/// Whether this member signed the text.
+/// Whether `signature` holds the public key of the member in `life`, and that key's valid signature
+/// over `text`.
 fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
     let Some((key, signed)) = signature.0.split_first_chunk::<32>() else { return false };
     let Ok(signed) = signed.try_into() else { return false };

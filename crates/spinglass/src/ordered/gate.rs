@@ -6,27 +6,34 @@ use std::panic::RefUnwindSafe;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::{Generation, Index};
 
-/// A filter for a group's control messages. A group with a gate never dissolves by itself, and
-/// changes its keepers only by the owner's [profiles](super::Ordered::place).
+/// An admission policy that filters an ordered group's control messages. Such a group never
+/// dissolves by itself, and changes its voting replicas only according to the owner's
+/// [profiles](super::Ordered::place).
 pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
-    /// Adds the owner's headers to an outgoing control message.
+    /// Adds to an outgoing control message the headers that the receiver's admission policy checks.
     fn stamp(&self, draft: Draft) -> Draft;
-    /// Whether an incoming control message may pass.
+    /// Whether the ordered group should process this incoming control message instead of dropping
+    /// it.
     fn admit(&self, message: &Message) -> bool;
-    /// Whether a lost keeper of three stays in the view until it can be replaced.
+    /// Whether a failed voting replica, in a group with three, stays in the membership until it can
+    /// be replaced.
     fn retains_keepers(&self) -> bool;
-    /// Reports that the last admitted message is of a generation to which this group's yields.
+    /// Called when the last admitted message came from a competing group whose `generation` takes
+    /// precedence over this one's.
     fn on_outranked(&self, generation: Generation);
-    /// Reports that the log file was set aside.
+    /// Called after a write-ahead log that was damaged, or another member's, has been renamed.
+    /// `description` says why.
     fn on_set_aside(&self, description: &str);
 }
 
-/// How far a leader's keepers have confirmed its log.
+/// The replication progress of a group's log: its last and committed indices, and how far each
+/// voting replica has acknowledged it.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    /// The log's last entry.
+    /// The index of the last entry in this member's log, committed or not.
     pub(crate) last: Index,
     pub(crate) committed: Index,
-    /// Empty unless this member is the leader.
+    /// The log index that each voting replica has acknowledged. Empty unless this member is the
+    /// leader.
     pub(crate) confirmed: Vec<(MemberId, Index)>,
 }

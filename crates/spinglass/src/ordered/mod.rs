@@ -80,7 +80,7 @@ pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
 pub use self::witness::Witness;
 use crate::env::Instant;
 
-/// The number of members that found a group together, when it does not exist yet.
+/// The number of initial members that together create an ordered group if it does not exist yet.
 ///
 /// It must be the true one, and the same at all of them: the group begins once all are there, and
 /// two groups can't begin at once, since most of the founders must agree. Members that only join
@@ -89,52 +89,55 @@ use crate::env::Instant;
 pub struct Founders(u8);
 
 impl Founders {
-    /// This member is one of the given number of founders, 7 at most. 1: it founds the group alone.
+    /// Makes this member one of `count` initial members (at most 7) that create the group together.
+    /// With 1, it creates the group alone.
     #[must_use]
     pub const fn of(count: u8) -> Self {
         Self(count)
     }
 
-    /// This member founds no group, and waits until there is one.
+    /// Makes this member wait for an existing group to join, and never create one.
     #[must_use]
     pub const fn none() -> Self {
         Self(0)
     }
 }
 
-/// An error of an ordered group.
+/// An error from joining, publishing to or recovering an ordered group.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum OrderedError {
-    /// The message is too large.
+    /// The message exceeds the size limit. Holds its size in bytes.
     #[error("the message has {0} bytes, the limit is {MESSAGE_BYTES_MAX}: split it")]
     TooLarge(usize),
     /// The message will never be delivered: publish it again if it is still wanted.
     #[error("the message was left out of the order: publish it again if it is still wanted")]
     LeftOut,
-    /// This member was out of the group for a moment. The message may be delivered or not.
+    /// The message's outcome is unknown, because this member briefly dropped out of the group. It
+    /// may or may not be delivered.
     #[error(
         "this member was left out of the group, so the message may be delivered or not: read the \
          state before you publish it again"
     )]
     Unknown,
-    /// The rules deny something that a member must do.
+    /// The access rules do not let this member publish or subscribe on one of the ordered group's
+    /// topics.
     #[error(
         "the rules do not let this member take part: it must publish and subscribe on {topic}: \
          {denied}"
     )]
     Denied {
-        /// The topic.
+        /// The name of the topic to which access was denied.
         topic: String,
-        /// The rules' reason.
+        /// The reason why the access rules denied use of the topic.
         denied: Denied,
     },
-    /// The rules do not let this member found or recover the group.
+    /// The access rules do not let this member create or recover the ordered group.
     #[error("the rules do not let this member `{action}`: use one that may: {denied}")]
     Forbidden {
-        /// The action, as rules name it.
+        /// The forbidden action, as it is written in the access rules.
         action: String,
-        /// The rules' reason.
+        /// The reason why the access rules denied the action.
         denied: Denied,
     },
     /// A learner or a witness was given options that only a member can have.
@@ -143,17 +146,18 @@ pub enum OrderedError {
          no `on_disk`"
     )]
     NoMember,
-    /// Too many founders.
+    /// The requested number of founding members exceeds the maximum of 7.
     #[error("a group has 1 to {KEEPERS_MAX} founders, not {0}")]
     BadFounders(u8),
-    /// Another founder counts another number of founders.
+    /// The members that are creating the group disagree on how many founding members it has.
     #[error(
         "this member counts {ours} founders, another one {theirs}: all must name the same number"
     )]
     OtherFounders {
-        /// The number named here.
+        /// The number of founding members configured on this node.
         ours: u8,
-        /// The other's number, or how many there are.
+        /// The number of founding members configured on another node, or the number actually
+        /// present.
         theirs: u8,
     },
     /// This node is in the group already.
@@ -164,18 +168,18 @@ pub enum OrderedError {
         "the group is in use without a state: call `Replicated::join` within a second after `join`"
     )]
     Started,
-    /// There is nothing to recover.
+    /// Recovery does not apply: the group still has a quorum, or this member has not joined one.
     #[error("there is nothing to recover here: the group works, or this member has not joined one")]
     NotLost,
-    /// Members that were left do not answer any more.
+    /// Recovery did not restore the group in time, because surviving members stopped answering.
     #[error("the group does not work yet: ask again which members are left, then recover it")]
     NotRecovered,
-    /// The member's file can't be used.
+    /// The member's write-ahead log file could not be opened or read.
     #[error("{path}: {cause}")]
     File {
-        /// The file.
+        /// The path of the write-ahead log file that could not be used.
         path: String,
-        /// The reason.
+        /// A description of the I/O or format error that made the log file unusable.
         cause: String,
     },
     /// This member has left the group, or the node is gone.
@@ -194,9 +198,11 @@ pub struct OrderedStatus {
     pub is_follower: bool,
     /// Whether this node only keeps the log, as a [witness](OrderedBuilder::witness).
     pub is_lent: bool,
-    /// Whether this member was restored from its file, and the group does not know yet.
+    /// Whether this member has restarted from its write-ahead log, and the group has not yet
+    /// learned of its return.
     pub is_returning: bool,
-    /// The last view. It has no members while this member is outside.
+    /// The group's latest agreed membership (view). It is empty while this node is not in the
+    /// group.
     pub view: OrderedView,
     /// The member that orders messages.
     pub sequencer: MemberId,
@@ -206,12 +212,13 @@ pub struct OrderedStatus {
     pub lag: usize,
     /// The position of the last message that this member delivered.
     pub position: Position,
-    /// The number of founders that another one counts, if it differs.
+    /// The number of founding members configured on another node, if it differs from this node's.
     pub other_founders: Option<u8>,
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
     pub(crate) generation: Generation,
-    /// When a leader was last seen, while this member has no view. A change wakes nobody.
+    /// When a leader was last heard from while this member has not yet been admitted. Updates do
+    /// not notify watchers.
     pub(crate) leader_seen: Option<Instant>,
 }
 
@@ -250,8 +257,8 @@ impl Ordered {
         sent.map(|()| Sent(committed)).map_err(|_| OrderedError::Closed)
     }
 
-    /// Subscribes to everything from now on. Without a subscription, messages are still ordered,
-    /// but are not reported.
+    /// Subscribes to the group's messages and membership changes from now on. Without a
+    /// subscription, messages are still ordered, but not reported.
     ///
     /// # Errors
     /// This member has left the group.
@@ -265,13 +272,14 @@ impl Ordered {
         self.status.borrow().clone()
     }
 
-    /// Waits until the application has all that was committed before this call, without a log
-    /// entry. Returns false if that was not confirmed. Released members do not respond to this.
+    /// Waits until all entries committed before this call are applied, without writing to the log.
+    /// Returns `false` if that was not confirmed; members of older releases do not respond.
     pub(crate) async fn read_index(&self) -> bool {
         call(&self.calls, Command::Read).await.is_ok()
     }
 
-    /// Describes the members of a group with a gate, for the choice of its keepers.
+    /// Supplies the member profiles by which a group with a `Gate` chooses its voting replicas, and
+    /// returns their replication progress.
     pub(crate) async fn place(&self, profiles: Vec<(MemberId, Profile)>) -> Progress {
         let profiles = profiles.into_iter().map(|(id, it)| (spinglass_order::MemberId(id.0), it));
         let place = |answer| Command::Place(profiles.collect(), answer);
@@ -288,7 +296,7 @@ impl Ordered {
         self.calls.send(Command::Promote(enough)).await.map_err(|_| OrderedError::Closed)
     }
 
-    /// Has a member that is outside its group found another one, unless a group answers it.
+    /// Makes this member create a new group if it is not in one and no existing group answers.
     pub(crate) async fn found(&self) {
         // A task that is gone needs no group.
         let _ = self.urgent.send(Command::Found).await;
@@ -299,20 +307,21 @@ impl Ordered {
         self.status.clone()
     }
 
-    /// Begins to remove this member from the group, even if it has a file. The member ends once its
-    /// removal is committed.
+    /// Starts removing this member from the group, even if it has a write-ahead log. The member
+    /// stops once its removal commits.
     pub(crate) async fn resign(&self) {
         // A task that is gone has ended already.
         let _ = self.urgent.send(Command::Resign).await;
     }
 
-    /// Ends this member without leaving the group, and waits until its file is closed.
+    /// Stops this member's task without leaving the group, and waits until its write-ahead log is
+    /// closed.
     pub(crate) async fn stop(&self) {
         self.end_with(Command::Stop).await;
     }
 
-    /// Stops this member like `stop`, after the application has got the whole log, for a group that
-    /// is abandoned.
+    /// Applies the whole log, committed or not, and then stops like `stop`. Used to save the data
+    /// of an abandoned group.
     pub(crate) async fn salvage(&self) {
         self.end_with(Command::Salvage).await;
     }
@@ -329,7 +338,8 @@ impl Ordered {
         committed.await.map_err(|_| OrderedError::Closed)?
     }
 
-    /// Uses an application, unless the group is in use without one.
+    /// Attaches a state machine, and waits until this member is active or the group is paused.
+    /// Fails if the group is already in use.
     async fn attach(&self, application: Box<dyn Application>) -> Result<(), OrderedError> {
         if !call(&self.calls, |answer| Command::Attach(application, answer)).await? {
             return Err(OrderedError::Started);
@@ -351,7 +361,8 @@ async fn call<T>(
     answered.await.map_err(|_| OrderedError::Closed)
 }
 
-/// A message that was [sent](Ordered::send).
+/// A handle for awaiting the commit of a message that was [sent](Ordered::send) to an ordered
+/// group.
 #[derive(Debug)]
 pub struct Sent(oneshot::Receiver<Committed>);
 

@@ -12,21 +12,24 @@ use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
 use crate::pubsub::group::Group;
 
-/// Control messages that may wait, and their bytes. Further ones are dropped: the protocol repeats
-/// those that are still wanted.
+/// The maximum number of queued control messages; `BYTES_MAX` limits their size. Excess ones are
+/// dropped, and the protocol resends those still needed.
 const CONTROLS_MAX: usize = 4_096;
 const BYTES_MAX: usize = 8 << 20;
-/// Bytes of payload that wait before the application must: enough to show the node that more would
-/// come, so that it probes for a higher pace. They are a multiple of what the node takes at once.
+/// The cap on queued payload bytes before the application must wait. Up to it, the queue holds
+/// `CAPACITY_FACTOR` times what the node accepts at once, so that flow control sees demand and
+/// probes for a higher rate.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
 const CAPACITY_FACTOR: usize = 2;
-/// Bytes of the store's messages that go before other topics' backlog.
+/// The maximum bytes of queued key-value store messages that may bypass other topics' backlog in
+/// the send queue.
 const OVERTAKING_BYTES_MAX: usize = 1 << 10;
 
-/// Messages of the application, and the number of the first one.
+/// A batch of this member's consecutive messages: the sequence number of the first, and their
+/// payloads.
 pub(super) type OwnBatch = (u64, Vec<Bytes>);
 
-/// Control messages in order, and their bytes.
+/// A FIFO queue of outgoing control messages with their topics, and their total size in bytes.
 #[derive(Debug, Default)]
 struct Queue {
     messages: VecDeque<(Group, Draft)>,
@@ -39,7 +42,7 @@ impl Queue {
         self.messages.push_back((group.clone(), draft));
     }
 
-    /// Publishes control messages, while the node accepts them.
+    /// Publishes the queued control messages in order, until the node's send queue is full.
     fn send(&mut self) {
         while let Some((group, draft)) = self.messages.pop_front() {
             self.bytes -= draft.bytes();
@@ -60,13 +63,15 @@ impl Queue {
 
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
-    /// Others wait for control messages, so they go first.
+    /// The queued consensus control messages, which are sent first because other members wait for
+    /// them.
     controls: Queue,
     parts: Queue,
-    /// The application's messages, whose numbers follow each other, and their bytes.
+    /// The application's unsent messages, with their consecutive sequence numbers. `payload_bytes`
+    /// is their total size.
     payload: VecDeque<(u64, Bytes)>,
     payload_bytes: usize,
-    /// Bytes that the node accepted at once when it was last asked.
+    /// The bytes that the node's send queue accepts in one batch, as of the last check.
     capacity: usize,
     /// Resolves when the node may have space again.
     space: Option<Pin<Box<OwnedNotified>>>,
@@ -104,7 +109,7 @@ impl Outgoing {
         }
     }
 
-    /// Whether there is space again for what waits.
+    /// Polls whether the node's send queue may have space again for the queued messages.
     pub(super) fn poll_space(&mut self, cx: &mut Context<'_>) -> bool {
         let is_there = |space: &mut Pin<Box<OwnedNotified>>| space.as_mut().poll(cx).is_ready();
         self.space.take_if(is_there).is_some()

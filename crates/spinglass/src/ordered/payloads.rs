@@ -9,43 +9,46 @@ use spinglass_order::{Index, Input, Life, MEMBERS_MAX, Packets};
 use super::runs::Runs;
 use super::snapshot_transfer::STATE_BYTES_MAX;
 
-/// Bytes of messages held at most. Beyond it, the oldest delivered ones go first; then new ones
-/// count as lost, and are fetched once it is their turn.
+/// The memory limit for an ordered group's payloads. At the limit, the oldest delivered ones are
+/// evicted; then new ones are dropped, and fetched again when needed.
 pub(super) const HELD_BYTES_MAX: usize = 64 << 20;
-/// The byte limit for messages that a member with a file has fetched. After a restart of all,
-/// nothing is delivered until a quorum holds the whole log, which may have twice its snapshot's
-/// size.
+/// The higher memory limit for payloads fetched by a member with a write-ahead log. After all
+/// members restart, nothing is delivered until a quorum holds the whole log, which may be twice the
+/// snapshot's size.
 pub(super) const FETCHED_BYTES_MAX: usize = HELD_BYTES_MAX + 2 * STATE_BYTES_MAX;
-/// Bytes of delivered messages held at most.
+/// The maximum bytes of already delivered messages that are retained for other members to fetch.
 const KEPT_BYTES_MAX: usize = 16 << 20;
 /// The memory overhead of a message, in bytes.
 const OVERHEAD: usize = 100;
-/// Senders known at most: all members, and as many that join or leave.
+/// The maximum number of senders whose payloads are tracked: a full group, plus as many that are
+/// joining or leaving.
 const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
 #[derive(Debug, Default)]
 pub(super) struct Payloads {
     senders: BTreeMap<Life, Sender>,
     bytes: usize,
-    /// Delivered runs, the oldest first, and their bytes.
+    /// The delivered message ranges still retained, oldest first, as (log index, sender, range).
+    /// `kept_bytes` is their size.
     kept: VecDeque<(Index, Life, Packets)>,
     kept_bytes: usize,
 }
 
 #[derive(Debug, Default)]
 struct Sender {
-    /// The number after the last message that arrived.
+    /// One past the highest sequence number received from this sender.
     next: u64,
-    /// The value of `next` at the last view, if the sender was gone then.
+    /// The value of `next` at the last membership change, if the sender had left by then. It
+    /// reveals messages that have arrived since.
     gone_at: Option<u64>,
     messages: Runs,
 }
 
-/// Messages of one sender whose numbers follow each other.
+/// A batch of one sender's messages with consecutive sequence numbers.
 #[derive(Debug)]
 pub(super) struct Run {
     pub(super) sender: Life,
-    /// The number of the first message.
+    /// The sender's sequence number for the first message of the batch.
     pub(super) first: u64,
     pub(super) messages: Vec<Bytes>,
 }
@@ -59,14 +62,15 @@ impl Run {
         }
     }
 
-    /// The number after the last one, if there is such a number.
+    /// The sequence number that follows the batch's last message; `None` on overflow.
     pub(super) fn until(&self) -> Option<u64> {
         self.first.checked_add(self.messages.len() as u64)
     }
 }
 
 impl Payloads {
-    /// Accepts a whole run if it is next in its sender's sequence, and fits. Else returns it.
+    /// Stores a whole batch if it continues its sender's sequence and fits in memory, and reports
+    /// that in `news`. Otherwise returns the batch.
     pub(super) fn take_next(&mut self, run: Run, news: &mut Vec<Input>) -> Option<Run> {
         let size: usize = run.messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum();
         let is_next =
@@ -80,8 +84,8 @@ impl Payloads {
         None
     }
 
-    /// Stores a received message, within `bytes_max`. Adds to `news` what the protocol must know.
-    /// Returns whether the message is here now, and was not before.
+    /// Stores a received message if total memory stays within `bytes_max`, and appends arrival and
+    /// loss events to `news`. Returns whether it was newly stored.
     pub(super) fn take(
         &mut self,
         (life, number): (Life, u64),
@@ -120,7 +124,8 @@ impl Payloads {
         self.senders.contains_key(&life) || self.senders.len() < SENDERS_MAX
     }
 
-    /// Holds a message. Returns whether it was not here before, or `None` if there is no space.
+    /// Stores a message, evicting delivered ones if needed. Returns whether it is new, or `None` if
+    /// it does not fit within `most` bytes.
     fn keep(&mut self, (life, number): (Life, u64), bytes: Bytes, most: usize) -> Option<bool> {
         if !self.has_capacity_for(life) {
             return None;
@@ -137,7 +142,7 @@ impl Payloads {
         Some(is_new)
     }
 
-    /// Holds a message from this member's own file. The bound does not apply: the message may be
+    /// Stores a message recovered from the write-ahead log, ignoring the memory limit: it may be
     /// committed, and no other member may have it.
     pub(super) fn restore(&mut self, life: Life, number: u64, bytes: Bytes) {
         let size = bytes.len() + OVERHEAD;
@@ -148,12 +153,13 @@ impl Payloads {
         }
     }
 
-    /// All senders of which something is here.
+    /// Lists the member incarnations whose messages this buffer tracks.
     pub(super) fn senders(&self) -> Vec<Life> {
         self.senders.keys().copied().collect()
     }
 
-    /// All messages from each sender's given one on.
+    /// Iterates over every sender's stored messages, starting at the sequence number
+    /// `next(sender)`.
     pub(super) fn behind(
         &self,
         next: impl Fn(Life) -> u64,
@@ -164,7 +170,8 @@ impl Payloads {
         })
     }
 
-    /// Reports which messages of a member are here, from the number `next` on.
+    /// Appends to `news` which of a sender's messages, from sequence number `next` on, are stored
+    /// and which are missing.
     pub(super) fn report_held(&mut self, life: Life, next: u64, news: &mut Vec<Input>) {
         if !self.has_capacity_for(life) {
             return;
@@ -186,7 +193,8 @@ impl Payloads {
         }
     }
 
-    /// The messages of a run, which is delivered now. They stay for others.
+    /// Returns a sender's messages in the range `packets` for delivery, and retains them for other
+    /// members to fetch.
     pub(super) fn deliver(&mut self, at: Index, life: Life, packets: Packets) -> Vec<Bytes> {
         let count = usize::try_from(packets.until - packets.from).unwrap_or(0);
         let mut messages = Vec::with_capacity(count.min(self.bytes / OVERHEAD));
@@ -197,7 +205,7 @@ impl Payloads {
         messages
     }
 
-    /// Some of a member's messages, as far as they are here.
+    /// Iterates over a sender's stored messages in the range `packets`, skipping missing ones.
     pub(super) fn some(
         &self,
         life: Life,
@@ -208,7 +216,8 @@ impl Payloads {
         messages.map(|(number, bytes)| (number, bytes.clone()))
     }
 
-    /// The first of some messages that is not here, or the end.
+    /// Returns the first sequence number in `packets` whose message is not stored, or the range's
+    /// end if none is missing.
     pub(super) fn first_missing(&self, life: Life, packets: Packets) -> u64 {
         let Some(sender) = self.senders.get(&life) else { return packets.from };
         let held = sender.messages.range(packets);
@@ -216,7 +225,8 @@ impl Payloads {
             + packets.from
     }
 
-    /// Removes messages that nobody will ask for, and returns them.
+    /// Removes and returns a sender's messages in the range `packets`, once no other member will
+    /// request them.
     pub(super) fn remove(&mut self, life: Life, packets: Packets) -> Vec<Bytes> {
         let Some(sender) = self.senders.get_mut(&life) else { return Vec::new() };
         let removed = sender.messages.remove(packets);
@@ -224,7 +234,8 @@ impl Payloads {
         removed
     }
 
-    /// Drops the messages of entries up to this one, which nobody asks for any more.
+    /// Drops the retained messages of log entries up to and including `oldest`, which no member
+    /// will request any more.
     pub(super) fn release(&mut self, oldest: Index) {
         while self.kept.front().is_some_and(|(at, ..)| *at <= oldest) {
             self.drop_oldest();
@@ -239,9 +250,9 @@ impl Payloads {
         true
     }
 
-    /// Forgets senders that are gone, and those without messages that are not here. Messages of
-    /// others stay: their senders may be about to join. So do those that have come since the last
-    /// view, as their sender may have joined again by an entry that is not here yet.
+    /// Drops the state of departed senders, and of non-members without stored messages. Keeps
+    /// messages of senders that may be about to join, and those that arrived since the last
+    /// membership change, whose sender may have rejoined.
     pub(super) fn forget(
         &mut self,
         is_here: impl Fn(Life) -> bool,
@@ -262,7 +273,7 @@ impl Payloads {
     }
 }
 
-/// All packets from a number on.
+/// Returns the open-ended range of sequence numbers that starts at `number`.
 const fn from(number: u64) -> Packets {
     Packets { from: number, until: u64::MAX }
 }

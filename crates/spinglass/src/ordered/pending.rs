@@ -14,15 +14,15 @@ use super::task::Committed;
 const MESSAGES_MAX: usize = 16_384;
 /// Maximum bytes of uncommitted messages. One message always fits.
 const BYTES_MAX: usize = 6 << 20;
-/// Beyond this many bytes, the time between the first and the last of them has a limit, too. In a
-/// slow group they would only wait in queues. Long links need them all.
+/// The lower limit on uncommitted bytes, which applies once pending messages span more than
+/// `SPAN_MAX`: in a slow group more would only queue. WAN groups need the full limit.
 const BYTES_MIN: usize = 1 << 20;
 const SPAN_MAX: Duration = Duration::from_millis(30);
 
 #[derive(Debug, Default)]
 pub(super) struct PendingCalls {
-    /// Uncommitted calls by number, with their bytes and times. Nearly all are answered in this
-    /// order.
+    /// The uncommitted publishes as (sequence number, bytes, start time, result channel), sorted by
+    /// number. Nearly all complete in this order.
     calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Committed>)>,
     bytes: usize,
     is_wide: bool,
@@ -33,7 +33,7 @@ impl PendingCalls {
         Self { is_wide, ..Self::default() }
     }
 
-    /// Whether another message can be accepted.
+    /// Whether the limits on the count and bytes of uncommitted messages allow another publish.
     pub(super) fn has_capacity(&self) -> bool {
         let ends = self.calls.front().zip(self.calls.back()).filter(|_| !self.is_wide);
         let is_slow = ends.is_some_and(|((.., first, _), (.., last, _))| *last > *first + SPAN_MAX);
@@ -51,7 +51,7 @@ impl PendingCalls {
         self.calls.push_back((number, bytes, now, call));
     }
 
-    /// Answers the call with this number, if it still waits.
+    /// Sends the commit result to the publisher of message `number`, if that is still pending.
     pub(super) fn answer(&mut self, number: u64, committed: Committed) {
         let is_first = self.calls.front().is_some_and(|(first, ..)| *first == number);
         let commit =

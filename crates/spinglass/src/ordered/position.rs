@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-/// Bits for the number of messages; those above are for the group's generation.
+/// The number of low bits in a `Position` that count messages. The high bits hold the group's
+/// generation.
 const COUNT_BITS: u32 = 48;
 
 /// The position of a message in its group's order: the same at every member, and greater than that
@@ -16,12 +17,13 @@ impl Position {
         Self(self.0.saturating_add(1))
     }
 
-    /// How often the group was recovered before this position.
+    /// The number of times that the group was recovered from a lost quorum before this position.
     pub(crate) const fn recoveries(self) -> u64 {
         self.0 >> COUNT_BITS
     }
 
-    /// The first position after this many recoveries.
+    /// The first position in the total order after the group has been recovered from a lost quorum
+    /// `recoveries` times.
     pub(crate) const fn after_recoveries(recoveries: u64) -> Self {
         Self(recoveries << COUNT_BITS)
     }

@@ -9,15 +9,15 @@ use tokio::sync::mpsc;
 
 use super::application::{OrderedEvent, fetch};
 
-/// Events that may wait for a reader, and bytes of their messages. Beyond them the reader is
-/// dropped: it would have a hole. One batch always fits.
+/// The maximum number of events queued for a subscriber; `BYTES_MAX` limits their size. Beyond
+/// either, the subscriber is dropped, since it would miss events. One batch always fits.
 const EVENTS_MAX: usize = 65_536;
 const BYTES_MAX: usize = 256 << 20;
 
-/// Events in order, and the bytes of their messages.
+/// A batch of ordered events, and the total payload size of its messages in bytes.
 type Batch = (Vec<OrderedEvent>, usize);
 
-/// The readers of a group's events.
+/// The local subscribers to which an ordered group's events are fanned out.
 #[derive(Debug, Default)]
 pub(super) struct Readers(Vec<Reader>);
 
@@ -28,7 +28,8 @@ struct Reader {
     waiting: Arc<Waiting>,
 }
 
-/// The events that a reader has not taken yet, and the bytes of their messages.
+/// Counters of the events and payload bytes queued for one subscriber, used to detect that it is
+/// too slow.
 #[derive(Debug, Default)]
 struct Waiting {
     events: AtomicUsize,
@@ -51,8 +52,8 @@ impl OrderedEvents {
         self.taken.next()
     }
 
-    /// Appends all waiting events to `events`, at least one, and returns their number. Zero: there
-    /// are no more. For many small messages this is cheaper than [`next`](Self::next).
+    /// Waits for events, appends all available ones to `events`, and returns their count, or 0 once
+    /// the stream has ended. For many small messages this is cheaper than [`next`](Self::next).
     pub async fn next_batch(&mut self, events: &mut Vec<OrderedEvent>) -> usize {
         let before = events.len();
         self.await_events().await;
@@ -63,7 +64,7 @@ impl OrderedEvents {
         events.len() - before
     }
 
-    /// Waits until an event is taken, or none will come.
+    /// Waits until at least one event is in the local buffer, or the stream has ended.
     async fn await_events(&mut self) {
         while self.taken.as_slice().is_empty()
             && let Some(batch) = self.batches.recv().await
@@ -87,7 +88,8 @@ impl Waiting {
 }
 
 impl Reader {
-    /// Queues a batch, or records that the reader lagged. Returns whether it reads on.
+    /// Queues a batch for this subscriber, or an `Overrun` event if its queue is full. Returns
+    /// whether the subscriber remains active.
     fn dispatch(&self, (events, bytes): Batch) -> bool {
         let Waiting { events: all_events, bytes: all_bytes } = &*self.waiting;
         let (waiting, waiting_bytes) =

@@ -13,19 +13,22 @@ use tokio::sync::oneshot;
 
 use super::control::ControlMessage;
 
-/// Maximum reads in a batch. Further ones go through the log.
+/// The maximum number of linearizable reads confirmed by one quorum round. Further reads go through
+/// the replicated log instead.
 const BATCH_MAX: usize = 16_384;
 
-/// Notifies a caller that it may read the state. If it is dropped, the caller uses the log.
+/// Signals that a linearizable read may proceed on local state. If it is dropped, the caller reads
+/// through the replicated log instead.
 pub(super) type Reader = oneshot::Sender<()>;
 
 #[derive(Debug)]
 pub(super) struct Reads {
-    /// The id of the last round.
+    /// The id of the latest quorum round for confirming reads, which responses must echo.
     id: u64,
     running: Option<Batch>,
     waiting: Vec<Reader>,
-    /// Whether the last round timed out. Until one ends in time, reads do not wait for rounds.
+    /// Whether the last read confirmation round timed out. Until one finishes in time, reads go
+    /// straight through the log.
     is_slow: bool,
 }
 
@@ -37,7 +40,8 @@ struct Batch {
 }
 
 impl Reads {
-    /// `id` must be random, so that no response to an earlier run of this member matches a round.
+    /// Creates an empty queue of linearizable reads. The initial round `id` must be random, so that
+    /// responses from before a restart match no round.
     pub(super) const fn new(id: u64) -> Self {
         Self { id, running: None, waiting: Vec::new(), is_slow: false }
     }
@@ -58,8 +62,8 @@ impl Reads {
         self.running.as_ref().map(|batch| batch.deadline)
     }
 
-    /// Ends the running round if it is decided, and begins the next. The application must have
-    /// applied all of the protocol's deliveries.
+    /// Finishes the current read confirmation round if it is decided, and starts one for waiting
+    /// reads. All deliveries must already be applied.
     pub(super) fn advance(
         &mut self,
         now: Duration,

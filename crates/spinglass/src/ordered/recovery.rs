@@ -9,28 +9,30 @@ use super::task::Command;
 use super::{Ordered, OrderedError, call};
 use crate::env;
 
-/// The time that members get to answer.
+/// How long surviving members have to answer a survey or a vote during recovery from a lost quorum.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
-/// How often a survey asks within that time, since requests may be lost.
+/// The number of times that the survey of surviving members is sent within `ANSWER_TIME`, since
+/// requests may be lost.
 const SURVEY_ROUNDS: u32 = 8;
-/// The time in which the new group must work.
+/// How long a recovered group has to resume ordering messages before the recovery fails.
 const WORKS_WITHIN: Duration = Duration::from_secs(10);
 
-/// The members of a group that are left while most of its keepers do not answer.
+/// The members of an ordered group that still respond after it has lost its quorum of voting
+/// replicas.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Survivors {
     /// The surviving members, this one included.
     pub left: Vec<MemberId>,
-    /// The number of members that the group had.
+    /// The group's total member count, including the members that no longer respond.
     pub members: usize,
     /// Whether the survivors are certain to have everything that was ever delivered.
     pub is_complete: bool,
 }
 
 impl Ordered {
-    /// Asks which members are left, if this one has not reached a quorum for a while. This
-    /// changes nothing: the group resumes by itself when a quorum is back.
+    /// Surveys which members still respond after the quorum has been unreachable for a while. It
+    /// changes nothing: the group resumes by itself if the quorum returns.
     ///
     /// # Errors
     /// The group works, this member waits for its state, or the rules do not let it recover.
@@ -42,7 +44,8 @@ impl Ordered {
         self.status().survivors.ok_or(OrderedError::NotLost)
     }
 
-    /// Continues with the [survivors](Self::survivors) alone. Lost members that return join again.
+    /// Re-creates the group from the [survivors](Self::survivors) alone, after a permanent loss of
+    /// quorum. Lost members that return join again.
     ///
     /// That is for a person to decide: members that are only cut off may do the same, and then one
     /// of the two groups gives up what it did since.

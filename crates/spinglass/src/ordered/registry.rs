@@ -12,20 +12,21 @@ use super::task::Command;
 use crate::env;
 use crate::pubsub::group::Group;
 
-/// How often a node was in a group, and the number of its next message there.
+/// A node's join attempt count in an ordered group and its next message number, kept for when it
+/// rejoins.
 type Progress = (u32, u64);
 
-/// A node's memberships, by topic.
+/// The ordered groups that a node is or was a member of, by topic.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Registry(Arc<Mutex<BTreeMap<TopicId, Membership>>>);
 
 #[derive(Debug, Default)]
 struct Membership {
     before: Progress,
-    /// The topic's text and the group's state, while the node is in it.
+    /// The group's topic name and status channel; `None` once the node has left it.
     now: Option<(String, watch::Receiver<OrderedStatus>)>,
-    /// The channel to the task, if the group is in memory. A member with a file returns as itself
-    /// after a restart, so it stays in the view.
+    /// The command channel for leaving an in-memory group. A member with a write-ahead log has
+    /// none, since it stays a member across restarts.
     task: Option<mpsc::WeakSender<Command>>,
     is_witness: bool,
 }
@@ -71,8 +72,8 @@ impl Registry {
         self.leave_where(|id, membership| id == topic && membership.is_witness).await;
     }
 
-    /// Has the node leave its groups in memory, so that the others keep their quorum. Takes at most
-    /// half of `limit`, and returns the rest.
+    /// Leaves all in-memory ordered groups, so that the other members keep their quorum. Waits at
+    /// most half of `limit`, and returns the unused time.
     pub(crate) async fn leave_all(&self, limit: Duration) -> Duration {
         let started = env::Instant::now();
         env::timeout(limit / 2, self.leave_where(|_, _| true)).await;
@@ -93,7 +94,8 @@ impl Registry {
         }
     }
 
-    /// The groups that the node is in, by name.
+    /// Returns the topic name and status of each ordered group that the node is currently in,
+    /// sorted by name.
     pub(crate) fn now(&self) -> Vec<(String, OrderedStatus)> {
         let groups = self.lock();
         let now = groups.values().filter_map(|membership| membership.now.as_ref());

@@ -9,23 +9,25 @@ use super::application::{Answer, Application, OrderedMessage, OrderedView, Snaps
 use super::position::Position;
 use super::{Ordered, OrderedBuilder, OrderedError};
 
-/// The first byte of each command. An empty message is only a barrier: it waits for its own commit.
+/// The tag byte that precedes each state machine command. It distinguishes commands from empty
+/// messages, which serve only as commit barriers.
 const COMMAND: u8 = 0;
 
 /// A state that changes by commands alone. Every member applies the same ones in the same order, so
 /// it must use no clock, no randomness and nothing else that differs between machines.
 pub trait StateMachine: Sized + Send + Sync + 'static {
-    /// The answer to a command.
+    /// The result of applying a command, which is returned to the caller that submitted it.
     type Answer: Send + 'static;
 
-    /// Applies a command that a member sent.
+    /// Applies a committed command, sent by `from` and ordered at position `at`, and returns its
+    /// result.
     fn apply(&mut self, at: Position, from: MemberId, command: &[u8]) -> Self::Answer;
 
-    /// The members have changed. The first one has been there for the longest time. It may be
-    /// called again with the same members.
+    /// Called when the group's membership changes, with the longest-standing member first. It may
+    /// be called again with the same members.
     fn members(&mut self, _at: Position, _members: &[MemberId]) {}
 
-    /// A snapshot of the state, for members that join.
+    /// Serializes the state as a snapshot, which joining members load.
     fn save(&self) -> Bytes;
 
     /// A copy of the state, which another thread then saves while this one takes commands. Return
@@ -61,8 +63,8 @@ impl<T> Clone for Replicated<T> {
 }
 
 impl<T: StateMachine> Replicated<T> {
-    /// Holds a group's state here. `initial` must be the same at all founders; members that join
-    /// later get the present state. Call it within a second after the member has joined the group.
+    /// Attaches a local replica of the state machine; call it within a second of joining the group.
+    /// `initial` must be equal at all founding members. Later ones receive the current state.
     ///
     /// # Errors
     /// The group was read or published to before, or this member has left it.
@@ -79,8 +81,8 @@ impl<T: StateMachine> Replicated<T> {
         Ok(Self { ordered, state })
     }
 
-    /// Has all members apply a command, and returns the answer. It waits while there is no quorum:
-    /// see [`Ordered::publish`] also for its errors.
+    /// Replicates a command to all members, and returns the result of applying it here. Waits while
+    /// there is no quorum; see [`Ordered::publish`], also for errors.
     ///
     /// # Errors
     /// The command was not applied, or, if this member was left out, may be later.
@@ -94,12 +96,14 @@ impl<T: StateMachine> Replicated<T> {
         answer.map(|answer| *answer).ok_or(OrderedError::Unknown)
     }
 
-    /// Reads this member's copy. It never goes back, but may lag: see [`sync`](Self::sync).
+    /// Runs `read` on the local replica. Reads are monotonic but may be stale; see
+    /// [`sync`](Self::sync).
     pub fn read<R>(&self, read: impl FnOnce(&T) -> R) -> R {
         read(&self.state.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Waits until this member's copy has everything that any member was answered before the call.
+    /// Waits until the local replica has applied every command that completed on any member before
+    /// this call.
     ///
     /// # Errors
     /// As [`call`](Self::call).
@@ -107,14 +111,14 @@ impl<T: StateMachine> Replicated<T> {
         self.ordered.publish(Bytes::new()).await
     }
 
-    /// The group.
+    /// The ordered group over which this state machine is replicated.
     #[must_use]
     pub const fn group(&self) -> &Ordered {
         &self.ordered
     }
 }
 
-/// A state machine as the group's task calls it.
+/// Adapts a shared `StateMachine` to the `Application` callbacks of an ordered group's task.
 struct Machine<T>(Arc<RwLock<T>>);
 
 impl<T: StateMachine> Application for Machine<T> {

@@ -9,10 +9,12 @@ use super::OrderedError;
 use crate::pubsub::group::Group;
 use crate::view_sync::VIEWS;
 
-/// Members whose rights are remembered. When full, all are forgotten.
+/// The maximum number of members whose permissions are cached. The cache is cleared when it is
+/// full.
 const KNOWN_MAX: usize = 1_024;
 
-/// A member's rights in a group.
+/// Whether the access rules let a member be a voting replica of an ordered group, and recover it
+/// from a lost quorum.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Right {
     pub(super) keeps: bool,
@@ -22,13 +24,15 @@ pub(super) struct Right {
 /// The cached rights of the senders of control messages.
 #[derive(Debug, Default)]
 pub(super) struct Rights {
-    /// The revision of the rules that they are by; 0 if there have never been any.
+    /// The revision of the access rules from which the cached permissions were computed; 0 if there
+    /// have never been any rules.
     revision: u64,
     known: BTreeMap<MemberId, Right>,
 }
 
 impl Rights {
-    /// Asks the core for the rights of those members that are not known.
+    /// Looks up and caches the permissions of any `members` not yet cached. Clears the cache first
+    /// if the access rules have changed.
     pub(super) async fn learn(&mut self, group: &Group, members: impl Iterator<Item = MemberId>) {
         let revision = group.shared().rules.revision();
         if revision == 0 {
@@ -55,24 +59,28 @@ impl Rights {
         self.known.extend(group.shared().inspect(see).await.unwrap_or_default());
     }
 
-    /// A member's rights. `None` if there are no rules. One without a certificate has no rights.
+    /// Returns a member's cached permissions in the group; `None` if there are no access rules. A
+    /// member without a certificate has no permissions.
     pub(super) fn of(&self, member: MemberId) -> Option<Right> {
         (self.revision > 0).then(|| self.known.get(&member).copied().unwrap_or_default())
     }
 }
 
-/// The topic by which the rules know a group.
+/// The topic name under which the access rules refer to an ordered group, without the internal
+/// `VIEWS` prefix.
 fn subject(group: &Group) -> &str {
     let name = group.name();
     name.strip_prefix(VIEWS).unwrap_or(name)
 }
 
-/// Checks that this node may found a group, and keep its log.
+/// Checks that the access rules let this node create the ordered group and be one of its voting
+/// replicas.
 pub(crate) fn may_keep(group: &Group) -> Result<(), OrderedError> {
     check(group, &Action::Keep(subject(group)))
 }
 
-/// Checks that this node may recover a group, of which it then is a keeper.
+/// Checks that the access rules let this node recover the group from a lost quorum, and then be a
+/// voting replica.
 pub(crate) fn may_recover(group: &Group) -> Result<(), OrderedError> {
     check(group, &Action::Recover(subject(group))).and_then(|()| may_keep(group))
 }

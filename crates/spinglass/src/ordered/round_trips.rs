@@ -9,7 +9,8 @@ use spinglass_order::{Protocol, RoundTrips};
 use super::snapshot_transfer::core_id;
 use crate::pubsub::group::Group;
 
-/// The time between two readings of the core's measurements.
+/// The interval at which an ordered group refreshes its round-trip times from the node's
+/// measurements.
 const READ_INTERVAL: Duration = Duration::from_millis(500);
 /// The time between two probes of a path while the group is idle.
 const IDLE_PROBE_INTERVAL: Duration = Duration::from_secs(15);
@@ -22,29 +23,34 @@ pub(super) struct RoundTripMeter {
     peers: Peers,
 }
 
-/// The state of a member's paths.
+/// A sample of the round-trip times and congestion between this member and the rest of its ordered
+/// group.
 #[derive(Debug, Default)]
 pub(super) struct Reading {
     pub(super) round_trips: RoundTrips,
-    /// The members whose messages are coming in over a full path, while this one lacks some.
+    /// The members whose messages are still arriving over a congested path while this member has
+    /// undelivered log entries.
     pub(super) arriving: Vec<MemberId>,
-    /// Whether this member's own messages wait for full paths.
+    /// Whether congested network paths are holding back this member's outgoing messages.
     pub(super) is_stalled: bool,
 }
 
-/// The members that one member waits for.
+/// The leader and voting replicas whose round-trip times determine this member's timeouts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Peers {
-    /// Whether this member has yet to join. The keepers may then be anywhere.
+    /// Whether this member has not joined yet, so that it must assume the longest known RTT to the
+    /// voting replicas.
     is_outside: bool,
     leader: Option<MemberId>,
-    /// The other keepers, and how many of them make a quorum with this member.
+    /// The voting replicas other than this member and the leader. `needed` of them form a quorum
+    /// with this member.
     keepers: Vec<MemberId>,
     needed: usize,
 }
 
 impl RoundTripMeter {
-    /// A new reading, if one is due.
+    /// Samples the round-trip times and congestion to the group's peers, probing them if needed;
+    /// `None` if no sample is due.
     pub(super) async fn read(
         &mut self,
         now: Duration,
@@ -101,8 +107,8 @@ impl Peers {
         }
     }
 
-    /// The round trips, and whether all paths have been measured. A path that has not is taken to
-    /// be as long as the longest one.
+    /// Returns the round-trip times to the leader, a quorum and the farthest voter, and whether all
+    /// were measured. Unmeasured paths count as the longest known RTT.
     fn measure(&self, driver: &mut Driver, now: Now, probes: bool) -> (RoundTrips, bool) {
         let all = || self.leader.iter().chain(&self.keepers);
         if probes {

@@ -15,8 +15,8 @@ impl Runs {
         self.0.is_empty()
     }
 
-    /// Adds a message, unless it is here. Returns whether it was not. The highest number has no
-    /// end, so there is no message with it.
+    /// Inserts a message unless its sequence number is present, and returns whether it did. Rejects
+    /// `u64::MAX`, which no half-open range can include.
     pub(super) fn insert(&mut self, number: u64, bytes: Bytes) -> bool {
         let Some(next) = number.checked_add(1) else { return false };
         let before = self.0.range_mut(..=number).next_back();
@@ -35,7 +35,8 @@ impl Runs {
         true
     }
 
-    /// Adds messages with the numbers from `first` on. No message from there on is here.
+    /// Appends messages numbered consecutively from `first`, which must exceed every stored
+    /// sequence number.
     pub(super) fn append(&mut self, first: u64, messages: Vec<Bytes>) {
         match self.0.last_entry().filter(|last| last.key() + last.get().len() as u64 == first) {
             Some(last) => last.into_mut().extend(messages),
@@ -43,7 +44,7 @@ impl Runs {
         }
     }
 
-    /// The messages with these numbers that are here, in order.
+    /// Iterates in order over the stored messages whose sequence numbers are in `packets`.
     pub(super) fn range(&self, packets: Packets) -> impl Iterator<Item = (u64, &Bytes)> {
         let Packets { from, until } = packets;
         let first = self.0.range(..=from).next_back().map_or(from, |(first, _)| *first);
@@ -89,7 +90,8 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Runs hold the same content as a map of single messages does.
+        /// Under random inserts and removals, `Runs` holds the same messages as a plain map keyed
+        /// by sequence number.
         #[test]
         fn message_runs_behave_like_a_map_of_single_messages(
             steps in prop::collection::vec((any::<bool>(), 0..40_u64, 0..9_u64), 0..60),

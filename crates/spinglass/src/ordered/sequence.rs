@@ -14,17 +14,20 @@ use spinglass_order::{Life, MEMBERS_MAX};
 use super::payloads::Run;
 use crate::pubsub::counter_header::{count_of, with_count};
 
-/// The header with a message's number.
+/// The name of the header that carries an ordered message's per-sender sequence number.
 const NUMBER: &str = "order.number";
-/// The header with the count of messages that follow without a number.
+/// The name of the header, on a batch's first message, that counts the unnumbered messages before
+/// the batch's last.
 const BETWEEN: &str = "order.between";
 /// Maximum number and bytes of messages in a batch. One message always fits.
 pub(super) const TOGETHER_MAX: usize = 128;
 pub(super) const TOGETHER_BYTES_MAX: usize = 128 << 10;
-/// Senders whose last message is awaited. When full, all are forgotten.
+/// The maximum number of senders with a partly received batch. At the limit, all partial batches
+/// are discarded.
 const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
-/// Messages that must be published together, from the number `first` on.
+/// Builds a batch of messages numbered from `first`. Only its first and last carry a number header,
+/// so it must be published as a unit.
 pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
     let with = |draft: &mut Draft, name, count| {
         *draft = with_count(std::mem::take(draft), name, count);
@@ -46,7 +49,8 @@ pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
 #[derive(Debug, Default)]
 pub(super) struct Numbers(BTreeMap<Life, Open>);
 
-/// Messages without numbers that wait for the one behind them.
+/// The unnumbered middle messages of a partly received batch, held until its numbered last message
+/// confirms that none was lost.
 #[derive(Debug)]
 struct Open {
     run: Run,
@@ -55,7 +59,8 @@ struct Open {
 }
 
 impl Numbers {
-    /// Handles a sender's next message. Adds to `runs` those whose numbers are certain now.
+    /// Buffers or numbers a sender's next message, and appends to `runs` all messages whose
+    /// sequence numbers are now certain.
     pub(super) fn take(&mut self, sender: Life, message: Message, runs: &mut Vec<Run>) {
         let Some(number) = count_of(&message, NUMBER) else {
             // Else it is another message on the topic.
@@ -90,7 +95,8 @@ mod tests {
     use super::*;
 
     proptest! {
-        /// Other messages lie between the runs, and any messages are lost.
+        /// Inferred sequence numbers stay correct when unrelated messages lie between batches and
+        /// arbitrary messages are lost.
         #[test]
         fn no_message_gets_a_wrong_number(
             sent in prop::collection::vec((1..7_u64, 0..3_usize), 1..12),

@@ -11,22 +11,26 @@ use spinglass_order::message::StateName;
 
 use super::position::Position;
 
-/// The largest state.
+/// The maximum size in bytes of an ordered group's state snapshot.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
-/// A snapshot of this size needs no thread, and its transfers are not counted.
+/// Snapshots up to this size are encoded without a background thread, and are exempt from the limit
+/// on concurrent transfers.
 pub(super) const SMALL_BYTES: usize = 64 << 10;
-/// Snapshots retained for other members. A member that asks later gets a newer one.
+/// The number of recent snapshots retained for other members regardless of size. A member that asks
+/// too late gets a newer one.
 const MADE_MIN: usize = 2;
-/// More are retained within these bounds. On a long path, a joiner repeats its request several
-/// times before it can fetch the first snapshot, and each request makes another one.
+/// The maximum number of retained snapshots, within `MADE_BYTES_MAX`. Over a high-latency path, a
+/// joiner retries several times before fetching the first, and each retry creates another.
 const MADE_MAX: usize = 32;
 const MADE_BYTES_MAX: usize = 8 << 20;
-/// Maximum concurrent outgoing transfers, apart from small ones. Further members retry.
+/// The maximum number of concurrent outgoing transfers of large snapshots. Further requesters must
+/// retry.
 pub(super) const SENT_MAX: usize = 8;
-/// A transfer fails after this long without progress.
+/// A snapshot transfer fails after this long without progress.
 pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 
-/// A snapshot's name and its wire form, which begins with the position of its last message.
+/// A snapshot's id (hash and size) and its wire encoding, which begins with the position of its
+/// last message.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct EncodedSnapshot(StateName, Bytes);
 
@@ -44,11 +48,13 @@ impl EncodedSnapshot {
 #[derive(Debug, Default)]
 pub(super) struct Snapshots {
     made: VecDeque<(StateName, Bytes)>,
-    /// Each large transfer holds a clone.
+    /// A token whose reference count tracks the large snapshot transfers in progress, each of which
+    /// holds a clone.
     transfers: Arc<()>,
 }
 
-/// A snapshot that counts as a transfer until its last part has left.
+/// The bytes of an outgoing snapshot, which count against the limit on concurrent transfers until
+/// fully sent and dropped.
 struct Transfer {
     state: Bytes,
     _counted: Arc<()>,
@@ -77,7 +83,8 @@ impl Snapshots {
         self.made.iter().find(|(name, _)| name.root == root).map(|(_, state)| state)
     }
 
-    /// A snapshot for another member, unless too many are on their way.
+    /// Returns the snapshot with hash `root` for sending; `None` if it is unknown or too many large
+    /// transfers are in progress.
     pub(super) fn serve(&self, root: [u8; 16]) -> Option<Bytes> {
         let state = self.get(root)?.clone();
         if state.len() <= SMALL_BYTES {

@@ -12,18 +12,20 @@ use super::position::Position;
 use super::snapshot_transfer::{EncodedSnapshot, SMALL_BYTES};
 use crate::env;
 
-/// Snapshots that threads save at a time. The group's task saves further ones itself.
+/// The maximum number of snapshots serialized concurrently on background threads. The group's task
+/// serializes further ones inline.
 const THREADS_MAX: usize = 2;
 
-/// The snapshot as of an entry. `None` if it can't be made.
+/// A log index and the encoded snapshot taken at it, or `None` if no snapshot could be made.
 pub(super) type Saved = (Index, Option<EncodedSnapshot>);
 
-/// Snapshots that threads save, the oldest first.
+/// The queue of snapshots being serialized on background threads, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotWriter(VecDeque<(Index, oneshot::Receiver<Option<EncodedSnapshot>>)>);
 
 impl SnapshotWriter {
-    /// Saves an application's state. Returns it at once if no thread does the work.
+    /// Starts serializing the application's state. Returns the snapshot if that was done inline, or
+    /// `None` if a background thread does it.
     pub(super) fn begin(
         &mut self,
         (at, position): (Index, Position),
@@ -45,7 +47,7 @@ impl SnapshotWriter {
         None
     }
 
-    /// The oldest snapshot, once it is saved.
+    /// Polls the oldest background serialization, and returns its snapshot if it has finished.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Option<Saved> {
         let (at, thread) = self.0.front_mut()?;
         let Poll::Ready(made) = Pin::new(thread).poll(cx) else { return None };
@@ -65,7 +67,7 @@ mod tests {
     use super::super::application::{Answer, OrderedMessage, OrderedView};
     use super::*;
 
-    /// An application whose snapshots are saved when the test lets them.
+    /// A test application whose snapshot serialization blocks until the test releases it.
     struct Slow(Vec<Receiver<()>>);
 
     impl Application for Slow {

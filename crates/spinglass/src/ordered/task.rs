@@ -43,49 +43,56 @@ use crate::pubsub::subscription::Subscription;
 /// The time after joining in which a state machine may be attached. Then the group continues
 /// without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
-/// The time that a departing member has to announce it.
+/// How long a departing member waits for the group to process its leave request before it stops
+/// anyway.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
-/// The time to leave for a keeper that the others can't do without yet: they may have to replace a
-/// dead sequencer first.
+/// How long a departing voting replica waits for its removal to commit. The others may first have
+/// to replace a dead leader.
 const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
-/// Round trips that either time has at least: the request, the view's commit, and one repair.
+/// The minimum timeout for leaving a group, in round trips: enough for the request, the membership
+/// change's commit and one retransmission.
 const LEAVE_ROUND_TRIPS: u32 = 4;
-/// Round trips for which a keeper also waits in a paused group: two elections. Its vote may be all
-/// that the others need, and without it they would stay paused.
+/// The round trips (two elections) for which a departing voter stays in a leaderless group, since
+/// the others may need its vote to resume.
 const ELECTION_ROUND_TRIPS: u32 = 8;
 
-/// Topics of single members that are remembered. When full, all are forgotten.
+/// The maximum number of cached per-member control topics. The cache is cleared when it is full.
 const ADDRESSEES_MAX: usize = 1_024;
 
-/// The position of a message, and the application's answer.
+/// The outcome of a publish: the committed message's position and the state machine's result, or an
+/// error.
 pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 
-/// A call of a handle.
+/// A request from an `Ordered` handle to its group's task.
 pub(super) enum Command {
-    /// Publish a message.
+    /// Publishes a message to the ordered group, and replies once it commits or fails.
     Publish(Bytes, oneshot::Sender<Committed>),
     /// Confirm that the application is up to date, without a log entry.
     Read(Reader),
-    /// Use this application, unless one is attached already.
+    /// Attaches this state machine unless one is already attached, and replies whether it did.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
-    /// Read the events from now on.
+    /// Creates a subscription to the group's future messages and membership changes.
     Subscribe(oneshot::Sender<OrderedEvents>),
-    /// Become a member, if this is a learner and the group has fewer members than this.
+    /// Promotes this learner to a full member if the group has fewer members than the given count.
     Promote(usize),
-    /// Found the group alone, if this member is outside it and no group answers.
+    /// Creates the group as its only founding member, if this node is not in it and no existing
+    /// group answers.
     Found,
-    /// Choose keepers by these profiles, and report the keepers' progress.
+    /// Sets the member profiles used to choose voting replicas, and replies with their log
+    /// replication progress.
     Place(BTreeMap<spinglass_order::MemberId, Profile>, oneshot::Sender<Progress>),
-    /// Ask which members are left, anew or once more, without changing anything.
+    /// Asks which members survive a lost quorum, without changing anything. Starts a new survey if
+    /// `is_new`, or else repeats the current one.
     Survey { is_new: bool, answer: oneshot::Sender<Result<(), OrderedError>> },
-    /// Have the members that are left vote for a recovery.
+    /// Asks the surviving members to vote for recovering the group from a lost quorum.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
-    /// Found the group again with the surviving members.
+    /// Re-creates the group from the surviving members after a lost quorum.
     Recover(oneshot::Sender<Result<(), OrderedError>>),
-    /// Leave the group, though there are handles.
+    /// Leaves the group even if handles to it still exist. A member with a write-ahead log only
+    /// stops, and stays in the membership.
     Leave,
-    /// Leave the membership, even with a file. The last member of a group stays in the view, and
-    /// stops.
+    /// Leaves the membership even if this member has a write-ahead log. A group's last member only
+    /// stops, and stays listed.
     Resign,
     /// Stop at once, as if the process had ended.
     Stop,
@@ -93,7 +100,8 @@ pub(super) enum Command {
     Salvage,
 }
 
-/// The task's ends of the channels from and to the handles.
+/// The group task's ends of the command and status channels that connect it to its `Ordered`
+/// handles.
 pub(super) struct Channels {
     pub(super) commands: mpsc::Receiver<Command>,
     /// Commands that must not wait behind messages, which pile up while the group is paused.
@@ -101,7 +109,7 @@ pub(super) struct Channels {
     pub(super) status: watch::Sender<OrderedStatus>,
 }
 
-/// How a node enters a group.
+/// The role and parameters with which a node joins or creates an ordered group.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct JoinOptions {
     pub(super) join: Join,
@@ -111,7 +119,8 @@ pub(super) struct JoinOptions {
     pub(super) founds_now: bool,
 }
 
-/// A topic of the group, and the control messages that came by it.
+/// A subscription to one of an ordered group's topics, with the events received but not yet
+/// processed.
 #[derive(Debug)]
 struct ControlTopic {
     subscription: Subscription,
@@ -119,7 +128,8 @@ struct ControlTopic {
 }
 
 impl ControlTopic {
-    /// Takes the events that wait. Returns whether there are any, or will be none.
+    /// Moves the subscription's pending events into the buffer. Returns whether there are any, or
+    /// the subscription has closed.
     fn poll(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscription.poll_batch(&mut self.events, cx).is_ready()
     }
@@ -135,31 +145,34 @@ pub(super) struct Task {
     group: Group,
     log: Group,
     calls: Calls,
-    /// The topics by which single members are reached.
+    /// A cache of the per-member topics used to send control messages to individual members.
     members: BTreeMap<MemberId, Group>,
-    /// The payload's topic, the log's, and this member's own.
+    /// The subscriptions to the group's payload topic, its log topic, and this member's own control
+    /// topic, in that order.
     lines: [ControlTopic; 3],
     commands: mpsc::Receiver<Command>,
     urgent: mpsc::Receiver<Command>,
-    /// The calls for this turn.
+    /// The commands from handles to process in the current event-loop iteration.
     called: Vec<Command>,
     status: watch::Sender<OrderedStatus>,
     application: Option<Box<dyn Application>>,
     readers: Readers,
-    /// A step that waits for an application, and until when. A group on disk waits for ever: it
-    /// must not lose its state.
+    /// A delivery held until a state machine is attached, with its deadline. A persistent group has
+    /// no deadline, since it must not lose its state.
     held: Option<(Step, Option<Duration>)>,
     disk: Option<WalWriter>,
-    /// The last record that has reached the disk since the last turn.
+    /// The number of the latest log record that became durable since the last event-loop iteration.
     stored: Option<u64>,
     saving: SnapshotWriter,
-    /// A snapshot that a thread has saved since the last turn.
+    /// A snapshot that a background thread finished serializing since the last event-loop
+    /// iteration.
     saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
     pending: PendingCalls,
     position: Position,
-    /// Whether the application has had a view or a snapshot: a later snapshot leaves messages out.
+    /// Whether the application has received its first membership view or snapshot. Any later
+    /// snapshot means that messages were skipped.
     has_begun: bool,
     /// Whether readers were notified of skipped messages since the last view.
     has_skipped: bool,
@@ -173,7 +186,8 @@ pub(super) struct Task {
     /// The start of the group's pause, while it is paused.
     paused_at: Duration,
     is_stopped: bool,
-    /// Whether the members went on without this one while it was paused.
+    /// Whether this member was paused when it was removed from the group, so that `Resumed` must be
+    /// reported when it rejoins.
     was_paused: bool,
     registry: Registry,
 }
@@ -253,7 +267,8 @@ impl Task {
         self.start.elapsed()
     }
 
-    /// Learns what the rules let this member do, and the senders of the control messages that wait.
+    /// Looks up the permissions of this member and of the senders of pending control messages under
+    /// the access rules.
     async fn learn_rights(&mut self) {
         let [_, log, own] = &self.lines;
         let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
@@ -269,7 +284,7 @@ impl Task {
         }
     }
 
-    /// Asks to join the group, or to follow it.
+    /// Asks to join the group, as a learner or a full member according to the join options.
     fn enter(&mut self, now: Duration) {
         if self.options.is_learner {
             self.engine.input(now, Input::Follow);
@@ -285,7 +300,8 @@ impl Task {
         }
     }
 
-    /// When a member that leaves stops waiting for the others.
+    /// The deadline at which a departing member stops waiting for its removal to commit; `None` if
+    /// it is not leaving.
     fn leaves_at(&self) -> Option<Duration> {
         let (since, protocol) = (self.leaving?, self.engine.member().protocol());
         // A keeper counts until the view without it is committed. If all leave at once, no view
@@ -331,7 +347,8 @@ impl Task {
         if is_ready { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Handles the next call. If there will be none, this member leaves.
+    /// Queues the next command from the handles, or `Leave` once all are dropped and all messages
+    /// are sent. Returns whether it queued one.
     fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
         match self.commands.poll_recv(cx) {
             Poll::Ready(Some(command)) => self.called.push(command),
@@ -360,7 +377,8 @@ impl Task {
 
     // --- a turn
 
-    /// Does all that waits. Returns whether the member is still in the group, or wants to be.
+    /// Runs one event-loop iteration: processes messages, commands and timers, then delivers and
+    /// sends. Returns whether the task should continue.
     fn turn(&mut self) -> bool {
         let now = self.now();
         if !self.engine.member().protocol().is_paused() {
@@ -399,7 +417,8 @@ impl Task {
         stays
     }
 
-    /// Delivers, writes and sends all that is due. Returns false once this member has left.
+    /// Delivers committed messages, submits log writes, and sends queued messages. Returns `false`
+    /// once this member has left.
     fn carry_out(&mut self, now: Duration) -> bool {
         loop {
             let stays = self.deliver(now);
@@ -416,7 +435,8 @@ impl Task {
         }
     }
 
-    /// Handles all received control messages. Returns whether the node is still there.
+    /// Passes received payloads, control messages and call results to the consensus engine. Returns
+    /// `false` if the node has stopped.
     fn receive(&mut self, now: Duration) -> bool {
         let [payload, log, own] = &mut self.lines;
         let mut payloads = Vec::new();
@@ -507,7 +527,8 @@ impl Task {
         }
     }
 
-    /// Takes a step of a recovery, which returns whether the group is lost.
+    /// Runs one `step` of quorum recovery if the access rules allow it, and sends the outcome to
+    /// `answer`. `step` returns whether the quorum was lost.
     fn recover(
         &mut self,
         answer: oneshot::Sender<Result<(), OrderedError>>,
@@ -517,13 +538,14 @@ impl Task {
         let _ = answer.send(rights::may_recover(&self.group).and_then(step));
     }
 
-    /// Continues without a state machine, unless there is one.
+    /// Installs a no-op state machine if none has been attached, so that delivery can proceed.
     fn read_only(&mut self) {
         let is_strict = self.disk.is_some();
         self.application.get_or_insert_with(|| Box::new(Stateless { is_strict }));
     }
 
-    /// Delivers all pending steps to the application. Returns false once this member has left.
+    /// Passes all pending messages, snapshots and membership changes to the application. Returns
+    /// `false` once this member has left.
     fn deliver(&mut self, now: Duration) -> bool {
         loop {
             let held = self.held.take();
@@ -635,8 +657,8 @@ impl Task {
         true
     }
 
-    /// Notifies readers if a view is of another group than the last one. That may have reached the
-    /// same position, with other messages.
+    /// Sends subscribers a `Skipped` event if the new view belongs to a different group, which may
+    /// have reached the same position with other messages.
     fn report_other_group(&mut self, generation: Generation) {
         let former = self.status.borrow().generation;
         let is_other = former.number == generation.number && former != generation;
@@ -666,8 +688,8 @@ impl Task {
 
     // --- sending
 
-    /// Publishes all that waits, as far as there is space. Returns this member's own messages that
-    /// left.
+    /// Sends pending fetches, control messages, snapshot chunks and payloads as queue space allows.
+    /// Returns the application messages that were sent.
     fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
         self.calls.send(&mut self.engine);
         // Large payloads are not urgent: heartbeats and votes would wait behind them. A large
@@ -717,7 +739,8 @@ impl Task {
         }
     }
 
-    /// The topic by which a single member is reached.
+    /// Returns the topic on which control messages are sent to `member` alone, creating and caching
+    /// it if needed.
     fn member(&mut self, member: MemberId) -> &Group {
         // Learners come and go without a view.
         if self.members.len() >= ADDRESSEES_MAX {

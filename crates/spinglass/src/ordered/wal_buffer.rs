@@ -6,10 +6,10 @@ use spinglass_order::{Life, Record};
 use super::position::Position;
 use super::wal_format::{Frames, TAG};
 
-/// Bytes for the disk, with the number of the last record in them.
+/// A pending write to the write-ahead log: its bytes, and the number of the last record in them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Write {
-    /// The end of the file.
+    /// Bytes to append to the write-ahead log, and the number of their last record.
     Append(Bytes, u64),
     /// A complete file that replaces the old one.
     Replace(Bytes, u64),
@@ -21,9 +21,11 @@ pub(super) struct WalBuffer {
     frames: Frames,
     /// The number of the last record in the buffered frames.
     last: Option<u64>,
-    /// The record that begins a new file, until the application's state is there.
+    /// The number of the record that starts a new log file, while that file waits for the
+    /// application's snapshot.
     begins: Option<u64>,
-    /// The new file.
+    /// The contents of a replacement log file that is ready to be written, and the number of its
+    /// last record.
     new: Option<(Bytes, u64)>,
 }
 
@@ -35,8 +37,8 @@ impl WalBuffer {
         }
     }
 
-    /// Notes a record. Returns its number if it begins a new file, for which the application's
-    /// state is needed.
+    /// Buffers a consensus record. Returns its number if it starts a new log file, which needs an
+    /// application snapshot.
     pub(super) fn record(&mut self, record: &Record) -> Option<u64> {
         let begins = record.state.map(|_| record.number);
         if begins.is_some() {
@@ -48,7 +50,8 @@ impl WalBuffer {
         begins
     }
 
-    /// Begins the new file that a record asked for, with all uncommitted messages.
+    /// Builds the replacement log file that `record` requested, from the snapshot, all uncommitted
+    /// messages and the buffered records.
     pub(super) fn begin<'a>(
         &mut self,
         record: u64,
@@ -71,8 +74,8 @@ impl WalBuffer {
         self.new = self.last.take().map(|last| (file.take(), last));
     }
 
-    /// The next bytes for the disk. Messages alone wait for the next record: until then nobody
-    /// relies on them.
+    /// Takes the next write for the log file. Payloads are held until a consensus record follows,
+    /// since nothing depends on them before that.
     pub(super) fn poll(&mut self) -> Option<Write> {
         if let Some((file, last)) = self.new.take() {
             return Some(Write::Replace(file, last));

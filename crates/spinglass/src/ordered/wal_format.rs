@@ -17,19 +17,20 @@ use spinglass_order::{Incarnation, Life, MemberId, Saved};
 
 use super::position::Position;
 
-/// The first line.
+/// The magic line at the start of a write-ahead log file, which identifies its format and version.
 pub(super) const TAG: &[u8] = b"spinglass-order v1\n";
-/// Bytes of a frame before its kind.
+/// The size of a write-ahead log frame's header: a 4-byte length and an 8-byte checksum.
 const HEAD_BYTES: usize = 4 + 8;
-/// The least that storage writes as a whole: a cache line, in persistent memory.
+/// The smallest unit that any storage is assumed to write atomically: one cache line of persistent
+/// memory.
 const SECTOR_BYTES: usize = 64;
 
-/// Bytes of frames.
+/// A buffer of encoded, checksummed write-ahead log frames.
 #[derive(Debug, Default)]
 pub(super) struct Frames(BytesMut);
 
 impl Frames {
-    /// The application's state as of a position.
+    /// Appends a frame with a snapshot of the application's state as of `position`.
     pub(super) fn state(&mut self, position: Position, state: &[u8]) {
         self.add(0, &[&position.0.to_le_bytes(), state]);
     }
@@ -40,7 +41,7 @@ impl Frames {
         self.add(1, &[&sender.member.0, &incarnation, &number.to_le_bytes(), message]);
     }
 
-    /// A record of the protocol.
+    /// Appends a frame with an encoded record of the consensus protocol.
     pub(super) fn record(&mut self, record: &[u8]) {
         self.add(2, &[record]);
     }
@@ -49,7 +50,7 @@ impl Frames {
         self.0.put_slice(other);
     }
 
-    /// Takes all frames out.
+    /// Returns the encoded frames and leaves the buffer empty.
     pub(super) fn take(&mut self) -> Bytes {
         self.0.split().freeze()
     }
@@ -76,29 +77,31 @@ fn check_of(content: &[u8]) -> [u8; 8] {
     hash.first_chunk().copied().unwrap_or_default()
 }
 
-/// The content of a file.
+/// The parsed contents of a write-ahead log file: snapshot, messages and consensus state.
 #[derive(Debug)]
 pub(super) struct Content {
-    /// The application's state, and its position.
+    /// The application's snapshot and its position in the total order, if the log file has one.
     pub(super) state: Option<(Position, Bytes)>,
-    /// Messages behind that position, or without one.
+    /// The logged messages that follow the snapshot or are not yet ordered, as (sender, sequence
+    /// number, payload).
     pub(super) messages: Vec<(Life, u64, Bytes)>,
-    /// The protocol's part.
+    /// The consensus protocol's durable state, decoded from the log's records.
     pub(super) saved: Saved,
-    /// Bytes of the tag and all whole frames.
+    /// The length in bytes of the file's valid prefix: the magic line and all complete frames.
     pub(super) intact: u64,
 }
 
-/// Why a file can't be used.
+/// The reason why a file cannot be read as a write-ahead log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unreadable {
     /// The file has another format, or a later version.
     Foreign,
-    /// The file has lost data that was on disk.
+    /// The log is corrupt: data that had been durably written is lost or altered.
     Damaged,
 }
 
-/// Reads a file. An empty one is that of a new member.
+/// Parses a write-ahead log file, tolerating a torn last write. An empty file yields the state of a
+/// new member.
 pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     let mut rest = file.clone();
     if !file.is_empty() && !TAG.starts_with(file) {
@@ -141,8 +144,8 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     Ok(Content { state, messages, saved, intact })
 }
 
-/// Whether an invalid frame was written whole, and changed later: a valid one follows it, and it
-/// lacks the zeros of a sector that a crash has kept from the disk.
+/// Whether the invalid frame at the start of `rest` is corruption rather than a torn write: a valid
+/// frame follows, and it has no zeroed sector.
 fn is_altered(rest: &Bytes) -> bool {
     let Ok(length) = rest.clone().try_get_u32_le() else { return false };
     let Some(frame) = rest.get(..HEAD_BYTES.saturating_add(length as usize)) else { return false };
@@ -157,7 +160,8 @@ pub(super) fn is_of_later_version(file: &[u8]) -> bool {
     matches!(version, Some([b'2'..=b'9', ..] | [b'1', b'0'..=b'9', ..]))
 }
 
-/// The next whole frame.
+/// Consumes the next log frame from `rest` and returns its kind and body; `None` if it is
+/// incomplete or its checksum fails.
 fn next(rest: &mut Bytes) -> Option<(u8, Bytes)> {
     let mut frame = rest.clone();
     let length = usize::try_from(frame.try_get_u32_le().ok()?).ok()?;

@@ -17,37 +17,43 @@ use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
 use crate::alarms::{Alarm, Alarms};
 use crate::env::{self, Worked, fs};
 
-/// Bytes that may wait for the disk, beside a new file. Beyond it they are dropped, and a new file
-/// begins once the disk has done its work.
+/// The maximum bytes of log writes queued for the disk, excluding a replacement file. Excess writes
+/// are dropped, and the log is rewritten once the queue drains.
 const WAITING_BYTES_MAX: usize = 64 << 20;
-/// Bytes appended to a file, beside twice its snapshot, after which a new one begins.
+/// The log is compacted into a new file once the appended bytes exceed this size plus twice its
+/// snapshot's.
 const APPENDED_BYTES_MAX: u64 = 32 << 20;
-/// Zeros written ahead of the file's end. A sync is much quicker if the file does not grow.
+/// The bytes of zeros preallocated past the log's end, because a sync is much faster when the file
+/// does not grow.
 const RESERVED_BYTES: u64 = 1 << 20;
-/// The time between two attempts while the disk refuses.
+/// The delay before a failed write to the write-ahead log is retried.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
-/// The alarm meanwhile.
+/// The alarm kind raised while writes to an ordered group's write-ahead log fail.
 pub(crate) const ALARM: &str = "group_file";
-/// The alarm after a file was set aside.
+/// The alarm kind raised after a write-ahead log that was damaged, or another member's, is renamed
+/// to `.old`.
 const SET_ASIDE_ALARM: &str = "group_log";
-/// Maximum number of files that are set aside.
+/// The maximum number of unusable write-ahead logs that are kept under `.old` names.
 const SET_ASIDE_MAX: u32 = 100;
 /// Timeout for the last writes at shutdown.
 const FINISH_WITHIN: Duration = Duration::from_secs(3);
 
-/// A member's file, as its group's task sees it.
+/// The group task's handle to the thread that writes its write-ahead log. It queues writes and
+/// reports when they are durable.
 #[derive(Debug)]
 pub(super) struct WalWriter {
     writes: mpsc::UnboundedSender<Write>,
     done: mpsc::UnboundedReceiver<Done>,
     waiting_bytes: usize,
-    /// Whether writes are dropped until a new file begins.
+    /// Whether the write queue has overflowed, so that appends are dropped until the log file is
+    /// rewritten.
     is_behind: bool,
-    /// Bytes of the file's beginning, and of all that was appended.
+    /// The log file's initial size, mostly its snapshot, and the bytes appended since.
     bytes: (u64, u64),
 }
 
-/// Writes that are on disk.
+/// The writer thread's report that a batch is durable: its size in bytes and its last record
+/// number.
 #[derive(Debug)]
 struct Done {
     bytes: usize,
@@ -55,8 +61,8 @@ struct Done {
 }
 
 impl WalWriter {
-    /// Opens a file, and returns its content. A damaged file, or that of another member, is set
-    /// aside.
+    /// Opens a write-ahead log, starts its writer thread, and returns its contents. A damaged log,
+    /// or another member's, is renamed to `.old`.
     ///
     /// # Errors
     /// The file is something else, or can't be read.
@@ -77,7 +83,8 @@ impl WalWriter {
         Ok((Self { writes, done, waiting_bytes, is_behind, bytes }, content))
     }
 
-    /// Writes what a member has for its file.
+    /// Queues a log write for the writer thread. Once the queue overflows, drops appends until the
+    /// file is replaced.
     pub(super) fn write(&mut self, write: Write) {
         let (bytes, is_new) = (bytes_of(&write).len(), matches!(write, Write::Replace(..)));
         // A new file may itself exceed the bound. Dropping what follows it would call for another.
@@ -94,14 +101,16 @@ impl WalWriter {
         let _ = self.writes.send(write);
     }
 
-    /// Whether a new file should begin: this one is long, or lacks something.
+    /// Whether to rewrite the log from a snapshot now: no writes are pending, and it has grown too
+    /// long or appends were dropped.
     pub(super) fn wants_new(&self) -> bool {
         let (begun, appended) = self.bytes;
         let is_long = appended > APPENDED_BYTES_MAX + 2 * begun;
         self.waiting_bytes == 0 && (self.is_behind || is_long)
     }
 
-    /// The number of the last record that has reached the disk, once another one has.
+    /// Polls for completed log writes, and returns the number of the latest record that has become
+    /// durable.
     pub(super) fn poll_stored(&mut self, cx: &mut Context<'_>) -> Poll<u64> {
         let mut stored = Poll::Pending;
         while let Poll::Ready(Some(done)) = self.done.poll_recv(cx) {
@@ -111,7 +120,7 @@ impl WalWriter {
         stored
     }
 
-    /// Waits until everything is on disk, unless the disk refuses.
+    /// Closes the log, and waits up to `FINISH_WITHIN` for queued writes to become durable.
     pub(super) async fn finish(mut self) {
         drop(self.writes);
         let done = async { while self.done.recv().await.is_some() {} };
@@ -120,7 +129,8 @@ impl WalWriter {
     }
 }
 
-/// The member that a file belongs to.
+/// The member that owns a write-ahead log, with the alarms and hooks through which problems with
+/// the file are reported.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Owner {
     pub(super) id: MemberId,
@@ -169,20 +179,22 @@ fn set_aside(path: &Path) -> io::Result<PathBuf> {
     Ok(aside)
 }
 
-/// The thread's part.
+/// The state of the background thread that writes and syncs the write-ahead log.
 struct Writer {
     path: PathBuf,
     file: Option<Box<dyn fs::File>>,
-    /// The end of what is certainly on disk.
+    /// The file offset up to which the log is known to be durable.
     end: u64,
-    /// The end of the zeros behind it. 0 while something else may be there.
+    /// The file offset at which the preallocated zeros after the log end; 0 if that space may hold
+    /// leftover data.
     reserved: u64,
     finished: mpsc::UnboundedSender<Done>,
     owner: Owner,
 }
 
 impl Writer {
-    /// Writes a batch. It is tried again for as long as the disk refuses, and the group runs.
+    /// Writes and syncs a batch, and reports it as durable. On failure, raises an alarm and
+    /// requests a retry while the group is running.
     fn commit(&mut self, writes: &[Write]) -> Worked {
         if let Err(error) = self.write(writes) {
             self.owner.alarms.raise(self.alarm_for(&error));
@@ -195,7 +207,8 @@ impl Writer {
         self.finished.send(Done { bytes, last }).map_or(Worked::Stop, |()| Worked::Done)
     }
 
-    /// Writes all of this, or leaves what was on disk before.
+    /// Applies `writes` to the log file and syncs it. A failure leaves the previously durable data
+    /// intact.
     fn write(&mut self, writes: &[Write]) -> io::Result<()> {
         let newest = writes.iter().rposition(|write| matches!(write, Write::Replace(..)));
         let mut rest = writes;
@@ -227,8 +240,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Has zeros alone follow the file's end: a failed attempt, or a crash, may have left
-    /// something.
+    /// Truncates the file at the log's end and fills it with zeros up to `until`, erasing anything
+    /// that a failed write or a crash left.
     fn reserve(&mut self, until: u64) -> io::Result<()> {
         let (end, file) = (self.end, self.file()?);
         file.set_len(end)?;

@@ -27,45 +27,50 @@ use crate::pubsub::group::Group;
 use crate::runtime::clock::random_part;
 use crate::store::WANTED;
 
-/// The headers of a call, whose content is the group's topic: the caller's region, the number of
-/// keepers that the group has at most, and whether it spans continents.
+/// The header with the requester's region in a request for a witness, whose payload is the group's
+/// topic. `KEEPERS` and `WIDE` give its voter limit and whether it uses WAN timeouts.
 const REGION: &str = "lend.region";
 const KEEPERS: &str = "lend.keepers";
 const WIDE: &str = "lend.wide";
-/// The header of the answer.
+/// The header by which an agent announces that it will serve as a group's witness, so that others
+/// do not.
 const COMES: &str = "lend.comes";
 
-/// The time for which a group has two members before the older one calls: a third may be coming.
+/// How long a group must have two members before the older one requests a witness, since a third
+/// member may be joining.
 const FIRST_CALL: Duration = Duration::from_secs(1);
 /// The time before the newer of two members calls for a witness. Its region may have an agent to
 /// spare.
 const SECOND_CALL: Duration = Duration::from_secs(8);
-/// The time between two calls: it doubles from the first to the second.
+/// The initial and maximum intervals between requests for a witness. The interval doubles after
+/// each request.
 const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));
-/// An agent answers after a random time, up to this one.
+/// The maximum random delay before an agent volunteers as a witness, so that usually only one does.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// Timeout for a witness to be admitted, and for how long it stays while it is not needed.
 const UNUSED_FOR: Duration = Duration::from_secs(10);
-/// The time for which a keeper waits for a paused group. Without it, that may never continue.
+/// How long a witness stays in a group that has no leader, since the group may never resume without
+/// its vote.
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
-/// Groups that an agent keeps for others at most, and calls that wait for its answer.
+/// The maximum number of groups for which one agent is a witness or is about to volunteer.
 const WITNESSED_GROUPS_MAX: usize = 16;
 const TOPIC_BYTES_MAX: usize = 1_024;
 
-/// A node that keeps a group's log without being a member. It leaves when this is dropped.
+/// A handle to a node that votes and stores an ordered group's log without being a member. Dropping
+/// it leaves the group.
 #[derive(Debug)]
 pub struct Witness(pub(super) Ordered);
 
 impl Witness {
-    /// The group's state as this keeper sees it.
+    /// Returns the ordered group's current status as this witness sees it.
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
         self.0.status()
     }
 }
 
-/// Calls for a keeper whenever the group has two members and no third keeper. It ends with the
-/// member.
+/// Requests a witness whenever the group has two members and no third voter. Runs until this member
+/// stops.
 pub(super) async fn recruit(
     (group, own, region): (Group, MemberId, String),
     settings: Settings,
@@ -156,7 +161,8 @@ fn topic_of(message: &Message) -> Option<&str> {
     std::str::from_utf8(&message.payload).ok().filter(|_| is_about_one)
 }
 
-/// Describes this node as a keeper of the group that calls, if it may be one.
+/// Returns a builder for joining the requesting group as a witness, if the access rules allow it
+/// and this node is not already in the group.
 fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
     let keepers = usize::try_from(count_of(call, KEEPERS)?).ok()?;
     let builder = group.ordered(Founders::none()).keepers(keepers);
@@ -166,7 +172,8 @@ fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
     (may && is_free).then(|| if is_wide { builder.wide() } else { builder })
 }
 
-/// Keeps a group's log for as long as that is of use.
+/// Joins a group as a witness, and stays until it is no longer needed or the group has been paused
+/// for too long.
 async fn witness(builder: OrderedBuilder) {
     let own = builder.group.shared().id();
     let Some(Ok(keeper)) = timeout(UNUSED_FOR, builder.witness()).await else { return };

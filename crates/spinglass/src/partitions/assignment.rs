@@ -27,16 +27,17 @@ pub(super) const SERVERS_MAX: usize = 1024;
 pub struct Layout {
     /// The number of partitions, from 1 to 4,096. It never changes.
     pub partitions: u16,
-    /// Servers that hold each partition, its owner included: 1 to 5.
+    /// The replication factor: how many servers hold each partition, including its owner. From 1
+    /// to 5.
     pub copies: u8,
-    /// Whether a partition's copies are in different regions, as far as there are enough.
+    /// Whether to place a partition's replicas in different regions, where enough regions exist.
     pub spreads: bool,
     /// Whether partitions hold data. Then only a server that has copied one may own it.
     pub has_data: bool,
 }
 
 impl Layout {
-    /// Checks the numbers.
+    /// Checks that there are 1 to 4,096 partitions, and 1 to 5 copies of each.
     ///
     /// # Errors
     /// One is out of range.
@@ -54,17 +55,18 @@ impl Layout {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// The server fetches the data.
+    /// The server is fetching the partition's data from its owner, to become a replica.
     Copying,
-    /// The server has the data.
+    /// The server holds a replica of the partition's data, but does not serve it.
     Copy,
     /// The server is about to serve the partition.
     Taking,
-    /// The server serves the partition.
+    /// The server is the partition's only owner, and serves its requests.
     Owner,
-    /// The server is about to stop serving.
+    /// The server must stop serving the partition, and has not yet confirmed that it has.
     Releasing,
-    /// The server is about to delete the data.
+    /// The server must delete its copy of the partition's data, and has not yet confirmed that it
+    /// has.
     Dropping,
 }
 
@@ -97,7 +99,7 @@ impl Role {
     }
 }
 
-/// An instance that holds partitions.
+/// The name and address of a service instance to which partitions (shards) can be assigned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Server {
     /// The instance's [name](crate::Instance::name).
@@ -106,10 +108,12 @@ pub struct Server {
     pub address: SocketAddr,
 }
 
-/// The servers of a partition, by their indices in the list of all. The latest owner comes first.
+/// One partition's servers and their roles, as indices into the assignment's server list. The most
+/// recent owner comes first.
 pub(super) type Parts = Vec<(usize, Role)>;
 
-/// The servers of all partitions of a service, as the fleet's store holds them.
+/// The map from each partition (shard) of a service to its servers and their roles, as kept in the
+/// fleet's consistent store.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
     format: u32,
@@ -120,14 +124,14 @@ pub struct Assignment {
     pub(super) partitions: Vec<Parts>,
 }
 
-/// The servers for a key.
+/// The result of routing a key: its partition, and that partition's owner and replicas.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Route {
-    /// The key's partition.
+    /// The index of the partition (shard) that the key hashes to.
     pub partition: u16,
-    /// The number of the assignment that this route comes from.
+    /// The version of the partition assignment from which this route was computed.
     pub number: u64,
-    /// The server that serves it; none while it changes hands.
+    /// The server that owns the key's partition; `None` while ownership is being transferred.
     pub owner: Option<Server>,
     /// The other servers that have the partition's data.
     pub copies: Vec<Server>,
@@ -139,8 +143,8 @@ impl Assignment {
         Self { format: FORMAT, number: 0, layout, servers: Vec::new(), partitions }
     }
 
-    /// Reads a value of the store with its revision. `None` if it is malformed, or of a later
-    /// format.
+    /// Decodes an assignment from its JSON value in the store, whose revision is `number`. `None`
+    /// if it is malformed or has a later format.
     #[must_use]
     pub fn parse(bytes: &[u8], number: u64) -> Option<Self> {
         let read: Self = serde_json::from_slice(bytes).ok()?;
@@ -157,13 +161,13 @@ impl Assignment {
         is_sound.then_some(Self { number, ..read })
     }
 
-    /// The value for the store.
+    /// Serializes the assignment as JSON for the key-value store.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
-    /// The assignment's number, which rises with each change.
+    /// The assignment's version: its revision in the store, which rises with each change.
     #[must_use]
     pub const fn number(&self) -> u64 {
         self.number
@@ -187,8 +191,8 @@ impl Assignment {
         self.roles(partition).find(|(_, role)| *role == Role::Owner).map(|(server, _)| server)
     }
 
-    /// The servers for a key. Its partition is its CRC-32, as zlib computes it, modulo the number
-    /// of partitions.
+    /// Returns the partition, owner and replicas for `key`. The partition is the key's CRC-32, as
+    /// zlib computes it, modulo the number of partitions.
     #[must_use]
     pub fn route(&self, key: &[u8]) -> Route {
         let partition = (crc32fast::hash(key) % u32::from(self.layout.partitions.max(1))) as u16;
@@ -197,8 +201,8 @@ impl Assignment {
         Route { partition, number: self.number, owner: self.owner(partition).cloned(), copies }
     }
 
-    /// This assignment, for a store that has lost it. It keeps the locations of the data, but may
-    /// be out of date, so every owner has to release its partitions first.
+    /// Returns a copy to write back after the store has lost the assignment. It keeps the data
+    /// locations but may be stale, so every owner must release its partitions first.
     pub(super) fn restored(&self) -> Self {
         let mut restored = Self { number: 0, ..self.clone() };
         let serving = restored.partitions.iter_mut().flatten().filter(|part| part.1.may_serve());

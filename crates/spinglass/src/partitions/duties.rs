@@ -10,42 +10,47 @@ use super::assignment::{Assignment, Role};
 /// How long a server may serve its assigned partitions, counted from its request to the store.
 pub(super) const LEASE: Duration = Duration::from_secs(5);
 
-/// A change of a server's role for a partition. Each may be asked for more than once.
+/// An action that a server must perform to change its role for a partition. Each may be requested
+/// more than once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Fetch the data from the owner, which continues serving.
+    /// Fetch the partition's data from its owner, which continues serving.
     Copy,
-    /// Fetch what the former owner has accepted since, and serve.
+    /// Fetch the writes that the former owner accepted since the last copy, then start serving the
+    /// partition.
     Own,
-    /// Stop serving, and keep the data.
+    /// Stop serving the partition, but keep its data.
     Release,
-    /// Delete the data.
+    /// Delete this server's copy of the partition's data.
     Drop,
 }
 
-/// A step that a server has to take.
+/// An instruction for a server to copy, own, release or drop one partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Duty {
-    /// The step.
+    /// The action to perform on the partition: copy, own, release or drop.
     pub step: Step,
-    /// The partition.
+    /// The index of the partition (shard) to act on.
     pub partition: u16,
-    /// The number of the assignment. It is greater than any with which an earlier owner began.
+    /// The assignment's version, usable as a fencing token: it exceeds any with which an earlier
+    /// owner started.
     pub number: u64,
-    /// The server with the latest data, if that is another one.
+    /// The address of the server with the partition's latest data, unless that is this server.
     pub from: Option<SocketAddr>,
 }
 
-/// One server's knowledge of the partitions that it serves.
+/// Tracks which partitions one server is serving, and derives from an assignment the hooks that it
+/// must run.
 #[derive(Debug)]
 pub(super) struct Duties {
     name: String,
-    /// Partitions that it may be serving, and whether it surely does.
+    /// The partitions that this server may be serving, each mapped to `true` if it certainly is.
     served: BTreeMap<u16, bool>,
 }
 
 impl Duties {
-    /// The duties of a server whose agent has just started: it may be serving whatever it holds.
+    /// Creates the state for a server whose agent has just started, assuming that it may still be
+    /// serving every partition that it holds.
     pub(super) fn new(name: String, plan: &Assignment) -> Self {
         let mut duties = Self { name, served: BTreeMap::new() };
         let held = (0..plan.layout.partitions).filter(|it| duties.role(plan, *it).is_some());
@@ -63,8 +68,8 @@ impl Duties {
         Duty { step, partition, number: plan.number, from }
     }
 
-    /// Whether `after` can have developed from `before`, and is not from a backup or another store.
-    /// Only this server makes itself an owner, and while it has its lease, only it gives that up.
+    /// Whether `after` can descend from `before`, rather than from a backup or another store. Only
+    /// this server can make itself an owner, or give up ownership while its lease lasts.
     pub(super) fn is_successor(
         &self,
         before: &Assignment,
@@ -82,8 +87,8 @@ impl Duties {
         after.number >= before.number && (0..after.layout.partitions).all(is_explained)
     }
 
-    /// Notes that the lease has lapsed. Others may have owned the partitions meanwhile, so each has
-    /// to be owned again, or released.
+    /// Marks all served partitions as uncertain after the lease expires. Others may have owned them
+    /// meanwhile, so each must be owned again or released.
     pub(super) fn lapse(&mut self) {
         self.served.values_mut().for_each(|is_sure| *is_sure = false);
     }
@@ -93,12 +98,13 @@ impl Duties {
         self.role(plan, partition).is_some_and(Role::is_to_serve)
     }
 
-    /// The duties that release everything that this server may be serving.
+    /// Returns a release instruction for every partition that this server may be serving.
     pub(super) fn release_all(&self, plan: &Assignment) -> Vec<Duty> {
         self.served.keys().map(|partition| self.duty(plan, *partition, Step::Release)).collect()
     }
 
-    /// The next partition to release, or else to own. `is_due` leaves out those that failed lately.
+    /// Returns the next partition to release or, if there is none, to start serving. `is_due`
+    /// excludes those whose hook failed recently.
     pub(super) fn urgent(
         &self,
         plan: &Assignment,
@@ -114,7 +120,8 @@ impl Duties {
         unserved.find(|it| is_to_serve(it) && is_due(it)).map(|it| self.duty(plan, it, Step::Own))
     }
 
-    /// The next partition to copy or to drop. Old data stays while the latest is out of reach.
+    /// Returns the next partition to copy or drop. A stale copy is not dropped while the
+    /// partition's latest data is unreachable.
     pub(super) fn slow(&self, plan: &Assignment, is_due: impl Fn(&u16) -> bool) -> Option<Duty> {
         let free = (0..plan.layout.partitions).filter(|it| !self.served.contains_key(it));
         free.filter(is_due).find_map(|partition| {
@@ -130,12 +137,13 @@ impl Duties {
         })
     }
 
-    /// Notes that an urgent hook begins. It may have its effect even if it fails.
+    /// Marks a partition as possibly served when its own or release hook starts, since even a
+    /// failed hook may take effect.
     pub(super) fn begin(&mut self, duty: &Duty) {
         self.served.insert(duty.partition, false);
     }
 
-    /// Notes that an urgent hook has succeeded.
+    /// Marks a partition as served or released after its own or release hook has succeeded.
     pub(super) fn end(&mut self, duty: &Duty) {
         if duty.step == Step::Own {
             self.served.insert(duty.partition, true);
@@ -144,7 +152,8 @@ impl Duties {
         }
     }
 
-    /// Writes into an assignment what the server has owned and released.
+    /// Updates this server's roles in `plan` to confirm the partitions that it has started or
+    /// stopped serving.
     pub(super) fn confirm(&self, plan: &mut Assignment) {
         let Some(own) = plan.slot_of(&self.name) else { return };
         for (partition, parts) in (0..).zip(&mut plan.partitions) {
@@ -160,7 +169,7 @@ impl Duties {
         }
     }
 
-    /// Writes into an assignment that a slow hook has succeeded, unless it is out of date.
+    /// Records a completed copy or drop in `plan`, unless the assignment no longer calls for it.
     pub(super) fn confirm_slow(&self, plan: &mut Assignment, done: &Duty) {
         let due = self.slow(plan, |partition| *partition == done.partition);
         if due != Some(Duty { number: plan.number, ..*done }) {

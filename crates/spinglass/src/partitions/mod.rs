@@ -28,21 +28,24 @@ use crate::store::{Store, StoreError};
 
 /// How long an assignment is used for routes before the store is asked again.
 const FRESH: Duration = Duration::from_millis(250);
-/// The wait for the store if there is no older assignment to use.
+/// The timeout for store operations on a partition assignment when no cached one can be used
+/// instead.
 const WITHIN: Duration = Duration::from_secs(8);
-/// Services whose assignments are kept. When there are more, all are forgotten.
+/// The maximum number of services whose partition assignments are cached. The cache is cleared when
+/// it is full.
 const KEPT_MAX: usize = 256;
 
-/// Makes a server take its steps. Async closures do.
+/// The callbacks with which a server copies, serves, releases and drops partitions. Implemented for
+/// async closures.
 pub trait PartitionHooks: Sync {
-    /// Takes a step. After an error it is asked for again; the future is dropped if the step is not
-    /// wanted any more. A server that must release everything and is late gets several
-    /// [`Step::Release`] at a time.
+    /// Performs one action on a partition. It is retried after an error, and the future is dropped
+    /// if the action is no longer needed. A server that is late in releasing all its partitions
+    /// gets several [`Step::Release`] calls concurrently.
     fn run(&self, duty: Duty) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that the server may serve its partitions for `time_left` from now, for hooks that
-    /// stop serving by themselves if this process is frozen. They return `false` once after they
-    /// have done so, and then get [`Step::Own`] again. By default it does nothing.
+    /// Reports that the server may serve its partitions for another `time_left`, for hooks that
+    /// stop serving on their own if this process freezes. After stopping, such a hook returns
+    /// `false` once, and then gets [`Step::Own`] again. By default it does nothing.
     fn extend_lease(&self, time_left: Duration) -> bool {
         let _ = time_left;
         true
@@ -59,22 +62,23 @@ where
     }
 }
 
-/// An error about partitions.
+/// An error from serving, routing to or administering a partitioned (sharded) service.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PartitionError {
-    /// A number of the layout is out of range.
+    /// The partition count is outside 1 to 4,096, or the copy count is outside 1 to 5.
     #[error("a service has 1 to 4096 partitions, and 1 to 5 copies of each")]
     Layout,
-    /// The service has no assignment.
+    /// The store has no partition assignment for the named service.
     #[error("{0:?} has no partitions: declare it with `partitions`, such as 256")]
     Unknown(String),
-    /// The service runs with another number of partitions.
+    /// This instance declares a different partition count from the one that the running service
+    /// uses.
     #[error("the service runs with {running} partitions, not {own}: declare {running}")]
     Count {
-        /// The declared number.
+        /// The partition count that this instance declared.
         own: u16,
-        /// The number in the assignment.
+        /// The partition count in the service's stored assignment.
         running: u16,
     },
     /// The instances differ in whether partitions hold data.
@@ -83,7 +87,8 @@ pub enum PartitionError {
     /// The stored assignment is invalid.
     #[error("the store's key {0} is damaged, or of a later version: upgrade this agent")]
     Unreadable(String),
-    /// The server to forget works, or is not in the assignment.
+    /// The named server cannot be removed from the assignment, because it is still healthy or is
+    /// not listed in it.
     #[error(
         "{0:?} is not a failed server of this service: `spinglass service partitions` lists \
              them"
@@ -92,18 +97,20 @@ pub enum PartitionError {
     /// The store does not answer in time.
     #[error("the store does not answer: `spinglass doctor` shows the agents that keep it")]
     Silent,
-    /// The store refuses.
+    /// The key-value store returned an error when the partition assignment was read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The service can't be offered.
+    /// Registering, updating or looking up the service's instances failed.
     #[error(transparent)]
     Service(#[from] ServiceError),
 }
 
-/// Assignments by service, and when each was asked for.
+/// Cached partition assignments by service name, each with the time at which it was last requested
+/// from the store.
 type AssignmentCache = BTreeMap<String, (Instant, Arc<Assignment>)>;
 
-/// The partitioned services of a fleet, as one node sees them: cheap to clone.
+/// A handle for serving partitioned (sharded) services and routing keys to their servers. It is
+/// cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Partitions {
     services: Services,
@@ -111,20 +118,22 @@ pub struct Partitions {
     kept: Arc<Mutex<AssignmentCache>>,
 }
 
-/// The key of a service's assignment, and the name of its planner's lock.
+/// Returns the store key of a service's partition assignment, which also names the lock that elects
+/// its planner.
 fn key_of(service: &str) -> String {
     format!("&partitions/{service}")
 }
 
 impl Partitions {
-    /// The partitioned services of a node's fleet.
+    /// Creates a handle to the partitioned services of `node`'s fleet, whose assignments are kept
+    /// in `store`.
     #[must_use]
     pub fn new(node: &Node, store: &Store) -> Self {
         Self { services: node.services(), store: store.clone(), kept: Arc::default() }
     }
 
-    /// Makes an offered service take its share of the partitions until `end`, and then releases
-    /// them.
+    /// Runs `hooks` for the partitions assigned to this service instance until `end` completes, and
+    /// then releases them.
     ///
     /// # Errors
     /// The layout is out of range, or the node is gone. Later troubles raise an alarm.
@@ -141,8 +150,8 @@ impl Partitions {
         Ok(offer.change(|service| service.partitions = None).await?)
     }
 
-    /// A service's assignment, a quarter of a second old at most. While the store does not answer,
-    /// it is the last one known.
+    /// Returns a service's partition assignment, cached for at most 250 ms. While the store does
+    /// not answer, returns the last one known.
     ///
     /// # Errors
     /// The service has none, or the store has never answered.
@@ -179,7 +188,8 @@ impl Partitions {
         Ok(plan)
     }
 
-    /// The servers for a key. If the owner says that it is none any more, ask again.
+    /// Returns the owner and replicas of the partition for `key`. Call it again if that server
+    /// reports that it is no longer the owner.
     ///
     /// # Errors
     /// As [`assignment`](Self::assignment).
@@ -191,8 +201,8 @@ impl Partitions {
         Ok(self.assignment(service).await?.route(key.as_ref()))
     }
 
-    /// Gives up a server that is permanently gone. Partitions of which it had the only copy get a
-    /// new owner, without their data.
+    /// Removes a permanently failed server from the assignment. Partitions of which it held the
+    /// only copy get a new owner, without their data.
     ///
     /// # Errors
     /// The server works or is unknown, or the store does not answer.
@@ -238,7 +248,7 @@ impl Partitions {
         Assignment::parse(&entry.value, entry.revision.0).ok_or(PartitionError::Unreadable(key))
     }
 
-    /// Replaces the assignment of which this is a changed copy.
+    /// Writes `plan` to the store by compare-and-swap against the revision from which it was read.
     async fn write(&self, service: &str, plan: &Assignment) -> Result<(), StoreError> {
         self.store.set(&key_of(service), plan.encode(), Some(Position(plan.number))).await.map(drop)
     }

@@ -18,28 +18,35 @@ use crate::services::{Health, Instance};
 
 /// The time after which a server that fails, or is not seen, counts as down.
 const DOWN_AFTER: Duration = Duration::from_secs(2);
-/// The wait for a server that is down to release a partition: twice its lease.
+/// How long a server that is down has to release a partition before it is assumed to have done so:
+/// twice its lease.
 pub(super) const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(2);
 /// The wait for a server's return, after which others copy its partitions.
 const RETURN_WITHIN: Duration = Duration::from_secs(30);
-/// The time after which a server that holds nothing of use is forgotten.
+/// How long a server without partition data must be absent before it is removed from the
+/// assignment.
 const FORGET_AFTER: Duration = Duration::from_secs(3600);
-/// The reciprocal of the share of partitions that may move at a time.
+/// Limits rebalancing: at most one in this many partitions may be moving at a time.
 const MOVING_PART: usize = 20;
 
-/// The planner's memory. A new planner restarts all timeouts.
+/// The in-memory state of the instance that plans partition moves and failover. A newly elected
+/// planner restarts all timeouts.
 #[derive(Debug, Default)]
 pub(super) struct Planner {
-    /// Servers by name: when each was last up, and as what. `None`: this planner never saw it up.
+    /// For each server name, when it was last seen up, and its weight and drain state then (`None`
+    /// if this planner never saw it up).
     seen: BTreeMap<String, (Duration, Option<Candidate>)>,
-    /// The first sight of each partition that a server is to release.
+    /// When the planner first saw each partition in the `Releasing` state, for timing out the
+    /// release.
     releasing: BTreeMap<usize, Duration>,
-    /// The last candidates with their targets, which are costly to compute.
+    /// A cache of each partition's target servers, with the layout and candidates that produced
+    /// them, since they are costly to compute.
     placement: Option<(Layout, Vec<Candidate>, Vec<Vec<usize>>)>,
 }
 
 impl Planner {
-    /// Changes an assignment that was just read from the store.
+    /// Advances a freshly read assignment by one step: fails over the partitions of dead servers,
+    /// and moves others towards their target servers.
     pub(super) fn plan(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
         self.update_servers(now, plan, all);
         let absent: Vec<Duration> = plan.servers.iter().map(|it| self.absence(now, it)).collect();
@@ -66,7 +73,8 @@ impl Planner {
         self.seen.get(&server.name).map_or(Duration::MAX, |(at, _)| now - *at)
     }
 
-    /// Notes the servers that are up, lists new ones, and forgets those that are long gone.
+    /// Records which servers are up, adds new ones to the assignment, and removes long-absent ones
+    /// that hold no data.
     fn update_servers(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
         for instance in all.iter().filter(|it| it.service.health != Health::Failing) {
             if instance.service.partitions != Some(plan.layout.partitions) {
@@ -119,14 +127,15 @@ impl Planner {
     }
 }
 
-/// One pass over all partitions.
+/// The server liveness and remaining move budget for one planning pass over all partitions.
 struct Round<'a> {
     has_data: bool,
     /// The time since each server was last up.
     absent: &'a [Duration],
-    /// Partitions that may still begin to move.
+    /// The number of further partition moves that may start in this planning pass.
     moves_left: usize,
-    /// Servers that copy, or are copied from.
+    /// The indices of the servers that are the source or destination of a partition copy in
+    /// progress.
     busy: BTreeSet<usize>,
 }
 
@@ -166,8 +175,8 @@ impl<'a> Round<'a> {
         parts.iter().filter(|it| it.1 == Role::Copying && self.is_up(it.0)).map(|it| it.0)
     }
 
-    /// Takes a partition from a server that is down, and gives one without an owner to the best
-    /// server that may have it.
+    /// Revokes a partition from an owner that is down, or assigns an ownerless partition to the
+    /// best eligible server.
     fn fail_over(&self, parts: &mut Parts, target: &[usize]) {
         if let Some((server, role)) = parts.iter_mut().find(|(_, role)| role.may_serve()) {
             if !self.is_up(*server) {
@@ -186,7 +195,8 @@ impl<'a> Round<'a> {
         next.into_iter().for_each(|server| set(parts, server, Role::Taking));
     }
 
-    /// Takes the next step towards the target.
+    /// Moves one partition a step towards its `target` servers: starts a copy, begins an ownership
+    /// transfer, or drops surplus copies.
     fn advance(&mut self, parts: &mut Parts, target: &[usize]) {
         let Some(&(owner, role)) = parts.iter().find(|(_, role)| role.is_to_serve()) else {
             return;

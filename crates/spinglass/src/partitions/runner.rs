@@ -26,24 +26,30 @@ use crate::services::{Health, Offer};
 use crate::store::{Guard, Locked};
 
 const ALARM: &str = "partitions";
-/// The least and the greatest time between two reads. It doubles while nothing changes.
+/// The minimum interval between reads of the partition assignment. It doubles up to `READ_EVERY`
+/// while nothing changes.
 const READ_SOON: Duration = Duration::from_millis(10);
 const READ_EVERY: Duration = Duration::from_secs(1);
-/// The time between two checks at the lease and the service's health.
+/// The maximum interval between checks of this server's partition lease and its service's health.
 const CHECK_EVERY: Duration = Duration::from_millis(250);
-/// The pause after a hook failed.
+/// The delay before a failed partition hook, or an attempt to become the planner, is retried.
 const AGAIN: Duration = Duration::from_secs(3);
-/// The wait of a new service, so that instances that start together share its partitions at once.
+/// The delay before a new service's first assignment, so that instances that start together all get
+/// partitions from the outset.
 const GATHER: Duration = Duration::from_secs(2);
-/// The time for which a server that must release everything does it one partition at a time.
+/// How long a server that must release all its partitions does so sequentially, before it runs the
+/// hooks concurrently.
 const RELEASE_IN_TURN_FOR: Duration = Duration::from_secs(1);
-/// The number of partitions that it releases at a time after that.
+/// The maximum number of release hooks that run concurrently once sequential release has taken too
+/// long.
 const RELEASES_MAX: usize = 128;
 
-/// The store's answers.
+/// This server's latest copy of the partition assignment, and its record of lease expiries and lost
+/// assignments.
 #[derive(Debug, Default)]
 struct Known {
-    /// The last assignment, and when the store was asked for it.
+    /// The last partition assignment read from the store, and when that read began, which is when
+    /// the lease starts.
     plan: Option<(Instant, Arc<Assignment>)>,
     /// The number of times that the lease has lapsed.
     lapses: u64,
@@ -58,11 +64,12 @@ pub(super) struct Runner<'a, H> {
     offer: &'a Offer,
     hooks: &'a H,
     service: String,
-    /// The server's name.
+    /// The name of this service instance, under which the partition assignment lists it.
     name: String,
     layout: Layout,
     known: watch::Sender<Known>,
-    /// This server's duties; `None` until the first assignment.
+    /// The record of which partitions this server is serving; `None` until the first assignment is
+    /// read.
     duties: watch::Sender<Option<Duties>>,
     /// Partitions whose hooks failed, and when.
     failed: watch::Sender<BTreeMap<u16, Instant>>,
@@ -94,7 +101,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         self.partitions.services.alarms().clear(ALARM);
     }
 
-    /// Reads the assignment again and again, and keeps the alarm up to date.
+    /// Polls the store for the partition assignment, which renews this server's lease, and raises
+    /// or clears the `partitions` alarm.
     async fn follow(&self) {
         let (mut pause, mut is_alarmed) = (READ_SOON, false);
         let mut store = None;
@@ -128,8 +136,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Reads the assignment, and checks its layout. An answer that takes longer than a lease is of
-    /// no use.
+    /// Reads the partition assignment from the store, and checks that its layout matches this
+    /// server's. Times out after one lease, when the result would be useless.
     async fn read(&self) -> Result<Assignment, PartitionError> {
         let read = timeout(LEASE, self.partitions.read(&self.service)).await;
         let plan = read.ok_or(PartitionError::Silent)??;
@@ -140,8 +148,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         if own.has_data != running.has_data { Err(PartitionError::Data) } else { Ok(plan) }
     }
 
-    /// Replaces the assignment of which this is a changed copy. The next read shows the outcome:
-    /// another server may have been faster, and a write that timed out may still take effect.
+    /// Writes `plan` by compare-and-swap, ignoring the result. The next read shows the outcome:
+    /// another server may have won, and a timed-out write may still apply.
     async fn write(&self, plan: &Assignment) {
         let _ = timeout(LEASE, self.partitions.write(&self.service, plan)).await;
     }
@@ -167,8 +175,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         });
     }
 
-    /// Handles a store without an assignment. If this server knows one, it writes that back: a new
-    /// one would not know where the data is.
+    /// Writes this server's last known assignment, if any, back to a store that has none. A fresh
+    /// assignment would not know where the data is.
     async fn restore(&self) {
         self.known.send_modify(|known| _ = known.missing_since.get_or_insert_with(Instant::now));
         let Some(plan) = self.plan() else { return };
@@ -211,12 +219,14 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
             && self.offer.service().health != Health::Failing
     }
 
-    /// Waits for the next answer of the store, but not for long.
+    /// Waits until the partition assignment is next read from the store, or for `CHECK_EVERY` at
+    /// most.
     async fn rest(&self) {
         let _ = timeout(CHECK_EVERY, self.known.subscribe().changed()).await;
     }
 
-    /// Runs a hook, and ends it once it is not wanted any more. Returns whether it succeeded.
+    /// Runs the hook for `duty`, and cancels it once `is_wanted` returns false. Returns whether it
+    /// succeeded.
     async fn run_while(&self, duty: Duty, is_wanted: impl Fn() -> bool) -> bool {
         let unwanted = async {
             while is_wanted() {
@@ -244,7 +254,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         self.partitions.services.alarms().raise(Alarm::new(ALARM, says, advice));
     }
 
-    /// Owns and releases partitions.
+    /// Loops forever, running the hooks that start and stop serving partitions as the assignment
+    /// and the lease require.
     async fn hand_over(&self) {
         loop {
             let may_serve = self.may_serve();
@@ -269,7 +280,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         self.may_serve() && self.due(any).is_some()
     }
 
-    /// Owns or releases one partition.
+    /// Runs the hook that starts or stops serving one partition, and records the result.
     async fn take_step(&self, duty: Duty) {
         let lapses = self.known.borrow().lapses;
         let is_wanted = || {
@@ -285,8 +296,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Releases all partitions that are due. Others take over after a fixed time, however many
-    /// there are, so if it takes long the hooks run concurrently.
+    /// Releases all served partitions that pass `is_due`. If that is slow, runs the hooks
+    /// concurrently, since other servers take over after a fixed time.
     async fn release_all(&self, is_due: impl Fn(u16) -> bool) {
         let mut duties = self.due(|all, plan| Some(all.release_all(plan))).unwrap_or_default();
         duties.retain(|duty| is_due(duty.partition));
@@ -311,7 +322,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         .await;
     }
 
-    /// Changes the last known assignment.
+    /// Applies `change` to a copy of the last known partition assignment, and writes it to the
+    /// store if it differs.
     async fn change(&self, change: impl FnOnce(&Duties, &mut Assignment)) {
         let changed = self.due(|duties, before| {
             let mut plan = before.clone();
@@ -323,7 +335,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Confirms what this server has owned and released.
+    /// Loops forever, recording in the stored assignment which partitions this server has started
+    /// or stopped serving.
     async fn confirm(&self) {
         loop {
             self.change(Duties::confirm).await;
@@ -331,7 +344,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Copies and drops partitions, one at a time.
+    /// Loops forever, running one hook at a time to copy or delete partition data, and recording
+    /// each success in the assignment.
     async fn copy(&self) {
         loop {
             self.rest().await;
@@ -351,7 +365,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Plans for all servers whenever this one gets the lock.
+    /// Competes for the service's planner lock, and plans the partition moves of all servers while
+    /// holding it.
     async fn lead(&self) {
         let lock = key_of(&self.service);
         sleep(GATHER).await;
@@ -363,8 +378,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Whether to change this assignment now. A first one is made only after servers that know an
-    /// earlier one have had time to restore it.
+    /// Whether the planner may modify this assignment now. An initial one is created only after
+    /// servers have had time to restore a lost one.
     fn may_plan(&self, plan: &Assignment) -> bool {
         let is_first = || {
             let known = self.known.borrow();

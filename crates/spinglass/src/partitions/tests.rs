@@ -49,7 +49,8 @@ fn placement_respects_weights_regions_and_draining() {
     assert_eq!(owned(PLAIN, &all[..1]), 4096, "the last one stays");
 }
 
-/// Other versions must place and route alike, and clients compute partitions themselves.
+/// Key routing and partition placement must stay the same across versions, since other releases and
+/// clients compute them independently.
 #[test]
 fn hashes_never_change() {
     assert_eq!(Assignment::new(PLAIN).route(b"123456789").partition, 0x926);
@@ -73,7 +74,8 @@ struct World {
     stored: Assignment,
     planner: Planner,
     machines: Vec<Machine>,
-    /// The last owner of each partition, and the number with which it began.
+    /// For each partition, its last owner's index and the assignment version under which that owner
+    /// started serving.
     terms: BTreeMap<u16, (usize, u64)>,
 }
 

@@ -3,12 +3,12 @@
 use spinglass_core::table::Value;
 use spinglass_core::{Draft, Message};
 
-/// The count in a message's header. `None` if the header is missing or invalid.
+/// Reads the header `name` as a non-negative integer; `None` if it is missing or invalid.
 pub(crate) fn count_of(message: &Message, name: &str) -> Option<u64> {
     u64::try_from(message.headers.get(name)?.as_int()?).ok()
 }
 
-/// Adds a header with a count. Its name must be a valid one.
+/// Adds the integer header `name` with the value `count`. `name` must be a valid header name.
 pub(crate) fn with_count(draft: Draft, name: &str, count: u64) -> Draft {
     let count = Value::Int(i64::try_from(count).unwrap_or(i64::MAX));
     draft.header(name, count).unwrap_or_default()

@@ -4,7 +4,8 @@ use spinglass_core::MessageBatch;
 
 use crate::pubsub::event::Event;
 
-/// One event, or messages that become events only when their subscriber reads them.
+/// An entry in a subscriber's queue: one event, or a batch of messages that is split into events
+/// only when read.
 #[derive(Debug, Clone)]
 pub(crate) enum Delivery {
     One(Event),

@@ -7,18 +7,20 @@ use spinglass_core::{Draft, TopicId};
 use crate::node::Shared;
 use crate::runtime::inbox::{Caller, Refused};
 
-/// A message that has passed the checks of its handle.
+/// A validated and authorized message, ready to be queued for multicast and for its topic's queue
+/// groups.
 pub(crate) struct Outgoing<'a> {
     pub(crate) topic: &'a Arc<str>,
     /// The topic's id for the multicast; `None` if the message is only for queue groups.
     pub(crate) stream: Option<TopicId>,
     pub(crate) draft: Draft,
-    /// The message's form for [transient](crate::rpc::QueuePolicy::Transient) queue groups, if that
-    /// differs.
+    /// An alternative encoding of the message for [transient](crate::rpc::QueuePolicy::Transient)
+    /// queue groups, which gateways use; `None` to send them `draft`.
     pub(crate) for_transient: Option<Draft>,
 }
 
-/// Queues a message. If there is no room for it at one of its destinations, it goes to none.
+/// Queues a message for multicast and for its topic's queue groups. If any destination is full, it
+/// is queued for none.
 pub(crate) fn dispatch(
     shared: &Shared,
     message: Outgoing<'_>,

@@ -2,39 +2,43 @@
 
 use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Offence, StreamId};
 
-/// An event of a [`Subscription`](crate::Subscription).
+/// A message, loss notice or membership change delivered by a
+/// [`Subscription`](crate::Subscription).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// A whole message, in its sender's order.
     Message(Message),
     /// Packets that the network permanently lost, at their position in the stream.
     Gap(Gap),
-    /// Messages that this subscriber was too slow for, at their position in the stream.
+    /// Reports messages dropped because this subscriber read too slowly, at the point in the stream
+    /// where they are missing.
     Lagged(Lagged),
     /// A member appeared, or came back in a new incarnation.
     MemberUp(Member),
     /// A member left, or was silent for too long.
     MemberDown {
-        /// The member.
+        /// The id of the member that left or stopped responding.
         id: MemberId,
-        /// The member's incarnation.
+        /// The incarnation (process run) of the member that went down.
         incarnation: Incarnation,
-        /// The reason.
+        /// The reason why the member is considered down, such as leaving or prolonged silence.
         reason: DownReason,
     },
-    /// A member has been proven to lie, and is ignored from now on. If it is this node itself,
-    /// another program signs with its key, or its disk and clock were set back: it needs a new key.
+    /// A member has been proven to misbehave, and is ignored from now on. If it is this node,
+    /// another program uses its signing key or its disk and clock were rolled back, and it needs a
+    /// new key.
     Quarantined {
-        /// The member.
+        /// The id of the quarantined member, which is now ignored.
         id: MemberId,
-        /// The member's offence.
+        /// The proven misbehaviour for which the member was quarantined.
         offence: Offence,
     },
-    /// The summary row of a zone on this node's path does not match the zone's rows.
+    /// The published summary of a zone that contains this node does not match the table rows that
+    /// it should aggregate.
     FalseSummary {
-        /// The zone, such as `/usa`.
+        /// The path of the zone whose summary is wrong, such as `/usa`.
         zone: String,
-        /// The member that issued the summary row.
+        /// The member that published the incorrect zone summary.
         issuer: MemberId,
     },
 }
@@ -45,18 +49,19 @@ pub enum Event {
 /// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lagged {
-    /// The stream. Beyond 65,536 streams, the default value stands for all further ones.
+    /// The stream (sender and topic) whose events were dropped. Beyond 65,536 streams, the default
+    /// value stands for all further ones.
     pub stream: StreamId,
-    /// Messages dropped.
+    /// The number of messages dropped because the subscriber's queue was full.
     pub messages: u64,
     /// Bytes of the dropped messages.
     pub bytes: u64,
-    /// Packets of dropped [`Gap`]s.
+    /// The total number of lost packets in the [`Gap`] events that were themselves dropped.
     pub gap_packets: u64,
 }
 
 impl Event {
-    /// The event for subscribers; `None` if the core's event is not for them.
+    /// Converts a protocol event into a subscriber event; `None` if it is internal.
     pub(crate) fn of(event: spinglass_core::Event) -> Option<Self> {
         Some(match event {
             spinglass_core::Event::Message(message) => Self::Message(message),

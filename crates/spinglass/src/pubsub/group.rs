@@ -20,14 +20,15 @@ use crate::runtime::inbox::{Caller, Command, Inbox, Refused};
 /// The handle that [`Node::topic`](crate::Node::topic) returns. See [`Group`] for its methods.
 pub type TopicHandle = Group;
 
-/// A handle to a topic: cheap to clone, and of no use once its [`Node`](crate::Node) is gone.
+/// A handle for publishing and subscribing on one topic. It is cheap to clone, and stops working
+/// once its [`Node`](crate::Node) stops.
 #[derive(Clone)]
 pub struct Group {
     shared: Arc<Shared>,
     topic: TopicId,
     name: Name,
-    /// The rules' last decision on publishing here, and their revision. It saves a check per
-    /// message.
+    /// The cached permission to publish on this topic, with the revision of the access rules that
+    /// decided it. It saves a check per message.
     publish: Arc<Mutex<(u64, Result<(), Denied>)>>,
 }
 
@@ -37,7 +38,8 @@ impl Group {
         Self::of(shared, name)
     }
 
-    /// A handle that takes no place among the node's topic names. It is only good for workers.
+    /// Creates a topic handle without registering the name with the protocol core. It may be used
+    /// only to start workers.
     pub(crate) fn unregistered(shared: Arc<Shared>, name: &str) -> Self {
         let name = shared.names.known(id_of(name), &name.into());
         Self::of(shared, name)
@@ -48,12 +50,12 @@ impl Group {
         Self { shared, topic: name.topic(), name, publish }
     }
 
-    /// Another topic of the same node.
+    /// Returns a handle to the topic `name` on the same node.
     pub(crate) fn named(&self, name: &str) -> Self {
         Self::new(Arc::clone(&self.shared), name)
     }
 
-    /// The topic below this one for a single member.
+    /// Returns a handle to the subtopic `{topic}/{member}`, which addresses a single member.
     pub(crate) fn for_member(&self, member: MemberId) -> Self {
         self.named(&format!("{}/{member}", self.name()))
     }
@@ -62,20 +64,21 @@ impl Group {
         &self.shared
     }
 
-    /// The topic's text.
+    /// The topic's human-readable name, such as `news`.
     #[must_use]
     pub fn name(&self) -> &str {
         self.name.text()
     }
 
-    /// The topic's name on the wire.
+    /// The topic's id in packets, which is a hash of its name.
     #[must_use]
     pub const fn topic(&self) -> TopicId {
         self.topic
     }
 
-    /// A handle that publishes messages for all of the topic's subscribers, whatever their
-    /// [shares](Self::set_rating): an alarm among readings.
+    /// Returns a handle whose messages reach every subscriber, even those that take only a
+    /// [fraction](Self::set_rating) of the topic. Use it, for example, for an alarm among sensor
+    /// readings.
     ///
     /// Such messages are separate streams, [named](TopicId::is_for_all) so, and leave before
     /// others, so they may overtake this member's other messages. Subscriptions and shares apply to
@@ -85,7 +88,7 @@ impl Group {
         Self { topic: self.topic.for_all(), ..self.clone() }
     }
 
-    /// Whether the rules let this member publish here.
+    /// Checks that the access rules allow this member to publish on this topic.
     ///
     /// # Errors
     /// The rules deny it.
@@ -98,7 +101,7 @@ impl Group {
         known.1
     }
 
-    /// Whether the rules let this member subscribe.
+    /// Checks that the access rules allow this member to subscribe to this topic.
     ///
     /// # Errors
     /// The rules deny it.
@@ -135,8 +138,8 @@ impl Group {
         }
     }
 
-    /// Publishes a message if there is space for it at once. This is for messages that are soon out
-    /// of date, such as readings: if there is none, drop the old one.
+    /// Publishes a message without waiting, and fails if the send queue is full. Suits messages
+    /// that soon go stale, such as sensor readings, which the caller can then drop.
     ///
     /// # Errors
     /// There is no space, and the message comes back; or as [`publish`](Self::publish).
@@ -159,8 +162,8 @@ impl Group {
         })
     }
 
-    /// Waits until everything that was published before is on the wire. It does not return while
-    /// others publish at this member faster than its pace.
+    /// Waits until all previously published messages have been sent. It does not return while other
+    /// tasks on this member keep publishing faster than it can send.
     ///
     /// # Errors
     /// The node is gone.
@@ -183,15 +186,15 @@ impl Group {
         self.subscribe_from(Start::Live)
     }
 
-    /// Subscribes. With `Start::Buffered` the subscription begins with messages that are
-    /// [kept](Self::keep), or still held for repair.
+    /// Subscribes to this topic from `start`. With `Start::Buffered`, it begins with messages that
+    /// are [retained](Self::keep) or still buffered for retransmission.
     #[must_use]
     pub fn subscribe_from(&self, start: Start) -> Subscription {
         self.subscribe_to(start.into())
     }
 
-    /// Subscribes to some of the messages: those whose headers match a filter, or the latest of
-    /// each key.
+    /// Subscribes with the options in `wanted`, such as a filter on headers or keeping only the
+    /// latest message of each key.
     #[must_use]
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;
@@ -229,10 +232,10 @@ impl Group {
         self.has_subscribers().await
     }
 
-    /// Sets the share of the topic's messages that all of this member's subscriptions take from now
-    /// on. Default: all of them. Call it before subscribing, and again to change the share. While
-    /// another subscription takes a larger share, by [`Wanted::share`] or by a
-    /// [pattern](crate::Node::groups), they get that, too.
+    /// Sets the fraction of the topic's messages that this member's subscriptions receive from now
+    /// on. Default: all. Call it before subscribing, and again to change it. While another
+    /// subscription takes a larger fraction, by [`Wanted::share`] or by a
+    /// [pattern](crate::Node::groups), they receive that larger one.
     ///
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
     /// ones at all members with that share. The others are not reported as gaps. A message is taken
@@ -243,7 +246,8 @@ impl Group {
     }
 }
 
-/// Counts the time that a caller waits for space, also if it is cancelled.
+/// Records on drop how long a publisher waited for send queue space, even if the wait was
+/// cancelled.
 struct WaitTimer<'a> {
     inbox: &'a Inbox,
     since: Instant,

@@ -23,14 +23,14 @@ impl Groups {
         Self { shared, pattern, rating: Rating::ALL }
     }
 
-    /// The pattern.
+    /// The wildcard pattern that selects this handle's topics.
     #[must_use]
     pub const fn pattern(&self) -> &Pattern {
         &self.pattern
     }
 
-    /// Receives a share of each topic's messages, from now on, in all of this member's
-    /// subscriptions of this pattern: see [`Group::set_rating`](crate::Group::set_rating).
+    /// Sets the fraction of each topic's messages that this member's subscriptions to this pattern
+    /// receive from now on. See [`Group::set_rating`](crate::Group::set_rating).
     pub fn set_rating(&mut self, rating: Rating) {
         self.rating = rating;
         let pattern = self.pattern.clone();
@@ -47,14 +47,15 @@ impl Groups {
         self.subscribe_from(Start::Live)
     }
 
-    /// Subscribes to the pattern, beginning with [kept](crate::Group::keep) messages of topics that
-    /// this member does not subscribe to already.
+    /// Subscribes to the pattern from `start`, which can include the [retained](crate::Group::keep)
+    /// messages of topics that this member does not already subscribe to.
     #[must_use]
     pub fn subscribe_from(&self, start: Start) -> Subscription {
         self.subscribe_to(start.into())
     }
 
-    /// Subscribes to some of the messages: see [`Group::subscribe_to`](crate::Group::subscribe_to).
+    /// Subscribes to the pattern with the options in `wanted`, such as a header filter. See
+    /// [`Group::subscribe_to`](crate::Group::subscribe_to).
     #[must_use]
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;

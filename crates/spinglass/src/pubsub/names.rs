@@ -12,20 +12,21 @@ use spinglass_core::{DIRECTIVES_TOPIC, TopicId};
 
 use super::topics::id_of;
 
-/// Texts that are cached, though nothing uses them.
+/// The default limit on topic names that stay cached after their last use.
 const CACHED_MAX: usize = 4096;
 
-/// The known texts. Cheap to clone.
+/// A shared registry that maps topic ids to topic names. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Names(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
     known: BTreeMap<TopicId, Entry>,
-    /// Topics that have lost their last user, the oldest first.
+    /// The eviction queue of cached topic names whose last handle was dropped, oldest first.
     cached: VecDeque<TopicId>,
     cached_max: usize,
-    /// The changes that the core has yet to learn. `None` once the event loop has ended.
+    /// The topic names added or released that the protocol core has yet to learn of. `None` once
+    /// the event loop has ended.
     changes: Option<Changes>,
 }
 
@@ -39,12 +40,13 @@ struct Changes {
 struct Entry {
     text: Arc<str>,
     users: usize,
-    /// Whether the core keeps the text for the application.
+    /// Whether this topic name is registered with the protocol core on the application's behalf.
     is_named: bool,
     is_cached: bool,
 }
 
-/// Keeps a topic's text known. Cheap to clone.
+/// A reference-counted topic name, which keeps its id-to-name mapping registered while it exists.
+/// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Name(Arc<Guard>);
 
@@ -61,7 +63,8 @@ impl Default for Names {
 }
 
 impl Names {
-    /// `cached_max` replaces the default size of the cache.
+    /// Creates the topic name registry. `cached_max` overrides the default limit on cached unused
+    /// names.
     pub(crate) fn new(cached_max: Option<usize>) -> Self {
         let directives =
             Entry { text: DIRECTIVES_TOPIC.into(), users: 1, is_named: false, is_cached: false };
@@ -81,7 +84,7 @@ impl Names {
         self.lock().known.get(&topic.plain()).map(|entry| Arc::clone(&entry.text))
     }
 
-    /// Registers a topic that the application names.
+    /// Registers a topic name that the application uses, and queues it for the protocol core.
     pub(crate) fn named(&self, text: &str) -> Name {
         let name = self.known(id_of(text), &text.into());
         let State { known, changes, .. } = &mut *self.lock();
@@ -93,7 +96,7 @@ impl Names {
         name
     }
 
-    /// Registers a topic whose text the core need not learn.
+    /// Registers a topic's name for local lookups only, without passing it to the protocol core.
     pub(crate) fn known(&self, topic: TopicId, text: &Arc<str>) -> Name {
         let new = || Entry { text: Arc::clone(text), users: 0, is_named: false, is_cached: false };
         let mut state = self.lock();
@@ -102,7 +105,8 @@ impl Names {
         Name(Arc::new(Guard { topic, text: Arc::clone(&entry.text), names: self.clone() }))
     }
 
-    /// Takes the texts that were named since the last call.
+    /// Takes the topic names that the application has registered since the last call, to pass to
+    /// the protocol core.
     pub(crate) fn take_named(&self) -> Vec<Arc<str>> {
         self.lock().changes.as_mut().map(|it| std::mem::take(&mut it.named)).unwrap_or_default()
     }
@@ -115,12 +119,13 @@ impl Names {
             || changes.as_ref().is_some_and(|changes| changes.released.contains(&topic))
     }
 
-    /// Takes the named topics that have lost their last user since the last call.
+    /// Takes the ids of the application's topics whose last handle was dropped since the previous
+    /// call.
     pub(crate) fn take_released(&self) -> BTreeSet<TopicId> {
         self.lock().changes.as_mut().map(|it| std::mem::take(&mut it.released)).unwrap_or_default()
     }
 
-    /// Stops collecting changes.
+    /// Stops recording added and released topic names, since no event loop remains to consume them.
     pub(crate) fn close(&self) {
         self.lock().changes = None;
     }

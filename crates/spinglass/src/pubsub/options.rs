@@ -8,14 +8,16 @@ use spinglass_core::{Message, Rating, Share, Sieve, Start, StreamId};
 
 use crate::pubsub::event::Event;
 
-/// Maximum number of a gap's packets that are checked one by one. A longer gap is reported to all
-/// subscriptions that receive anything.
+/// The maximum number of lost packets checked individually against a subscription's sampled
+/// fraction. A longer gap is reported to every subscription with a nonzero fraction.
 const GAP_PACKETS_MAX: u64 = 1 << 12;
 
-/// Gives the key of a message.
+/// A function that extracts a message's key, so that a newer queued message can replace an older
+/// one with the same key.
 type KeyOf = Box<dyn Fn(&Message) -> Bytes + Send + Sync>;
 
-/// The messages that a [`Group::subscribe_to`](crate::Group::subscribe_to) wants.
+/// The options for [`Group::subscribe_to`](crate::Group::subscribe_to): where a subscription
+/// starts, and which messages it receives.
 ///
 /// It chooses among the messages that this member receives by its share: it saves reading messages,
 /// not sending them.
@@ -24,56 +26,61 @@ pub struct Wanted {
     pub(crate) start: Start,
     /// Whether the subscription wants this member's own messages, too.
     pub(crate) own: bool,
-    /// The subscription's own share, if one was set.
+    /// The fraction of messages that this subscription receives, if it overrides the topic's
+    /// setting.
     pub(crate) rating: Option<Rating>,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
 }
 
 impl Wanted {
-    /// All messages from now on.
+    /// Returns subscription options that deliver every message published from now on.
     #[must_use]
     pub fn live() -> Self {
         Self::from(Start::Live)
     }
 
-    /// Begins with messages that are [kept](crate::Group::keep), or still held for repair.
+    /// Returns subscription options that begin with the messages that are
+    /// [retained](crate::Group::keep) or still buffered for retransmission.
     #[must_use]
     pub fn buffered() -> Self {
         Self::from(Start::Buffered)
     }
 
-    /// This member's own messages, too, in the order and with the gaps of any other sender's. With
-    /// this, all parts of an application can communicate through topics. A few messages from just
-    /// before the subscription may come, too.
+    /// Also delivers this member's own messages, with the same ordering and loss reports as any
+    /// other sender's, so that parts of one application can communicate through topics. A few
+    /// messages from just before the subscription may arrive too.
     #[must_use]
     pub fn with_own(self) -> Self {
         Self { own: true, ..self }
     }
 
-    /// Only a share of each sender's messages, whatever other subscriptions of this member receive.
-    /// Subscriptions that don't set this use [`Group::set_rating`](crate::Group::set_rating).
+    /// Delivers only the fraction `rating` of each sender's messages, regardless of this member's
+    /// other subscriptions. Without this option, [`Group::set_rating`](crate::Group::set_rating)
+    /// applies.
     #[must_use]
     pub fn share(self, rating: Rating) -> Self {
         Self { rating: Some(rating), ..self }
     }
 
-    /// Only messages whose [headers](Message::headers) match a filter. Missing headers are null.
+    /// Delivers only the messages whose [headers](Message::headers) match `filter`. Missing headers
+    /// count as null.
     #[must_use]
     pub fn only(self, filter: Filter) -> Self {
         Self { filter: Some(filter), ..self }
     }
 
-    /// Only the newest waiting message of each key: it replaces the one before. So a slow reader
-    /// gets the newest message of each key, and misses none of these as long as there is space for
-    /// one message of every key. The messages that remain keep their sender's order. The node's
-    /// event loop calls `key`, which must be quick and not panic.
+    /// Keeps only the newest unread message per key, replacing older ones. A slow reader thus gets
+    /// every key's latest message, as long as the queue can hold one per key. The remaining
+    /// messages keep their sender's order. `key` runs on the node's event loop, so it must be quick
+    /// and must not panic.
     #[must_use]
     pub fn latest(self, key: impl Fn(&Message) -> Bytes + Send + Sync + 'static) -> Self {
         Self { key_of: Some(Box::new(key)), ..self }
     }
 
-    /// Whether the subscription wants an event.
+    /// Whether `event` passes the subscription's header filter and lies in its sampled fraction of
+    /// messages.
     pub(crate) fn has(&self, event: &Event) -> bool {
         match event {
             Event::Message(message) => {
@@ -85,19 +92,22 @@ impl Wanted {
         }
     }
 
-    /// Whether the subscription queues only some of the messages that arrive together.
+    /// Whether the subscription filters, samples or replaces messages, so that it cannot queue a
+    /// received batch whole.
     pub(crate) fn is_selective(&self) -> bool {
         self.filter.is_some()
             || self.key_of.is_some()
             || self.rating.is_some_and(|it| it < Rating::ALL)
     }
 
-    /// Whether any of these packets is in the subscription's share.
+    /// Whether any of the `packets` packets starting at number `from` is in the fraction of
+    /// `stream` that this subscription receives.
     fn takes(&self, stream: &StreamId, from: u64, packets: u64) -> bool {
         self.rating.is_none_or(|rating| takes(rating, stream, from, packets))
     }
 
-    /// The event's key, if the event replaces an older one.
+    /// The key by which this message replaces an older queued one; `None` for other events, or
+    /// unless `latest` is set.
     pub(crate) fn key(&self, event: &Event) -> Option<Bytes> {
         match (event, &self.key_of) {
             (Event::Message(message), Some(key_of)) => Some(key_of(message)),
@@ -106,7 +116,8 @@ impl Wanted {
     }
 }
 
-/// Whether any of these packets of a stream is in a share.
+/// Whether any of the `packets` packets of `stream` starting at number `from` lies in the sampled
+/// fraction `rating`.
 pub(crate) fn takes(rating: Rating, stream: &StreamId, from: u64, packets: u64) -> bool {
     if rating == Rating::NONE || rating == Rating::ALL {
         return rating == Rating::ALL;

@@ -12,27 +12,27 @@ use crate::node::Shared;
 use crate::runtime::clock::Clock;
 use crate::runtime::inbox::Command;
 
-/// Maximum number of sightings that wait for their receiver.
+/// The capacity of the queue of message trace events that the application has not yet read.
 const SIGHTINGS_MAX: usize = 4096;
 
-/// A sighting of a followed message at this member: see
+/// A trace event: this member sent, received or delivered a sampled message. See
 /// [`Node::follow_messages`](crate::Node::follow_messages).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sighting {
-    /// The time, by this member's wall clock.
+    /// When the trace event occurred, by this member's wall clock.
     pub time: SystemTime,
-    /// The message's stream.
+    /// The stream (sender and topic) that the traced message belongs to.
     pub stream: StreamId,
-    /// The packet in which it starts. Small messages that start in the same one are followed as
-    /// one.
+    /// The sequence number of the packet in which the traced message starts. Small messages that
+    /// start in the same packet are traced as one.
     pub first: Sequence,
-    /// The topic's text, if it is known here.
+    /// The name of the traced message's topic, if this member knows it.
     pub topic: Option<Arc<str>>,
-    /// The event.
+    /// Whether this member sent, received or delivered the traced message.
     pub seen: Seen,
 }
 
-/// Sightings of followed messages, in order.
+/// An ordered stream of the trace events for sampled messages at this member.
 #[derive(Debug)]
 pub struct Sightings {
     queue: mpsc::Receiver<spinglass_core::Sighting>,
@@ -50,8 +50,8 @@ impl Sightings {
         Ok(Self { queue, clock, shared })
     }
 
-    /// The next sighting; `None` once the node is gone and all were read. Some thousand may wait;
-    /// further ones are counted as missed.
+    /// Waits for the next trace event; `None` once the node has stopped and all were read. Up to
+    /// 4,096 are buffered, and further ones are counted as missed.
     pub async fn next(&mut self) -> Option<Sighting> {
         let spinglass_core::Sighting { at, stream, sequence, seen } = self.queue.recv().await?;
         let topic = self.shared.names.text(stream.topic);

@@ -16,19 +16,21 @@ use crate::pubsub::event::{Event, Lagged};
 use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
 
-/// Streams whose dropped events are counted one by one.
+/// The maximum number of streams with their own count of dropped events. Further streams share one
+/// count.
 const LAGGED_MAX: usize = 65_536;
 
 /// The limits of a subscriber's queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Limits {
-    /// Events.
+    /// The maximum number of events in a subscriber's queue.
     pub(crate) events: usize,
-    /// Bytes of their messages. One message always fits.
+    /// The maximum total payload bytes in a subscriber's queue. An empty queue accepts one message
+    /// of any size.
     pub(crate) bytes: usize,
 }
 
-/// A queue that its subscriber and the task share.
+/// An event queue shared between the node's task, which fills it, and the subscriber that reads it.
 pub(crate) type SharedQueue = Arc<Queue>;
 
 type MessageFilter = Box<dyn Fn(&Message) -> bool + Send>;
@@ -42,7 +44,8 @@ type MessageFilter = Box<dyn Fn(&Message) -> bool + Send>;
 pub(crate) struct Queue {
     limits: Limits,
     wanted: Wanted,
-    /// The subscription's topic, unless it is by a pattern.
+    /// Keeps the topic's name registered while the subscription exists; `None` for a pattern
+    /// subscription.
     _topic: Option<Name>,
     state: Mutex<State>,
 }
@@ -50,19 +53,22 @@ pub(crate) struct Queue {
 #[derive(Default)]
 struct State {
     events: VecDeque<Delivery>,
-    /// The messages in its batches, beyond one for each.
+    /// The number of queued messages that `events.len()` does not count: all but one of each batch.
     batched: usize,
     bytes: usize,
     lagged: BTreeMap<StreamId, Lagged>,
     members: BTreeMap<MemberId, Event>,
-    /// The index of each key's message among the events.
+    /// For each key, the index in `events` of its newest message, which a later one with that key
+    /// replaces.
     latest: BTreeMap<Bytes, usize>,
     /// Indices of messages that a newer one has superseded. They are removed in bulk.
     superseded: Vec<usize>,
-    /// The topics of the waiting events, and of those that were taken last.
+    /// Keeps the topic names of queued events resolvable. `taken_names` does so for the batch that
+    /// the subscriber is reading.
     names: BTreeMap<TopicId, Name>,
     taken_names: BTreeMap<TopicId, Name>,
-    /// The member's own messages that any of these matches are not queued.
+    /// Predicates that exclude this member's own messages: one that matches any of them is not
+    /// queued.
     hidden: Vec<MessageFilter>,
     reader: Option<Waker>,
     closed: bool,
@@ -87,7 +93,8 @@ impl Queue {
         self.extend_named(events, None)
     }
 
-    /// Adds events like `extend`, for a topic whose text stays known until they have been read.
+    /// Queues events like `extend`, and keeps their topic's `name` resolvable until they have been
+    /// read.
     pub(crate) fn extend_named(
         &self,
         events: impl Iterator<Item = impl Into<Delivery>>,
@@ -128,17 +135,19 @@ impl Queue {
         self.wanted.own
     }
 
-    /// Whether one of those is [hidden](Subscription::hide_own).
+    /// Whether `event`, a message published by this member, is [filtered
+    /// out](Subscription::hide_own) of this subscription.
     pub(crate) fn hides(&self, event: &Event) -> bool {
         matches!(event, Event::Message(it) if self.lock().hidden.iter().any(|hides| hides(it)))
     }
 
-    /// The subscription's own share, if it has one.
+    /// The fraction of messages that this subscription receives, if it overrides the topic's
+    /// setting.
     pub(crate) const fn rating(&self) -> Option<Rating> {
         self.wanted.rating
     }
 
-    /// Whether the queue is closed.
+    /// Whether the queue accepts no more events, because the subscription has ended or was dropped.
     pub(crate) fn is_closed(&self) -> bool {
         self.lock().closed
     }
@@ -183,7 +192,8 @@ impl State {
         Self { closed: true, ..Self::default() }
     }
 
-    /// Counts a batch, if all of it fits and no report of dropped events must precede it.
+    /// Reserves queue capacity for a whole batch. Returns `false` if it does not fit, or if a
+    /// report of dropped events must come first.
     fn reserve(&mut self, batch: &MessageBatch, limits: Limits) -> bool {
         let fits = self.events.len() + self.batched + batch.len() <= limits.events
             && self.bytes + batch.payload_bytes() <= limits.bytes
@@ -195,8 +205,8 @@ impl State {
         fits
     }
 
-    /// Adds an event, or notes that there was no space. Returns false if it was a message that was
-    /// dropped.
+    /// Queues an event, or records it as dropped if the queue is full. Returns `false` if a message
+    /// was dropped.
     fn push(&mut self, mut event: Event, limits: Limits, wanted: &Wanted) -> bool {
         let key = wanted.key(&event);
         let (stream, bytes) = match &event {
@@ -235,8 +245,9 @@ impl State {
         true
     }
 
-    /// Removes a key's waiting message in favour of a new one of this size, which goes to the end
-    /// of the queue to keep its sender's order. Returns false if there is none, or no space.
+    /// Discards the queued message with `key` in favour of a new one of `bytes` bytes, which the
+    /// caller appends to keep sender order. Returns `false` if there is none or the new one does
+    /// not fit.
     fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
         let is_alone = self.events.len() - self.superseded.len() == 1;
         let Some(slot) = self.latest.get(key).copied() else { return false };
@@ -255,7 +266,8 @@ impl State {
         true
     }
 
-    /// Removes the superseded messages.
+    /// Removes the queued messages that newer ones with the same key have replaced, and adjusts the
+    /// per-key indices.
     fn compact(&mut self) {
         if self.superseded.is_empty() {
             return;
@@ -315,7 +327,7 @@ impl fmt::Debug for Queue {
     }
 }
 
-/// The events of one topic: its messages and gaps, and events about members.
+/// A stream of a topic's messages, notices of lost messages, and membership changes.
 ///
 /// It is a [`Stream`], and ends when the node does. A slow reader slows no other: messages that do
 /// not fit into the queue are dropped and reported as [`Event::Lagged`] at their position. Up to
@@ -343,8 +355,8 @@ impl Subscription {
         poll_fn(|cx| self.poll_event(cx)).await
     }
 
-    /// Appends all waiting events to `events`, at least one, and returns their number. Zero: the
-    /// node is gone and everything was read. For many small messages this is much cheaper than
+    /// Waits for events, appends all available ones to `events`, and returns their count, or 0 once
+    /// the node has stopped and all were read. For many small messages this is much cheaper than
     /// [`next`](Self::next).
     pub async fn next_batch(&mut self, events: &mut Vec<Event>) -> usize {
         let before = events.len();
@@ -366,7 +378,7 @@ impl Subscription {
         is_open
     }
 
-    /// Whether the node is gone.
+    /// Whether the subscription has ended, as it does when the node stops.
     pub(crate) fn is_closed(&self) -> bool {
         self.queue.is_closed()
     }
@@ -378,7 +390,8 @@ impl Subscription {
         self.queue.poll_take(&mut self.taken, cx).map(|_| self.pop())
     }
 
-    /// The next event that was taken. It leaves no empty batch behind.
+    /// Pops the next event from those already moved out of the shared queue, removing a batch along
+    /// with its last message.
     fn pop(&mut self) -> Option<Event> {
         match self.taken.front_mut()? {
             Delivery::Batch(batch) if batch.len() > 1 => batch.next().map(Event::Message),

@@ -6,18 +6,18 @@ use spinglass_core::TopicId;
 use spinglass_core::crypto::Domain;
 use spinglass_core::multicast::TopicTally;
 
-/// A topic, as this member sees it.
+/// The id, name and traffic counters of a topic that this member has seen.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Topic {
-    /// The topic's name on the wire.
+    /// The topic's id in packets, which is a hash of its name.
     pub id: TopicId,
-    /// The topic's text, if it is known here.
+    /// The topic's human-readable name, if this member knows it.
     pub text: Option<Arc<str>>,
-    /// The tally of its messages and packets.
+    /// The counts of messages published and packets received on this topic at this member.
     pub tally: TopicTally,
 }
 
-/// The name on the wire of a topic's text.
+/// Hashes a topic name to the id that identifies the topic in packets.
 pub(crate) fn id_of(text: &str) -> TopicId {
     TopicId::from_hash(spinglass_crypto::hash(Domain::Topic, text.as_bytes()))
 }

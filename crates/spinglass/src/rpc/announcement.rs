@@ -12,13 +12,17 @@ use super::directory::{Directory, Entry};
 use super::endpoint::{Cx, Remote};
 use super::wire::{Kind, Packet};
 
-/// Unanswered probes for one entry, so that many new workers do not flood a narrow link.
+/// The maximum number of unanswered probes that ask peers whether they know a new worker, so that
+/// many new workers do not flood a slow link.
 const OPEN_MAX: usize = 8;
-/// A probe is repeated after this time and two round trips.
+/// A probe that asks whether a peer knows a new worker is repeated after this time plus two round
+/// trips.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(250);
-/// A member that ignores so many is dead, or a released one.
+/// The number of unanswered worker announcement probes after which a peer is assumed to be dead or
+/// of an older release.
 const PROBES_MAX: u32 = 4;
-/// The longest wait of a worker. Its row has long reached a larger region by then.
+/// The maximum time that a new worker waits for its region to learn of it. Gossip has spread its
+/// advertisement by then, even in a large region.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 const ASKED_MAX: usize = 4096;
 
@@ -33,9 +37,11 @@ struct Round {
 #[derive(Debug, Default)]
 pub(super) struct Announcements {
     rounds: BTreeMap<Entry, Round>,
-    /// The entries of this member for which a round has begun.
+    /// This member's worker advertisements for which it has already started probing whether peers
+    /// know them.
     begun: BTreeSet<Entry>,
-    /// The probes of other members that wait for their rows, and until when.
+    /// Incoming probes to answer once the prober's worker advertisement arrives by gossip, each
+    /// with a reply address and expiry time.
     asked: BTreeMap<(MemberId, Entry), (SocketAddr, Instant)>,
 }
 
@@ -56,7 +62,8 @@ impl Announcements {
         self.rounds.contains_key(&entry)
     }
 
-    /// Forgets the entries that have left this member's row.
+    /// Drops the probing state of workers that this member no longer advertises, keeping only that
+    /// for `entries`.
     pub(super) fn retain(&mut self, entries: &BTreeSet<Entry>) {
         self.begun.retain(|entry| entries.contains(entry));
         self.rounds.retain(|entry, _| entries.contains(entry));

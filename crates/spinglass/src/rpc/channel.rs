@@ -8,7 +8,8 @@ use spinglass_core::wire::Malformed;
 use super::wire::{Body, HEADER_BYTES_MAX, Message, Packet};
 use crate::connection::{self, Limits};
 
-/// Released agents acknowledge 128 segments at most.
+/// The limits of a request/reply channel. The window is 128 segments, the most that agents of older
+/// releases can acknowledge.
 const LIMITS: Limits = Limits {
     window: u128::BITS as usize,
     message_bytes: crate::MESSAGE_BYTES_MAX + 4096,
@@ -23,13 +24,15 @@ impl Channel {
         Self(connection::Channel::new(&LIMITS, None, now))
     }
 
-    /// A receipt waits for the reply, to share its signature.
+    /// Queues a message about job attempt `attempt`. An `Accepted` receipt is delayed briefly, so
+    /// that it can share a signed packet with the reply.
     pub(super) fn send(&mut self, attempt: u64, body: Body, now: Instant) {
         let may_wait = matches!(body, Body::Accepted(_));
         self.0.push(attempt, Message { attempt, body }.encode(), may_wait, now);
     }
 
-    /// Takes a packet, and returns the messages that it completes.
+    /// Processes an incoming packet, and returns the request/reply messages that are now fully
+    /// reassembled.
     pub(super) fn receive(
         &mut self,
         packet: Packet,

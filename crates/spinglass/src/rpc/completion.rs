@@ -8,10 +8,12 @@ use super::service::POLL_INTERVAL;
 use super::{Reply, RpcError};
 use crate::{Closed, Group, env};
 
-/// Topics with counts of their own. All further ones share one.
+/// The maximum number of topics with their own job outcome counters. All further topics share one
+/// set.
 const TOPICS_MAX: usize = 4096;
 
-/// How this node's messages on a topic have ended since its start, once for each queue group.
+/// Counts of the outcomes of the queue group jobs that this node has published on a topic since it
+/// started. A message counts once per queue group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JobCounts {
@@ -19,7 +21,8 @@ pub struct JobCounts {
     pub done: u64,
     /// Jobs for which a worker has reported a failure.
     pub failed: u64,
-    /// Jobs that were given up: with their last allowed worker, or for lack of a worker or of room.
+    /// The number of jobs abandoned because their last allowed worker was lost, no worker existed,
+    /// or the backlog was full.
     pub lost: u64,
 }
 
@@ -52,7 +55,8 @@ impl Tally {
 }
 
 impl Group {
-    /// How the messages that this node has published here for queue groups have ended so far.
+    /// Returns how many of the queue group jobs that this node published on this topic are done,
+    /// failed or lost so far.
     #[must_use]
     pub fn job_counts(&self) -> JobCounts {
         let Tally { topics, others } = &self.shared().rpc.lock().endpoint.client.tally;

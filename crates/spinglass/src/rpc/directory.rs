@@ -14,15 +14,17 @@ use crate::{MemberId, Row, Value};
 pub(super) const ATTRIBUTE: &str = "&serves";
 /// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
-/// Messages wait this long for a transient group whose last worker has withdrawn, and so many round
-/// trips: the next worker connects, announces itself, and is found by a query.
+/// How long messages wait for a transient queue group that has lost its last worker, plus
+/// `VACANCY_ROUND_TRIPS` for a new worker to connect, advertise itself and be discovered.
 const TRANSIENT_VACANCY_MAX: Duration = Duration::from_secs(2);
 const VACANCY_ROUND_TRIPS: u32 = 4;
 const VACANT_ENTRIES_MAX: usize = 1024;
-/// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
+/// The maximum number of levels in a topic pattern. A pattern's `shape` has one bit per level for
+/// `+`, and the position of `#` in the higher bits.
 const LEVELS: usize = 8;
 
-/// How publishers treat a queue group.
+/// Determines whether a queue group applies backpressure to publishers and survives the loss of its
+/// last worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum QueuePolicy {
     /// The queue group outlasts its last worker for a while, and a full queue makes publishers
@@ -33,16 +35,19 @@ pub(crate) enum QueuePolicy {
     Transient,
 }
 
-/// A queue group. Groups of one name and different policies are different groups.
+/// Identifies a queue group by a hash of its name and its policy. The same name with another policy
+/// is a different group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct GroupId {
-    /// 31 bits of the hash of its name.
+    /// The upper 31 bits of the CRC-32 of the queue group's name; 0 is reserved for request
+    /// workers.
     hash: u32,
     pub(super) policy: QueuePolicy,
 }
 
 impl GroupId {
-    /// The workers that answer requests.
+    /// The reserved group id of workers that answer requests, as opposed to those in a named queue
+    /// group.
     pub(super) const RESPONDERS: Self = Self::decode(0);
     const LAST: Self = Self::decode(u32::MAX);
 
@@ -50,13 +55,14 @@ impl GroupId {
         Self { hash: (crc32fast::hash(name.as_bytes()) >> 1).max(1), policy }
     }
 
-    /// Whether the group's jobs arrive without a permit to begin. Requests are spared that round
-    /// trip, and the jobs of a transient group may be repeated anyway.
+    /// Whether a worker must ask the sender before starting one of this group's jobs. Requests skip
+    /// that round trip, and a transient group's jobs may be repeated anyway.
     pub(super) fn needs_claims(self) -> bool {
         self != Self::RESPONDERS && self.policy == QueuePolicy::Persistent
     }
 
-    /// In rows and packets, the policy is the lowest bit.
+    /// Decodes a queue group id from its form in table rows and packets, where the lowest bit is
+    /// the policy.
     pub(super) const fn decode(word: u32) -> Self {
         let policy = if word & 1 == 0 { QueuePolicy::Persistent } else { QueuePolicy::Transient };
         Self { hash: word >> 1, policy }
@@ -67,7 +73,8 @@ impl GroupId {
     }
 }
 
-/// A topic or a pattern, and a group. After a collision of hashes, the worker refuses the job.
+/// A worker advertisement: the hashed topic or pattern that it serves, and its group. On a hash
+/// collision, the worker refuses the job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Entry {
     shape: u16,
@@ -104,7 +111,7 @@ impl Entry {
         })
     }
 
-    /// The entry's form in the header of a probe.
+    /// Packs the worker advertisement into the two 64-bit header fields of a probe packet.
     pub(super) fn to_words(self) -> (u64, u64) {
         (u64::from(self.shape) << 32 | u64::from(self.hash), self.group.encode().into())
     }
@@ -118,7 +125,8 @@ impl Entry {
     }
 }
 
-/// The hash of the pattern of this shape that would match a topic.
+/// Hashes `topic` after substituting wildcards at the levels given by `shape`, for comparison with
+/// an advertised pattern's hash.
 fn hash_as(shape: u16, topic: &str) -> u32 {
     if shape == 0 {
         return crc32fast::hash(topic.as_bytes());
@@ -130,7 +138,8 @@ fn hash_as(shape: u16, topic: &str) -> u32 {
     crc32fast::hash(levels.chain(rest_at.map(|_| "#")).collect::<Vec<_>>().join("/").as_bytes())
 }
 
-/// A member with workers.
+/// A member's advertisement of the topics and queue groups that its workers serve, with its
+/// address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Advert {
     pub(super) member: Responder,
@@ -140,7 +149,8 @@ pub(super) struct Advert {
 }
 
 impl Advert {
-    /// The attribute's value. It names its member, since the results of queries do not.
+    /// Encodes `entries` as the value of the `&serves` table attribute. It includes the member id,
+    /// which query results lack.
     pub(super) fn encode(id: MemberId, entries: &BTreeSet<Entry>) -> Value {
         let mut out = id.0.to_vec();
         entries.iter().for_each(|entry| entry.encode(&mut out));
@@ -165,14 +175,17 @@ impl Advert {
 pub(super) struct Directory {
     shapes: BTreeSet<u16>,
     members: BTreeMap<Entry, Vec<Arc<Advert>>>,
-    /// Entries of queue groups that have lost their last worker, and when they end.
+    /// The advertisements of queue groups that have lost their last worker, each with its expiry
+    /// time.
     vacant: BTreeMap<Entry, Instant>,
-    /// The members that had workers in the last directory, and are out of sight now.
+    /// The members that had workers in the previous directory, and have since left the table or
+    /// become unreachable.
     pub(super) vanished: BTreeSet<MemberId>,
 }
 
 impl Directory {
-    /// Orders members by region, and then differently at each sender.
+    /// Indexes members by the topics that they serve. The local region comes first, and the rest of
+    /// the order differs per sender.
     pub(super) fn new(own: MemberId, mut adverts: Vec<Arc<Advert>>) -> Self {
         let number = |id: MemberId| u128::from_le_bytes(id.0);
         adverts.sort_by_key(|it| (!it.is_near, number(it.member.id).wrapping_mul(number(own) | 1)));
@@ -186,7 +199,8 @@ impl Directory {
         directory
     }
 
-    /// Keeps the queue groups of an earlier directory that have no worker now.
+    /// Carries over queue groups from the `earlier` directory that now have no worker, so that they
+    /// keep receiving messages for a grace period.
     pub(super) fn inherit(&mut self, earlier: &Self, now: Instant) {
         for entry in earlier.members.keys().filter(|it| it.group != GroupId::RESPONDERS) {
             let is_outage = earlier.vacant.contains_key(entry)
@@ -205,7 +219,8 @@ impl Directory {
         }
     }
 
-    /// Forgets the groups that have been without a worker for too long. Returns whether any has.
+    /// Removes the queue groups that have had no worker for too long. Returns whether any was
+    /// removed.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
         let before = self.vacant.len();
         self.vacant.retain(|entry, until| now < *until || self.members.remove(entry).is_none());

@@ -8,22 +8,27 @@ use spinglass_core::{Driver, Instant, Node as CoreNode, Now};
 use super::directory::{ATTRIBUTE, Advert, Directory};
 use crate::{RowKind, Table, Value, ZonePath};
 
-/// Members of queue groups subscribe to this topic, so that other regions know whether to ask.
+/// The topic that members with queue group workers subscribe to, so that other regions know whether
+/// to query for workers.
 pub(super) const MARKER_TOPIC: &str = "&queues";
-/// Other regions are asked again after this time, and their answer is trusted for that one.
+/// The minimum interval between queries for workers in other regions. A result stays valid for
+/// `FAR_TRUSTED`.
 const FAR_REFRESH: Duration = Duration::from_secs(2);
 const FAR_TRUSTED: Duration = Duration::from_secs(5);
-/// The time for that query, beside so many round trips.
+/// The base timeout of a query for workers in other regions. `QUERY_ROUND_TRIPS` round trips are
+/// added.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
 const QUERY_ROUND_TRIPS: u32 = 4;
 /// The round trip that is assumed of another region until it is measured, as in RFC 9002.
 const RTT_INITIAL: Duration = Duration::from_millis(333);
-/// How long a new node waits for its seeds and its table, before it concludes that nobody serves.
+/// How long a new node waits to reach its seeds and sync the membership table before it may
+/// conclude that a topic has no workers.
 const JOIN_TIME: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Default)]
 pub(super) struct Discovery {
-    /// The table's revision that the directory reflects.
+    /// The membership table revision from which the worker directory was built; `None` forces a
+    /// rebuild.
     revision: Option<u64>,
     adverts: Vec<Arc<Advert>>,
     far: Vec<Arc<Advert>>,
@@ -43,7 +48,8 @@ impl Discovery {
         self.revision = None;
     }
 
-    /// Returns the directory if it has changed.
+    /// Rebuilds the worker directory from the membership table and the last cross-region query.
+    /// Returns it only if it changed.
     pub(super) fn update(
         &mut self,
         driver: &mut Driver,
@@ -104,7 +110,8 @@ impl Discovery {
         self.far_round_trip.max(node.longest_rtt())
     }
 
-    /// Whether the caller must now run [`query`], and report its result.
+    /// Marks a lookup of other regions' workers as started if one is due. If it returns true, the
+    /// caller must run [`query`] and report the result.
     pub(super) fn begin_query(&mut self, now: Instant) -> bool {
         let is_due = self.has_regions && self.far_at.is_none_or(|at| now >= at + FAR_REFRESH);
         is_due && !std::mem::replace(&mut self.is_asking, true)
@@ -127,7 +134,8 @@ impl Discovery {
     }
 }
 
-/// The workers outside a region, and whether some may be missing.
+/// Queries the fleet-wide table for workers outside `region`. Also returns whether the result may
+/// be incomplete.
 pub(super) async fn query(
     table: Table,
     region: ZonePath,

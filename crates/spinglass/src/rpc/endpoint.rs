@@ -16,26 +16,30 @@ use super::wire::{Kind, Packet};
 /// A member and its address.
 pub(super) type Remote = (MemberId, SocketAddr);
 
-/// The host's part in one step.
+/// The context for one step of the request/reply state machine: the time, callbacks into the node,
+/// and outgoing packets.
 pub(super) struct Cx<'a> {
     pub(super) now: Instant,
     pub(super) packet_bytes: usize,
-    /// Whether the rules allow a member an action.
+    /// Checks whether the access rules allow a member to perform an action.
     pub(super) allows: &'a dyn Fn(MemberId, &Action<'_>) -> bool,
-    /// Whether a member is a live one of this region.
+    /// Checks whether an id belongs to a live member of this node's region.
     pub(super) is_member: &'a dyn Fn(MemberId) -> bool,
     /// The round trip to a member, if it has been measured.
     pub(super) rtt: &'a dyn Fn(MemberId) -> Option<Rtt>,
-    /// The bytes that the path to a member takes now, from a connection with so many in flight.
+    /// Returns the bytes that congestion control now allows to a member, given the connection's
+    /// unacknowledged bytes.
     pub(super) room: &'a dyn Fn(Remote, usize) -> usize,
-    /// Set if a connection waits for that. The host then polls again once there may be more.
+    /// Set if congestion control blocked a send. The node's task then polls again when capacity may
+    /// be available.
     pub(super) is_blocked: bool,
-    /// Packets to send, also to this member itself.
+    /// The outgoing packets with their destinations, which may include this member itself.
     pub(super) out: Vec<(Remote, Packet)>,
 }
 
 impl Cx<'_> {
-    /// Sends a channel's packets, with this kind, connection and token.
+    /// Queues as many of `channel`'s packets as congestion control allows, each with the `header`
+    /// (packet kind, connection id, server token).
     pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: (Kind, u64, u64)) {
         channel.learn_rtt(|| (self.rtt)(to.0));
         let mut room = (self.room)(to, channel.in_flight());
@@ -64,7 +68,8 @@ impl Endpoint {
         }
     }
 
-    /// Handles a packet whose sender the host has verified.
+    /// Parses a packet from an already authenticated sender, and passes it to the client, the
+    /// server or the worker announcements.
     pub(super) fn receive(&mut self, from: Remote, bytes: &Bytes, cx: &mut Cx<'_>) {
         let Ok(packet) = Packet::parse(bytes) else { return };
         match packet.kind {
@@ -78,7 +83,8 @@ impl Endpoint {
         }
     }
 
-    /// Runs timers and makes packets. Returns when to call it again, unless there is input before.
+    /// Runs due timers and queues outgoing packets in `cx`. Returns when to poll again if no input
+    /// arrives first.
     pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let probe_at = self.announcements.poll(&self.client.directory, cx);
         [self.client.poll(cx), self.server.poll(cx), probe_at].into_iter().flatten().min()

@@ -25,15 +25,16 @@ pub enum RpcError {
     /// The worker has reported a failure.
     #[error("the worker {:?} failed: {reason:?}", worker.name)]
     Failed {
-        /// The worker's member.
+        /// The member that runs the worker that reported the failure.
         worker: Responder,
-        /// The worker's own text.
+        /// The error message that the worker supplied.
         reason: String,
     },
-    /// The rules lack this right.
+    /// The access rules do not grant the named permission, such as publishing on the request's
+    /// topic.
     #[error("the rules do not grant {0:?}: add it to this member's rule")]
     Denied(String),
-    /// The message is too large.
+    /// The request's payload or headers exceed the size limit.
     #[error(transparent)]
     TooLarge(#[from] TooLarge),
     /// This node has too many open requests.

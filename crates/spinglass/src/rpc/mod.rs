@@ -48,33 +48,35 @@ pub use self::worker::{Job, Worker, WorkerBuilder};
 /// The default timeout of a request on a local network. Five round trips of the longest path are
 /// added to it.
 pub const TIMEOUT_DEFAULT: Duration = Duration::from_secs(2);
-/// The longest default timeout.
+/// The cap on a request's default timeout after the allowance for round trips is added.
 pub const TIMEOUT_DEFAULT_MAX: Duration = Duration::from_secs(10);
 /// The longest timeout of a request.
 pub const TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
-/// The default number of jobs that a worker holds.
+/// The default limit on the jobs that a worker holds, running or queued.
 pub const CAPACITY_DEFAULT: usize = 256;
-/// The largest capacity of a worker.
+/// The highest configurable limit on the jobs that a worker holds, running or queued.
 pub const CAPACITY_MAX: usize = 4096;
-/// The most repeats that a queue group can allow for one job.
+/// The highest configurable number of times that a queue group job is redelivered after its worker
+/// is lost.
 pub const REPEATS_MAX: u32 = 100;
-/// Distinct pairs of topic and group that the workers of one member may have.
+/// The maximum number of distinct (topic, queue group) pairs that one member's workers may serve.
 pub const SERVED_MAX: usize = 24;
-/// Bytes of a topic, and of a queue group's name.
+/// The maximum length in bytes of a request's topic name, and of a queue group's name.
 const NAME_BYTES_MAX: usize = 255;
 const REASON_BYTES_MAX: usize = 1024;
 
 type Pending<T> = Pin<Box<dyn Future<Output = Result<T, RpcError>> + Send>>;
 
-/// Counters of one node.
+/// A node's counters of requests and queue group jobs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RpcStats {
-    /// Requests made. One to all members counts once for each.
+    /// The number of requests that this node has made. A request to all members counts once per
+    /// member.
     pub requests: u64,
     /// Requests that have ended without a reply.
     pub requests_failed: u64,
-    /// Published messages, once for each of their queue groups.
+    /// The number of messages published to queue groups, counted once per group.
     pub queued: u64,
     /// Queued messages that no worker is known to have finished or failed.
     pub queued_lost: u64,

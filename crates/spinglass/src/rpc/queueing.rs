@@ -12,12 +12,13 @@ use super::directory::{GroupId, QueuePolicy};
 use super::service::{Service, State};
 use crate::Draft;
 
-/// A message for queue groups.
+/// A published message to be sent to one worker of each queue group on its topic.
 #[derive(Debug)]
 pub(super) struct Published {
     pub(super) topic: Arc<str>,
     draft: Draft,
-    /// The message's form for transient groups, if that differs.
+    /// An alternative encoding of the message for transient queue groups, which gateways use;
+    /// `None` to send them `draft`.
     for_transient: Option<Draft>,
 }
 
@@ -28,7 +29,8 @@ impl Published {
     }
 }
 
-/// Room for one message in all queue groups of a topic. It holds the service's lock.
+/// A reservation of backlog capacity for one message in all queue groups of a topic. It holds the
+/// request service's lock.
 pub(crate) struct Permit<'a> {
     service: &'a Service,
     state: MutexGuard<'a, State>,
@@ -37,7 +39,8 @@ pub(crate) struct Permit<'a> {
 }
 
 impl Service {
-    /// A check without a lock: `false` in a fleet that has no queue groups.
+    /// A lock-free precheck of whether `topic` could have queue groups. Always `false` in a fleet
+    /// that has none.
     pub(crate) fn may_have_queue_groups(&self, topic: &str) -> bool {
         self.has_queues.load(Ordering::Acquire)
             && !topic.starts_with('&')
@@ -52,8 +55,8 @@ impl Service {
         }
     }
 
-    /// The transient groups that would get a message now. `None` if it would wait for the answers
-    /// of other regions, unless one of those was unreachable the last time.
+    /// Returns the ids of the transient queue groups that a message on `topic` would reach now.
+    /// `None` if other regions must be queried first, unless one was unreachable last time.
     pub(crate) fn transient_groups(&self, topic: &str) -> Option<Vec<u32>> {
         if !self.has_queues.load(Ordering::Acquire) {
             return Some(Vec::new());
@@ -69,7 +72,8 @@ impl Service {
         GroupId::new(name, QueuePolicy::Transient).encode()
     }
 
-    /// Reserves room for a message. If there is none, publishers are woken after the next turn.
+    /// Reserves capacity for one message in the topic's queue groups. If one is full, returns
+    /// `None`, and publishers are woken after the next event-loop iteration.
     pub(crate) fn reserve<'a>(&'a self, topic: &'a Arc<str>) -> Option<Permit<'a>> {
         let mut state = self.lock();
         let (client, now) = (&state.endpoint.client, self.clock.monotonic());

@@ -15,35 +15,36 @@ use super::{Pending, RpcError, TIMEOUT_DEFAULT, TIMEOUT_MAX, check_topic};
 use crate::node::Shared;
 use crate::{Draft, Group, MemberId, Pattern, Row, env};
 
-/// A member that has workers.
+/// The name and id of a member whose workers answer requests or process queue group jobs.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct Responder {
     /// The member's name, or its host's if it has none.
     pub name: Arc<str>,
-    /// The member's id.
+    /// The id of the member that runs the worker.
     pub id: MemberId,
 }
 
-/// A worker's answer.
+/// A worker's successful response to a request: its headers, its payload and the member that sent
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reply {
     /// The member that has answered.
     pub worker: Responder,
-    /// The reply's headers.
+    /// The named values that the worker attached to its reply.
     pub headers: Row,
-    /// The reply's payload.
+    /// The application-defined bytes that the worker returned.
     pub payload: Bytes,
 }
 
-/// The answers of all members that serve a topic, by name.
+/// The results of a request to all members that serve a topic, sorted by member name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Replies {
     /// One reply from each member that has replied.
     pub replies: Vec<Reply>,
-    /// The others, with the reasons.
+    /// The members that were asked and gave no reply, each with its error.
     pub missing: Vec<(Responder, RpcError)>,
     /// Whether the workers of some regions are unknown, and were not asked.
     pub is_partial: bool,
@@ -55,7 +56,8 @@ pub struct Replies {
 pub struct Request {
     topic: Group,
     content: Draft,
-    /// `None` for the default.
+    /// How long to wait for the reply; `None` selects the default, which depends on the round-trip
+    /// time.
     timeout: Option<Duration>,
     retries: bool,
 }
@@ -66,7 +68,8 @@ pub struct Request {
 pub struct RequestAll(Request);
 
 impl Group {
-    /// Asks one of the workers that [serve](Self::serve) this topic. Subscribers see nothing of it.
+    /// Builds a request to one of the workers that [serve](Self::serve) this topic; awaiting it
+    /// sends it. Ordinary subscribers do not receive it.
     pub fn request(&self, message: impl Into<Draft>) -> Request {
         Request { topic: self.clone(), content: message.into(), timeout: None, retries: false }
     }
@@ -141,7 +144,8 @@ impl RequestAll {
         Self(self.0.timeout(timeout))
     }
 
-    /// The members to ask, and whether others may exist. Half of the time is left for replies.
+    /// Discovers the members that serve the topic, and whether that list may be incomplete. Leaves
+    /// half of the timeout for replies.
     async fn responders(&self, begun: Instant) -> Result<(BTreeSet<Responder>, bool), RpcError> {
         let Request { topic, timeout, .. } = &self.0;
         loop {

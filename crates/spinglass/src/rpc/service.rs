@@ -23,10 +23,12 @@ use crate::{Alarm, Subscription, Table, env};
 
 const LOSS_ALARM: &str = "queue_messages_lost";
 const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
-/// The time that a stopping publisher leaves for moving jobs, and then for detaching them.
+/// How long a stopping publisher lets jobs move to idle workers. It then has `DETACH_TIME` to
+/// permit the rest to run without it.
 const BALANCE_TIME: Duration = Duration::from_millis(250);
 const DETACH_TIME: Duration = Duration::from_secs(2);
-/// The pause between two checks of a condition that is seldom awaited.
+/// The polling interval for infrequent waits, such as for worker discovery or for jobs to drain at
+/// shutdown.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 #[derive(Debug)]
@@ -38,14 +40,18 @@ pub(super) struct State {
     pub(super) marker: Option<Subscription>,
     pub(super) is_serving: bool,
     pub(super) is_closed: bool,
-    /// Published messages that wait for the workers of other regions to be known, and their bytes.
+    /// Published messages held until the workers in other regions have been discovered, and their
+    /// total size in bytes.
     pub(super) parked: (Vec<Published>, usize),
     pub(super) is_publisher_waiting: bool,
-    /// The number of lost messages that the alarm has reported, and when it ends.
+    /// The count of lost queue group messages when the loss alarm was last raised, and the time at
+    /// which to clear the alarm.
     reported: (u64, Option<Instant>),
-    /// Whether a handle has changed something since the last turn.
+    /// Whether a request or worker handle has modified this state since the last event-loop
+    /// iteration.
     is_changed: bool,
-    /// Whether a connection waits for room on its path, which any turn may bring.
+    /// Whether congestion control has blocked a send, which is then retried in every event-loop
+    /// iteration.
     is_blocked: bool,
     due: Option<Instant>,
     task: Option<Waker>,
@@ -54,7 +60,8 @@ pub(super) struct State {
 #[derive(Debug)]
 pub(crate) struct Service {
     state: Mutex<State>,
-    /// Spares publishers the lock in a fleet without queue groups.
+    /// Whether the fleet has any queue groups. It lets publishers skip the lock when there are
+    /// none.
     pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
 }
@@ -84,7 +91,7 @@ impl Service {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the state, and wakes the node's task.
+    /// Runs `change` on the locked request/reply state, and wakes the node's task to act on it.
     pub(super) fn change<T>(&self, change: impl FnOnce(&mut State, Instant) -> T) -> T {
         let mut state = self.lock();
         let result = change(&mut state, self.clock.monotonic());
@@ -95,7 +102,8 @@ impl Service {
         result
     }
 
-    /// Whether the node's task has work here.
+    /// Registers the waker of the node's task, and returns whether the request/reply state has
+    /// changes to process.
     fn poll(&self, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
         state.task.get_or_insert_with(|| cx.waker().clone());
@@ -151,7 +159,8 @@ impl Service {
         }
     }
 
-    /// Ends all requests and workers.
+    /// Marks the service as closed, which fails all pending requests and ends every worker's stream
+    /// of jobs.
     fn close(&self) {
         let mut state = self.lock();
         (state.is_closed, state.task) = (true, None);
@@ -159,7 +168,8 @@ impl Service {
         std::mem::take(&mut state.workers).into_values().for_each(Waker::wake);
     }
 
-    /// Follows changes of the table.
+    /// Updates the worker directory from the membership table, and queues the messages that were
+    /// waiting for worker discovery.
     pub(super) fn refresh(shared: &Shared, state: &mut State, driver: &mut Driver, now: Instant) {
         let expects_others = shared.seeds.has_others() || shared.remembered > 0;
         let client = &mut state.endpoint.client;
@@ -188,7 +198,8 @@ impl Service {
         }
     }
 
-    /// Runs one turn of the node's task. Returns the time of the next one.
+    /// Runs one event-loop iteration for requests: processes packets and timers, wakes callers and
+    /// sends the output. Returns when the next is due.
     fn turn(
         shared: &Arc<Shared>,
         driver: &mut Driver,
@@ -253,7 +264,7 @@ impl Service {
     }
 }
 
-/// The service's part in its node's event loop.
+/// Drives the request/reply and queue group service from its node's event loop.
 #[derive(Debug)]
 pub(crate) struct RpcLayer(pub(crate) Arc<Shared>);
 
@@ -272,7 +283,8 @@ impl Layer for RpcLayer {
 }
 
 impl State {
-    /// Passes the results of a turn to the callers that wait for them.
+    /// Delivers finished requests to their callers, wakes workers and blocked publishers, and
+    /// updates the alarm for lost queue group messages.
     fn notify(&mut self, shared: &Shared, now: Instant) {
         let Endpoint { client, server, .. } = &mut self.endpoint;
         for (id, result) in client.finished.drain(..) {

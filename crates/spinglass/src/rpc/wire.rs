@@ -9,7 +9,7 @@ use super::directory::{Entry, GroupId};
 use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
 use crate::{Draft, Row, connection};
 
-/// Bytes of a packet beside its segment, at most.
+/// The maximum bytes of overhead in a request/reply packet, besides its data segment.
 pub(super) const HEADER_BYTES_MAX: usize = 1 + 2 * 8 + 6 * 10;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -19,12 +19,14 @@ pub(super) enum Kind {
     ToClient,
     /// The server does not know the connection.
     Reset,
-    /// Asks a silent client whether it still has a connection. Released members ignore this kind,
-    /// and all below.
+    /// Asks a silent client whether it still has the connection. Members of older releases ignore
+    /// this packet kind and all later ones.
     Query,
-    /// The answer that it has not, with the client's instance as the token.
+    /// A client's reply to `Query` that it no longer has the connection. The token field carries
+    /// the client's per-process id.
     Closed,
-    /// Asks whether the sender's entry is known. That takes the place of connection and token.
+    /// Asks whether the receiver knows the sender's worker advertisement, which is packed into the
+    /// connection and token fields.
     Probe,
     Known,
     Unknown,
@@ -46,9 +48,10 @@ impl Kind {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Packet {
     pub(super) kind: Kind,
-    /// Drawn by the client.
+    /// The connection id, chosen at random by the client.
     pub(super) connection: u64,
-    /// Drawn by the server, so that no old packet is valid in a new connection. Zero asks for it.
+    /// A random token chosen by the server, so that old packets are invalid in a new connection. A
+    /// client sends zero to request one.
     pub(super) token: u64,
     pub(super) body: connection::Packet,
 }
@@ -102,7 +105,8 @@ pub(super) struct Work {
     pub(super) content: Draft,
 }
 
-/// How a worker has ended an attempt. After `Busy`, `NotServing` and `Denied`, it has not run.
+/// The result of one attempt to run a job on a worker. `Busy`, `NotServing` and `Denied` guarantee
+/// that the attempt did not run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
     Reply(Draft),
@@ -118,20 +122,24 @@ pub(super) enum Body {
     /// A job, with the milliseconds for which its sender still waits; zero for no limit.
     Job(Work, u64),
     Cancel,
-    /// With an attempt above zero a ping offers permits, or accepts that offer. The attempt then
-    /// names the client's instance. The variants from `Claim` on are only sent after both.
+    /// A liveness check. With the client's per-process id as a nonzero attempt number, it offers or
+    /// accepts job-start permits. The variants from `Claim` on are sent only after both sides
+    /// agree.
     Ping,
-    /// The receipt, with the number of jobs that the worker holds at most.
+    /// Acknowledges that a worker has queued the job, and reports how many jobs it can hold.
     Accepted(u64),
     Ended(Outcome),
-    /// Asks for the permit to begin a job, which may then be repeated so many times.
+    /// Asks the sender for permission to start a job, and gives the number of redeliveries allowed
+    /// if the worker is then lost.
     Claim(u32),
     Grant,
-    /// Gives a permit back.
+    /// Returns an unused permission to start a job, so that the sender may move the job to another
+    /// worker.
     Waiting,
-    /// The client is about to stop, so all its jobs may begin.
+    /// Announces that the client is stopping, so workers may start all its jobs without asking.
     Detach,
-    /// Asks for `Idle` once a worker behind this entry has nothing to do.
+    /// Requests an `Idle` message as soon as a worker for this advertised topic and group has no
+    /// jobs.
     Watch(Entry),
     Idle(Entry),
 }
@@ -143,7 +151,7 @@ pub(super) struct Message {
 }
 
 impl Message {
-    /// The encoding in two parts, so that a payload is not copied.
+    /// Encodes the message as a separate header and payload, so that the payload is not copied.
     pub(super) fn encode(&self) -> (Vec<u8>, Bytes) {
         let (mut out, mut payload) = (vec![0], Bytes::new());
         out.put_varint(self.attempt);

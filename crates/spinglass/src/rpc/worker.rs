@@ -22,10 +22,12 @@ use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
 use crate::{Closed, Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge, env};
 
-/// How long after its start a node's new workers wait for it to meet its region.
+/// The time from node startup during which new workers wait for the node to discover its region's
+/// members.
 const JOIN_TIME: Duration = Duration::from_secs(3);
 
-/// The description of a worker. Awaiting starts it, and returns once its region can reach it.
+/// Configures a worker for requests or a queue group. Awaiting it starts the worker, and returns
+/// once the region's members know of it.
 #[derive(Debug)]
 #[must_use = "a worker only starts when it is awaited"]
 pub struct WorkerBuilder {
@@ -37,7 +39,8 @@ pub struct WorkerBuilder {
 }
 
 impl Group {
-    /// Answers [requests](Self::request) on this topic, which may be a pattern.
+    /// Returns a builder for a worker that answers [requests](Self::request) on this topic, which
+    /// may be a pattern.
     pub fn serve(&self) -> WorkerBuilder {
         WorkerBuilder {
             topics: self.clone(),
@@ -72,14 +75,15 @@ impl Group {
 }
 
 impl WorkerBuilder {
-    /// The number of jobs that the worker holds, running or queued. Default: 256. A queued job
-    /// moves to another worker if that one is idle first.
+    /// Sets the maximum number of jobs that the worker holds, running or queued. Default: 256. A
+    /// queued job moves to another worker that becomes idle first.
     pub fn capacity(self, capacity: usize) -> Self {
         Self { capacity, ..self }
     }
 
-    /// How often a queue group's job goes to another worker, marked [`Job::again`], after a worker
-    /// that has begun it is lost or abandons it. Default: 0. Give all workers of a group the same.
+    /// Sets how many times a queue group job is redelivered, marked [`Job::again`], after a worker
+    /// that started it is lost or abandons it. Default: 0. Use the same value for all workers of a
+    /// group.
     pub fn repeats(self, repeats: u32) -> Self {
         Self { repeats, ..self }
     }
@@ -157,7 +161,8 @@ async fn wait_until_known(shared: &Shared, entry: Entry) {
     shared.rpc.wait_until(|it| !it.endpoint.announcements.is_running(entry), Duration::MAX).await;
 }
 
-/// Writes the open workers into this member's row.
+/// Publishes the topics and groups that this member's workers serve in its membership table row,
+/// where senders discover them.
 fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), RpcError> {
     let mut state = shared.rpc.lock();
     let entries = state.endpoint.server.entries();
@@ -191,7 +196,8 @@ fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), 
     Ok(())
 }
 
-/// A source of jobs. Dropping it returns the jobs that it has not started to their senders.
+/// A stream of incoming requests or queue group messages to process. Dropping it returns unstarted
+/// jobs to their senders.
 pub struct Worker {
     shared: Arc<Shared>,
     id: WorkerId,
@@ -204,9 +210,9 @@ impl Worker {
         std::future::poll_fn(|cx| self.poll(Some(cx.waker()))).await
     }
 
-    /// The next job, if one is ready. From this call until the next one of [`next`](Self::next),
-    /// the worker makes all its queued jobs ready, so these count as begun. Jobs from before its
-    /// first read may be marked [`Job::again`].
+    /// Returns the next job if one is ready, without waiting. Until [`next`](Self::next) is called
+    /// again, the worker claims all its queued jobs, so they count as started. Jobs queued before
+    /// its first read may be marked [`Job::again`].
     pub fn try_next(&mut self) -> Option<Job> {
         if let Poll::Ready(job) = self.poll(None) { job } else { None }
     }
@@ -280,11 +286,11 @@ pub struct Job {
     pub sender: MemberId,
     /// Identifies the job among those of its sender. All attempts have the same id.
     pub id: u64,
-    /// Whether another attempt may have run, or may still run.
+    /// Whether this job may be a duplicate: another delivery of it may have run, or may still run.
     pub again: bool,
-    /// The message's headers.
+    /// The named values that the sender attached to the request or message.
     pub headers: Row,
-    /// The job's payload.
+    /// The application-defined bytes of the request or message.
     pub payload: Bytes,
     end: End,
 }
@@ -304,13 +310,15 @@ impl Job {
         Self { topic, sender, id, again, headers, payload, end }
     }
 
-    /// About how long the sender of a request still waits. `None` for a queue group's message.
+    /// The approximate time until the request's sender times out; `None` for a queue group's
+    /// message.
     #[must_use]
     pub fn time_left(&self) -> Option<Duration> {
         self.end.deadline.map(|deadline| deadline.since(self.end.shared.rpc.clock.monotonic()))
     }
 
-    /// Answers a request. A queue group's message is only finished.
+    /// Sends `message` as the reply to a request. For a queue group's message, discards the reply
+    /// and marks the job as done.
     ///
     /// # Errors
     /// The reply is too large. The sender gets that as a failure.

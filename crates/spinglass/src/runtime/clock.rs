@@ -11,7 +11,7 @@ use crate::alarms::{Alarm, Alarms};
 use crate::env;
 use crate::runtime::status::NodeStatus;
 
-/// The alarm while this host's clock is off.
+/// The name of the alarm that is active while this host's wall clock differs from its neighbours'.
 const ALARM: &str = "clock";
 
 /// A node's clock; it starts at zero.
@@ -26,7 +26,8 @@ impl Clock {
         Self { start: env::Instant::now() }
     }
 
-    /// The time that the core gets with every call.
+    /// Returns the current monotonic and wall-clock time, which every call to the protocol core
+    /// takes.
     pub(crate) fn now(&self) -> Now {
         let wall_ms = u64::try_from(wall().as_millis()).unwrap_or(u64::MAX);
         Now { monotonic: self.monotonic(), wall_ms }
@@ -43,7 +44,7 @@ impl Clock {
         env::wall().checked_sub(ago).unwrap_or(UNIX_EPOCH)
     }
 
-    /// `instant` as the machine's time, to wake the task.
+    /// Converts a protocol instant to a system instant, for use as the event loop's timer deadline.
     pub(crate) fn deadline(&self, instant: Instant) -> env::Instant {
         self.start + instant.since(Instant::START)
     }
@@ -68,7 +69,7 @@ pub(crate) async fn watch(mut node_status: watch::Receiver<NodeStatus>, alarms: 
     }
 }
 
-/// The alarm about a clock with this correction.
+/// Builds the alarm that reports how far, and in which direction, this host's clock is off.
 fn alarm_for(correction_ms: i64) -> Alarm {
     let side = if correction_ms < 0 { "ahead of" } else { "behind" };
     let off = rounded(Duration::from_millis(correction_ms.unsigned_abs()));
@@ -79,7 +80,7 @@ fn alarm_for(correction_ms: i64) -> Alarm {
     Alarm::new(ALARM, says, "set it, and keep it right by NTP: `timedatectl set-ntp true`")
 }
 
-/// A time, in the unit in which it has about two digits.
+/// Formats a duration in the unit that gives it about two digits, such as "5 min".
 fn rounded(time: Duration) -> String {
     let seconds = time.as_secs_f64();
     let units = [(1.0, "s", 100.0), (60.0, "min", 100.0), (3600.0, "h", 48.0)];
@@ -93,7 +94,8 @@ pub(crate) fn wall() -> Duration {
     env::wall().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-/// A random time up to this one, so that many members do not act at once.
+/// Returns a random duration from zero to `time`, as jitter, so that many members do not act at
+/// once.
 pub(crate) fn random_part(time: Duration) -> Duration {
     let drawn = u16::from_le_bytes(env::crypto::random_bytes());
     time.mul_f64(f64::from(drawn) / f64::from(u16::MAX))

@@ -10,15 +10,16 @@ use crate::pubsub::names::Names;
 use crate::security::Rulebook;
 use crate::stats::Stats;
 
-/// Everything outside the event loop that it reads or writes. No layer's state is part of it.
+/// The state that the event loop shares with the application's handles. It excludes the state of
+/// higher protocol layers.
 #[derive(Debug)]
 pub(crate) struct Exchange {
     pub(crate) inbox: Inbox,
-    /// The event loop's last counters.
+    /// The final statistics, stored when the event loop ends.
     pub(crate) last: OnceLock<Stats>,
-    /// The rules for this member.
+    /// The access rules that apply to this member.
     pub(crate) rules: Rulebook,
-    /// The texts of topics.
+    /// Maps topic ids to topic names.
     pub(crate) names: Names,
     /// The active alarms.
     pub(crate) alarms: Arc<Alarms>,

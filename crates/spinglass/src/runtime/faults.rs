@@ -17,7 +17,7 @@ pub(crate) struct Dropper {
 }
 
 impl Dropper {
-    /// Drops this share of datagrams, 0 to 1.
+    /// Creates a fault injector that drops each datagram with this probability, from 0 to 1.
     ///
     /// # Errors
     /// The probability is not between 0 and 1.

@@ -26,7 +26,8 @@ use crate::runtime::hub::Hub;
 use crate::runtime::task::Ready;
 use crate::stats::{RuntimeStats, SocketError};
 
-/// The outside world of one member.
+/// The I/O side of a member: the sockets, relay tunnel and subscriber queues that receive the
+/// protocol core's outputs.
 #[derive(Debug)]
 pub(crate) struct RuntimeHost {
     pub(crate) own: BatchedSocket,
@@ -40,16 +41,17 @@ pub(crate) struct RuntimeHost {
     pub(crate) wants_relay: bool,
     pub(crate) replies: ReplySockets,
     pub(crate) hub: Hub,
-    /// Answers for the callers that asked.
+    /// Answers to remote table queries, waiting to be passed to their callers.
     pub(crate) answers: Vec<(QuestionId, Answer)>,
     pub(crate) stats: RuntimeStats,
     pub(crate) traffic: Ledger,
     pub(crate) routes: LocalRoutes,
     /// The number of datagrams that came from neighbours' local addresses.
     pub(crate) local_datagrams: u64,
-    /// The receiver of sightings of followed messages.
+    /// The channel for trace events (sightings) of sampled messages, if tracing is on.
     pub(crate) tracer: Option<mpsc::Sender<Sighting>>,
-    /// Destinations that the last blocked transmit has reached already.
+    /// The number of destinations that the last transmit reached before it blocked; the retry skips
+    /// them.
     reached: usize,
 }
 
@@ -79,9 +81,8 @@ impl RuntimeHost {
         }
     }
 
-    /// Chooses the path: direct, by this address, or through the relay for `None`. Returns the
-    /// address at which others then reach the member. `None`: the relay is not connected, and the
-    /// path changes once it is.
+    /// Switches to the `direct` address, or to the relay for `None`. Returns the address to
+    /// advertise, or `None` if the relay is not connected: the path then changes once it is.
     pub(crate) fn use_path(&mut self, direct: Option<SocketAddr>) -> Option<SocketAddr> {
         self.wants_relay = direct.is_none();
         let address = direct.or_else(|| self.tunnel.as_ref()?.address())?;
@@ -129,20 +130,21 @@ impl RuntimeHost {
         }
     }
 
-    /// Sends a datagram that is not the core's to an advertised address. It is lost if the socket
-    /// or the tunnel is full.
+    /// Sends a datagram that does not come from the protocol core to a member's advertised address.
+    /// Drops it if the socket or the relay tunnel is full.
     pub(crate) fn send_routed(&mut self, to: SocketAddr, datagram: &[u8]) {
         let reached = std::mem::take(&mut self.reached);
         let _ = self.send_to_members(&[to], datagram.len(), datagram);
         self.reached = reached;
     }
 
-    /// Sends a datagram that is not the core's to a local address, by the member's own socket.
+    /// Sends a datagram that does not come from the protocol core directly to a local address, from
+    /// this member's unicast socket.
     pub(crate) fn send_local(&mut self, to: SocketAddr, datagram: &[u8]) {
         let _ = self.send(to, datagram.len(), datagram);
     }
 
-    /// Sends a run to advertised addresses: to neighbours by their local ones, and to the others
+    /// Sends a batch of datagrams to `members`: to neighbours at their local addresses, to the rest
     /// directly or through the relay. After `Break`, the next call resumes where this one stopped.
     fn send_to_members(
         &mut self,
@@ -179,8 +181,8 @@ impl RuntimeHost {
         ControlFlow::Continue(())
     }
 
-    /// Sends a run to one address; `Break` if the socket is full. Other errors are counted and the
-    /// run counts as sent: to gossip it is one more loss.
+    /// Sends a batch of datagrams to one address; returns `Break` if the socket is full. Other
+    /// errors are only counted: gossip treats them as packet loss.
     fn send(&mut self, to: SocketAddr, segment_bytes: usize, segments: &[u8]) -> ControlFlow<()> {
         // A member's record may claim any address, but the socket can't send to these.
         if to.port() == 0 || to.ip().is_unspecified() {

@@ -17,11 +17,13 @@ use crate::env::sleep;
 use crate::error::StartError;
 use crate::net::abstract_socket;
 
-/// A member that has just been stopped may hold the lock a little longer.
+/// The number of attempts to lock the key file: a member that has just been stopped may hold the
+/// lock a little longer.
 const ATTEMPTS: u32 = 10;
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 
-/// Holds an identity until it is dropped.
+/// A lock on a key file that keeps other processes from running as the same member; released on
+/// drop.
 #[derive(Debug)]
 pub(crate) struct IdentityLock {
     file: File,
@@ -67,7 +69,8 @@ fn name_of(file: Option<&Path>) -> String {
 }
 
 impl Drop for IdentityLock {
-    /// Closing the file would leave it locked while a forked child has it open.
+    /// Unlocks the file explicitly: merely closing it would leave it locked while a forked child
+    /// has it open.
     fn drop(&mut self) {
         if std::process::id() == self.process {
             let _ = self.file.unlock();

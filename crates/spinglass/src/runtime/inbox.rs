@@ -28,35 +28,37 @@ use crate::security::Renewal;
 /// Maximum bytes of messages between the application and the task. When it is full, publishing
 /// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
 const INBOX_BYTES_MAX: usize = 1 << 20;
-/// While the pace holds messages back, the limit is this fraction of the core's queue. A burst
-/// after a pause is accepted whole from callers that can't wait.
+/// While flow control delays messages, the inbox limit is the core's send queue limit divided by
+/// this. A burst after a pause is accepted whole from callers that can't wait.
 const QUEUE_PART: usize = 4;
-/// Bytes of such a burst that are accepted at least from callers that can wait. More would only
-/// grow old here while the sender probes for its pace.
+/// The lowest byte limit of the inbox for blocking publishers. More would only add latency while
+/// the sender probes for its rate.
 const BLOCKING_BYTES_MIN: usize = 16 << 10;
 /// The most bytes that wait here without waking the task: callers still find space behind them.
 const GATHERED_BYTES_MAX: usize = BLOCKING_BYTES_MIN / 2;
-/// Maximum bytes of urgent messages there, those for all subscribers, which overtake others.
+/// Maximum bytes of urgent messages in the inbox: those addressed to all subscribers, which
+/// overtake others.
 const URGENT_BYTES_MAX: usize = 256 << 10;
-/// The most messages there: some 10 ms' worth at 400,000 messages a second.
+/// Maximum number of messages in the inbox: about 10 ms' worth at 400,000 messages a second.
 const INBOX_MESSAGES_MAX: usize = 4096;
 /// Bytes that the core's queue needs for a message beside its content: its length, as a varint.
 const LENGTH_BYTES_MAX: usize = 10;
 
-/// A function that reads from the task: all that handles want to know goes this way.
+/// A closure that runs on the event loop to read its state; handles make all their queries this
+/// way.
 pub(crate) struct Inspect(pub(crate) Box<dyn FnOnce(&Task) + Send>);
 
-/// A function that makes calls to the core at the time of the turn. It is enough for every call
-/// that concerns the core alone; the others are commands of their own.
+/// A closure that the event loop runs with the protocol core and the current time. Operations that
+/// involve more than the core have their own commands.
 pub(crate) struct Act(pub(crate) Box<Calls>);
 type Calls = dyn FnOnce(&mut Driver, Now) + Send;
 
-/// A request of a handle.
+/// A request from an application handle to the event loop.
 #[derive(Debug)]
 pub(crate) enum Command {
-    /// Read from the task.
+    /// Run a closure that reads the event loop's state.
     Inspect(Inspect),
-    /// Make calls to the core.
+    /// Run a closure that calls the protocol core.
     Act(Act),
     /// Subscribe a queue to a topic.
     Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
@@ -64,17 +66,17 @@ pub(crate) enum Command {
     Rate { topic: TopicId, rating: Rating },
     /// Subscribe a queue to a pattern.
     SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
-    /// Set the share to receive of the topics that match a pattern.
+    /// Set the fraction of messages to receive on the topics that match a pattern.
     RatePattern { pattern: Pattern, rating: Rating },
     /// Ends one of a subscription's patterns.
     UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
-    /// Give a layer a part in each turn.
+    /// Register a higher protocol layer to run in each event-loop iteration.
     AddLayer(Box<dyn Layer>),
-    /// Keep messages that are published on a topic.
+    /// Set which of the messages published on a topic are retained for later subscribers.
     Keep { topic: TopicId, keep: Keep },
     /// Report when everything published so far is sent.
     Flush(oneshot::Sender<()>),
-    /// Report sightings of one in this many messages to a queue.
+    /// Trace one in `one_in` messages, and send the trace events (sightings) to `queue`.
     Follow { one_in: NonZeroU32, queue: mpsc::Sender<Sighting>, answer: oneshot::Sender<Clock> },
     /// Drop packets on purpose.
     Drop(Dropper),
@@ -85,7 +87,7 @@ pub(crate) enum Command {
     MoveMulticast(Box<BatchedSocket>, Ipv4Addr),
     /// Use this socket in place of the member's own, and advertise its port.
     MovePort(Box<BatchedSocket>),
-    /// Ask other agents about the table.
+    /// Query other agents about the fleet-wide table, and send the result to `answer`.
     Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
     /// Use the new content of the files of certificates, rules and revocations.
     Renew(Box<Renewal>),
@@ -114,7 +116,7 @@ pub(crate) enum Refused {
     Closed,
 }
 
-/// The queue between handles and task.
+/// The bounded queue of messages and commands from application handles to the event loop.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     state: Mutex<State>,
@@ -129,12 +131,14 @@ struct State {
     messages: Lane,
     /// Messages for all subscribers, and those that [overtake](Inbox::may_overtake).
     urgent: Lane,
-    /// Maximum bytes that may wait in the core, and whether the pace holds messages back there.
+    /// The byte limit of the core's send queue. `is_slow` says whether flow control is delaying
+    /// messages in that queue.
     core_bytes_max: usize,
     is_slow: bool,
-    /// Bytes that wait in the core.
+    /// The number of bytes waiting in the protocol core's send queue.
     core_bytes: usize,
-    /// The topic, and the bytes of it, that may still come before the task has to wake up.
+    /// The topic being batched, and how many more bytes may be published on it before the event
+    /// loop must wake.
     gathering: Option<(TopicId, usize)>,
     /// The topics whose further messages are refused, since earlier ones wait in the task.
     parked: Vec<TopicId>,
@@ -142,7 +146,7 @@ struct State {
     commands_taken: u64,
     /// Whether a publisher has found the queue full since messages were last taken.
     has_backlog: bool,
-    /// The sleeping task.
+    /// The waker of the event loop, while it sleeps.
     task: Option<Waker>,
     closed: bool,
 }
@@ -156,8 +160,8 @@ impl State {
         (self.core_bytes_max / QUEUE_PART).clamp(BLOCKING_BYTES_MIN, INBOX_BYTES_MAX)
     }
 
-    /// Counts a new message. Returns whether it may stay here until the task wakes up by itself: in
-    /// the core it would only wait for others.
+    /// Counts a new message against the current batch. Returns whether the event loop may stay
+    /// asleep, because the message would only wait for the batch to fill.
     fn gathers(&mut self, topic: TopicId, bytes: usize) -> bool {
         let gathering = self.gathering.filter(|(gathered, _)| *gathered == topic);
         let left = gathering.and_then(|(_, left)| left.checked_sub(bytes + LENGTH_BYTES_MAX));
@@ -175,7 +179,7 @@ pub(crate) enum Caller {
     NonBlocking,
 }
 
-/// Messages in order, and their bytes.
+/// A FIFO queue of messages of one priority, with their total size.
 #[derive(Debug, Default)]
 struct Lane {
     messages: VecDeque<(TopicId, Draft)>,
@@ -222,23 +226,24 @@ impl Lane {
     }
 }
 
-/// The capacity in the core's send queue.
+/// A snapshot of the free space and backlog of the protocol core's send queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Capacity {
     /// Bytes that may still be added.
     pub(crate) bytes: usize,
-    /// Bytes that urgent messages may add beyond that.
+    /// Bytes that urgent messages may add to the send queue on top of `bytes`.
     pub(crate) urgent_bytes: usize,
     /// Whether the send queue is empty, apart from stalled topics: then it accepts a message of any
     /// size.
     pub(crate) empty: bool,
     /// Maximum bytes that may wait in the send queue.
     pub(crate) most: usize,
-    /// Whether messages have waited there for the pace all the time.
+    /// Whether flow control has continuously delayed messages in the send queue.
     pub(crate) is_slow: bool,
-    /// Bytes that wait in the send queue, or are parked.
+    /// Bytes that wait in the send queue, or are set aside (parked) because their topic is stalled.
     pub(crate) waiting: usize,
-    /// The topic whose messages wait there for each other, and the bytes that may join them.
+    /// The topic whose messages the send queue is batching, and the bytes that still fit into the
+    /// batch.
     pub(crate) gathering: Option<(TopicId, usize)>,
 }
 
@@ -287,7 +292,8 @@ impl Inbox {
         added.map_err(Refused::Full)
     }
 
-    /// Names the topics whose messages are [parked](super::parked).
+    /// Sets the topics on which publishing is refused because their messages are
+    /// [parked](super::parked). Wakes publishers if a topic is released.
     pub(crate) fn set_parked(&self, topics: impl Iterator<Item = TopicId>) {
         let topics: Vec<TopicId> = topics.collect();
         let former = std::mem::replace(&mut self.lock().parked, topics.clone());
@@ -296,7 +302,8 @@ impl Inbox {
         }
     }
 
-    /// The byte limit for a blocking caller, and whether the queue is below it and takes a topic.
+    /// Returns the byte limit for blocking publishers, and whether the inbox can accept messages on
+    /// `topic` now.
     pub(crate) fn capacity(&self, topic: TopicId) -> (usize, bool) {
         let state = self.lock();
         let (most, Lane { messages, bytes, .. }) =
@@ -307,14 +314,15 @@ impl Inbox {
         (most, is_free && !state.parked.contains(&topic))
     }
 
-    /// Bytes that wait here and in the core, and the most that may wait there.
+    /// Returns the total bytes waiting in the inbox and the core's send queue, and the send queue's
+    /// byte limit.
     pub(crate) fn load(&self) -> (usize, usize) {
         let state = self.lock();
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
-    /// Whether a few bytes of a topic of the store may go before the messages of other topics that
-    /// wait here. The core has room for them, as for urgent ones.
+    /// Whether a small message on a topic of the store may skip ahead of other topics' messages in
+    /// the inbox. The core reserves space for it, as for urgent ones.
     pub(crate) fn may_overtake(&self, topic: TopicId) -> bool {
         let State { messages, urgent, parked, .. } = &*self.lock();
         let mut waiting = messages.messages.iter().chain(&urgent.messages);
@@ -323,8 +331,8 @@ impl Inbox {
             && !parked.contains(&topic)
     }
 
-    /// Adds messages with no other one between them, for a caller that found
-    /// [room](Self::capacity), or that `overtakes`.
+    /// Queues messages contiguously, ignoring limits. The caller has checked the
+    /// [capacity](Self::capacity), or sets `overtakes` to queue them as urgent.
     pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>, overtakes: bool) {
         let mut state = self.lock();
         if state.closed {
@@ -368,7 +376,8 @@ impl Inbox {
         Ok(())
     }
 
-    /// Whether there is something for the task; if not, it is woken when there is.
+    /// Returns whether the event loop has a command or message to take; if not, registers its
+    /// waker.
     pub(crate) fn poll(&self, capacity: Capacity, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
         (state.core_bytes_max, state.is_slow) = (capacity.most, capacity.is_slow);
@@ -414,7 +423,7 @@ impl Inbox {
         }
     }
 
-    /// Marks all that is queued now.
+    /// Returns the current end position of the queues, for a later check with `has_passed`.
     pub(crate) fn mark(&self) -> Mark {
         let State { messages, urgent, commands, commands_taken, .. } = &*self.lock();
         let end = |lane: &Lane| lane.taken + lane.messages.len() as u64;
@@ -468,7 +477,7 @@ pub(crate) fn refuse(commands: impl IntoIterator<Item = Command>) {
     }
 }
 
-/// Wakes the node's task, which must find the lock free.
+/// Releases the inbox lock and then wakes the event loop, so that it does not block on the lock.
 fn wake(mut state: MutexGuard<'_, State>) {
     let task = state.task.take();
     drop(state);

@@ -13,18 +13,19 @@ use spinglass_core::Incarnation;
 use crate::env;
 use crate::runtime::clock;
 
-/// The start of the file's line.
+/// The prefix of the state file's only line; the incarnation number follows it.
 const TAG: &str = "spinglass-state v1 incarnation=";
 /// Bytes of the longest file: the tag, 20 digits and the line's end, with room to spare.
 const FILE_BYTES_MAX: u64 = 128;
 /// 2026-01-01, in seconds since the Unix epoch. A clock that shows an earlier time was never set.
 const SET_S: u64 = 1_767_225_600;
 
-/// A newly chosen incarnation.
+/// The incarnation number chosen for this process start, and any error from persisting it.
 #[derive(Debug)]
 pub(crate) struct Chosen {
     pub(crate) incarnation: Incarnation,
-    /// The error that kept it from being stored, if it should be.
+    /// The error that kept the incarnation from being written to the state file, if one is
+    /// configured.
     pub(crate) unwritten: Option<io::Error>,
 }
 

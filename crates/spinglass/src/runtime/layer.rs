@@ -11,17 +11,18 @@ use tokio::sync::watch;
 
 use super::status::NodeStatus;
 
-/// A protocol that takes part in every turn of the event loop.
+/// A protocol above the core that runs in every iteration of the event loop.
 pub(crate) trait Layer: fmt::Debug + Send {
     /// Whether the layer has work. If not, it wakes the loop once it has.
     fn poll(&mut self, _cx: &Context<'_>) -> bool {
         false
     }
 
-    /// Takes its turn, after the core's inputs and before its outputs.
+    /// Runs the layer for one event-loop iteration, after the core has taken its inputs and before
+    /// its outputs are sent. Returns when to run again.
     fn turn(&mut self, turn: &mut Turn<'_>) -> Next;
 
-    /// Ends its callers' waits: the node has stopped.
+    /// Wakes the callers that are waiting on this layer, because the node has stopped.
     fn close(&mut self) {}
 }
 
@@ -30,20 +31,21 @@ pub(crate) struct Turn<'a> {
     pub(crate) driver: &'a mut Driver,
     pub(crate) now: Now,
     pub(crate) status: &'a watch::Sender<NodeStatus>,
-    /// Whether a subscription has begun since the last turn. The table shows it only later.
+    /// Whether a subscription has begun since the last event-loop iteration; the membership table
+    /// shows it only later.
     pub(crate) has_subscribed: bool,
 }
 
-/// When a layer needs its next turn.
+/// When the event loop must run a protocol layer again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Next {
-    /// The layer's next turn is due at this time at the latest, if one is given.
+    /// The layer must run again by this time at the latest; `None` sets no deadline.
     By(Option<Instant>),
     /// The layer has ended, and is removed.
     Never,
 }
 
-/// The layers of one event loop.
+/// The higher protocol layers that one event loop drives, with their earliest deadline.
 #[derive(Debug, Default)]
 pub(crate) struct Layers {
     all: Vec<Box<dyn Layer>>,
@@ -55,12 +57,13 @@ impl Layers {
         self.all.push(layer);
     }
 
-    /// The earliest time by which a layer needs a turn.
+    /// The earliest time by which any layer must run again.
     pub(crate) const fn due(&self) -> Option<Instant> {
         self.due
     }
 
-    /// Whether any has work. Polls all of them, since each must be able to wake the loop.
+    /// Returns whether any layer has work. Polls all layers, since each must be able to wake the
+    /// event loop.
     pub(crate) fn poll(&mut self, cx: &Context<'_>) -> bool {
         self.all.iter_mut().fold(false, |any, layer| layer.poll(cx) | any)
     }

@@ -4,25 +4,27 @@ use std::time::Duration;
 
 use spinglass_core::{Instant, Node};
 
-/// Rounds for which it stays after the last sign that a subscriber may lack something.
+/// The number of gossip rounds for which a closing member stays after the last sign that a
+/// subscriber may lack a packet.
 const QUIET_ROUNDS: u32 = 3;
-/// Rounds and round trips after which it leaves anyway, unless a slow path takes more of its
-/// packets.
+/// Gossip rounds, plus `ROUND_TRIPS_MAX` round trips, after which a closing member leaves anyway,
+/// unless a slow path is still draining its packets.
 const ROUNDS_MAX: u32 = 20;
 const ROUND_TRIPS_MAX: u32 = 4;
 
-/// The time between a member's last message and its departure.
+/// Tracks how long a closing member stays after its last message, so that subscribers can repair
+/// their losses.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Linger {
     until: Instant,
     limit: Instant,
     repairs: u64,
-    /// The fewest packets that have waited for their paths so far.
+    /// The lowest count of packets in the per-path send queues so far; a new low shows progress.
     queued: usize,
 }
 
 impl Linger {
-    /// Starts when everything has been sent, or when the time for that is over.
+    /// Starts the wait before departure, once the send queue is flushed or the flush has timed out.
     pub(crate) fn start(node: &Node, is_flushed: bool, now: Instant) -> Self {
         let stats = node.stats();
         let times = u32::from(is_flushed && stats.messages_published > 0);
@@ -35,7 +37,7 @@ impl Linger {
     }
 
     /// Whether the member may leave. It stays while it sends or repairs packets, or is still
-    /// meeting its region. A slow path that answers keeps it until the caller's `deadline`.
+    /// discovering its region's members. A slow but responsive path keeps it until `deadline`.
     pub(crate) fn is_over(&mut self, node: &Node, deadline: Instant, now: Instant) -> bool {
         let repairs = node.stats().repairs_sent;
         let has_repaired = std::mem::replace(&mut self.repairs, repairs) != repairs;
@@ -50,7 +52,8 @@ impl Linger {
     }
 }
 
-/// The time in which a subscriber learns of a loss, and its first two requests arrive.
+/// The time that a subscriber needs to detect a lost packet and get its first two repair requests
+/// to this member.
 fn quiet_time(node: &Node) -> Duration {
     node.config().multicast.round * QUIET_ROUNDS + round_trip(node) * 2
 }

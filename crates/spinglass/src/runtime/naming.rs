@@ -13,8 +13,8 @@ use super::parked::Parked;
 pub(super) struct Releases(Option<(BTreeSet<TopicId>, Mark)>);
 
 impl Releases {
-    /// Lets the core forget those whose messages and commands it has got. It must have got all that
-    /// were taken from the inbox, except the parked ones.
+    /// Makes the core forget released topics whose queued messages and commands have all reached
+    /// it. Everything taken from the inbox, except parked messages, must already be in the core.
     pub(super) fn apply(
         &mut self,
         exchange: &Exchange,

@@ -19,7 +19,8 @@ impl Parked {
         self.0.contains_key(&topic)
     }
 
-    /// The bytes of the messages. An empty one counts as one.
+    /// The total size of the messages set aside for stalled topics. An empty message counts as one
+    /// byte.
     pub(super) fn bytes(&self) -> usize {
         self.0.values().flatten().map(|draft| draft.bytes() + 1).sum()
     }

@@ -24,36 +24,39 @@ use spinglass_core::record::{Entry, Recorder};
 use crate::alarms::{Alarm, Alarms};
 use crate::env::Instant;
 
-/// Bytes gathered before they are handed to the writer.
+/// The number of recorded bytes to buffer before passing them to the writer thread.
 const CHUNK_BYTES: usize = 256 << 10;
-/// The age at which a smaller chunk is handed over, so that a crash loses little.
+/// The age at which a partly filled buffer goes to the writer thread, so that a crash loses little
+/// of the recording.
 const CHUNK_AGE_MAX: Duration = Duration::from_secs(1);
 /// Chunks that may wait for the disk: 64 MiB, or four minutes of a quiet node. Beyond them the task
 /// waits, since a recording has no holes.
 const CHUNKS_MAX: usize = 256;
-/// The longest such wait, far below the time after which other members would suspect this one.
+/// The longest that the event loop blocks on the recording's disk: far below the time after which
+/// other members would suspect this one.
 const STALL_MAX: Duration = Duration::from_secs(1);
-/// The longest wait for each chunk at the end, when the node has nothing else to do.
+/// The longest wait for each chunk of the recording to be written at shutdown, when the node has
+/// nothing else to do.
 const CLOSING_STALL_MAX: Duration = Duration::from_secs(10);
 
-/// The log of one node. Clones append to the same.
+/// The recording of one node's run, for replay in the simulator. Clones append to the same file.
 #[derive(Clone)]
 pub(crate) struct Log(Arc<Mutex<Gathered>>);
 
 struct Gathered {
     bytes: Vec<u8>,
     since: Instant,
-    /// `None` once the recording has ended.
+    /// The handle to the writer thread; `None` once the recording has ended.
     writer: Option<Writer>,
     path: PathBuf,
     alarms: Arc<Alarms>,
 }
 
-/// The task's end of the thread that writes.
+/// The event loop's handle to the thread that writes the recording to disk.
 struct Writer {
     chunks: Sender<Vec<u8>>,
     results: Receiver<io::Result<()>>,
-    /// Chunks whose results have not been received.
+    /// The number of chunks sent to the writer thread whose write results are outstanding.
     pending: usize,
 }
 
@@ -104,7 +107,8 @@ impl Log {
 }
 
 impl Gathered {
-    /// Has the gathered bytes written, and ends the recording if that fails.
+    /// Passes the buffered bytes to the writer thread. If writing fails, ends the recording and
+    /// raises an alarm.
     fn hand_over(&mut self, pending_max: usize, timeout: Duration) {
         let Some(writer) = &mut self.writer else { return };
         let capacity = self.bytes.capacity();
@@ -173,7 +177,8 @@ impl Recorder for Log {
     }
 }
 
-/// Cryptography that also records its answers, but never a key.
+/// Wraps a cryptography provider and records the results of its calls for replay, but never a
+/// secret key.
 #[derive(Debug)]
 pub struct RecordingCrypto<C> {
     crypto: C,
@@ -207,7 +212,7 @@ impl<C: Crypto> Crypto for RecordingCrypto<C> {
         good
     }
 
-    /// Not recorded: hashes are the same everywhere.
+    /// Hashes a message without recording the result, since a replay computes the same hash.
     fn hash(&mut self, domain: Domain, message: &[u8]) -> Hash {
         self.crypto.hash(domain, message)
     }
@@ -323,7 +328,8 @@ mod tests {
 
     use super::*;
 
-    /// A log, and the other end of its file.
+    /// Starts a recording that writes to a socket, and returns it with the peer socket, which
+    /// stands in for the disk.
     fn start(alarms: &Arc<Alarms>) -> (Log, UnixStream) {
         let (file, disk) = UnixStream::pair().unwrap();
         disk.set_read_timeout(Some(Duration::from_secs(60))).unwrap();

@@ -28,24 +28,24 @@ use crate::runtime::incarnation;
 
 /// The start of the file's first line; the checksum's 32 digits follow.
 const TAG: &str = "spinglass-peers v1 blake3=";
-/// The delay before the files are first written: an agent that crashes early must find back, too.
-/// Also the delay between two attempts while they fail.
+/// The delay before the state and peer files are first written, short so that an agent that crashes
+/// early can rejoin. Also the retry delay after a failed write.
 const FIRST_AFTER: Duration = Duration::from_secs(5);
-/// The longest interval between two checks for changes. The interval doubles from the first delay
-/// up to this.
+/// The longest interval between checks whether the state and peer files need rewriting. The
+/// interval doubles from `FIRST_AFTER` up to this.
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 /// Bytes of the largest file: the first line and as many addresses of IPv6 as are ever written.
 const FILE_BYTES_MAX: u64 = 128 + 64 * ACQUAINTANCES_MAX as u64;
-/// The alarm while a file can't be written.
+/// The name of the alarm that is active while the state file or the peer file can't be written.
 const ALARM: &str = "state";
 
-/// The files' content, and when to check it next.
+/// Periodically saves a member's incarnation and known peer addresses to disk.
 #[derive(Debug)]
 pub(crate) struct StateFile {
     state: PathBuf,
-    /// The content of the files on disk.
+    /// The incarnation and peer addresses last written to disk.
     written: Content,
-    /// Whether the last attempt failed, so that there must be another one.
+    /// Whether the last write failed and must be retried.
     failed: bool,
     due: Instant,
     pause: Duration,
@@ -61,8 +61,8 @@ struct Content {
 }
 
 impl StateFile {
-    /// Opens the memory of a member with this incarnation, and returns the addresses in it.
-    /// `unwritten` is the reason why the incarnation is not on disk.
+    /// Opens a member's persistent state, and returns it with the saved peer addresses. `unwritten`
+    /// is the error, if any, that kept the incarnation from being saved.
     pub(crate) fn open(
         state: &Path,
         incarnation: Incarnation,
@@ -85,12 +85,12 @@ impl StateFile {
         (state_file, known)
     }
 
-    /// The time of the next check.
+    /// The time at which to check next whether the state and peer files need rewriting.
     pub(crate) const fn due(&self) -> Instant {
         self.due
     }
 
-    /// Writes the files if they are due and one has changed.
+    /// Starts writing the state and peer files if a check is due and their content has changed.
     pub(crate) fn on_turn(&mut self, node: &CoreNode, now: Instant) {
         if now < self.due {
             return;
@@ -107,7 +107,7 @@ impl StateFile {
         self.write(node.incarnation(), node.acquaintances());
     }
 
-    /// Writes the files a last time; returns when they are on disk.
+    /// Writes the state and peer files a last time at shutdown, and waits for the write to finish.
     pub(crate) async fn finish(mut self, incarnation: Incarnation, known: Vec<SocketAddr>) {
         if let Some(writing) = self.writing.take() {
             let outcome = writing.await.ok();
@@ -120,7 +120,7 @@ impl StateFile {
         }
     }
 
-    /// Notes the result of the last attempt.
+    /// Records the outcome of a background write: the content now on disk, or the need to retry.
     fn note(&mut self, outcome: Option<io::Result<Content>>) {
         self.writing = None;
         match outcome {
@@ -130,8 +130,8 @@ impl StateFile {
         }
     }
 
-    /// Writes the files if they have changed. An agent that knows no others keeps the old
-    /// addresses, which it then needs.
+    /// Starts writing the state and peer files if their content has changed. An agent that knows no
+    /// peers keeps the old addresses, which it needs to rejoin.
     fn write(&mut self, incarnation: Incarnation, known: Vec<SocketAddr>) {
         let known = if known.is_empty() { self.written.known.clone() } else { known };
         let content = Content { incarnation, known };
@@ -145,7 +145,8 @@ impl StateFile {
 }
 
 impl Content {
-    /// Writes both files. Raises the alarm if one can't be written, or else clears it.
+    /// Writes the state file and the peer file. Raises an alarm if either write fails, and clears
+    /// it otherwise.
     fn store(&self, state: &Path, alarms: &Alarms) -> io::Result<()> {
         let peers = beside(state, ".peers");
         let text = encode(&self.known);
@@ -196,7 +197,7 @@ fn checksum(lines: &str) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// The addresses in the file; none, and a warning, if it is damaged.
+/// Reads the saved peer addresses. If the file is damaged, logs a warning and returns none.
 fn load(path: &Path) -> Vec<SocketAddr> {
     match read(path) {
         Ok(addresses) => addresses,

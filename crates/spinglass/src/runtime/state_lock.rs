@@ -15,7 +15,8 @@ use spinglass_crypto::beside;
 use crate::env::sleep;
 use crate::error::StartError;
 
-/// A member that has just been stopped may hold the lock a little longer.
+/// The number of attempts to lock the state file: a member that has just been stopped may hold the
+/// lock a little longer.
 const ATTEMPTS: u32 = 40;
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 
@@ -54,7 +55,7 @@ pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartErro
     Err(StartError::StateInUse(state.into()))
 }
 
-/// Puts a locked file that only its owner can open in the place of the former one.
+/// Replaces the lock file with a new one that is already locked, and that only its owner can open.
 fn replace(path: &Path, former: &Metadata) -> io::Result<File> {
     let new = beside(path, ".new");
     let file = File::options().append(true).create(true).mode(0o600).open(&new)?;

@@ -7,14 +7,15 @@ use spinglass_core::{Incarnation, Node as CoreNode};
 
 use super::clock;
 
-/// The state whose changes others may wait for.
+/// The node status that the event loop publishes after each iteration, so that handles can wait for
+/// changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NodeStatus {
     /// The number of known members.
     pub(crate) members: usize,
-    /// The table's revision.
+    /// The change counter of this node's copy of the fleet-wide table.
     pub(crate) table: u64,
-    /// The objects' revision.
+    /// The change counter of this node's objects: the files that table attributes refer to.
     pub(crate) objects: u64,
     /// The address at which others reach this member.
     pub(crate) address: SocketAddr,
@@ -25,7 +26,8 @@ pub(crate) struct NodeStatus {
 }
 
 impl NodeStatus {
-    /// Counting members reads all rows, so the count of `before` holds until the table changes.
+    /// Reads the node's status. Reuses the member count of `before` unless the table has changed,
+    /// since counting reads all rows.
     pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
         let counted = before.filter(|it| it.table == node.table().revision());
         Self {

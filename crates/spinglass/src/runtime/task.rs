@@ -42,15 +42,17 @@ use crate::runtime::status::NodeStatus;
 use crate::security::{self, Renewal, Rules};
 use crate::stats::{RuntimeStats, Stats};
 
-/// Time limit for the last write of the member's memory: a disk may not answer at all.
+/// Time limit for the final write of the state file at shutdown: a disk may not respond at all.
 const LAST_WRITE_TIME: Duration = Duration::from_secs(10);
 /// The interval between two searches for dropped subscriptions.
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
 /// How often the core is notified that all sockets were drained.
 const EMPTIED_EVERY: Duration = Duration::from_millis(10);
-/// The initial capacity for a turn's datagrams: as many as one run of segments has.
+/// The initial capacity of the list of datagrams received in one event-loop iteration: the size of
+/// one offloaded batch.
 const DATAGRAMS_PER_TURN: usize = 64;
-/// How often publishers may refill the inbox before a turn: enough to fill the core's queue.
+/// How many times publishers may refill the inbox before an event-loop iteration: enough to fill
+/// the core's send queue.
 const REFILLS_MAX: usize = 4;
 
 /// The locks on the member's state and on its identity.
@@ -65,7 +67,7 @@ pub(crate) struct Task {
     exchange: Arc<Exchange>,
     node_status: watch::Sender<NodeStatus>,
     dropper: Option<Dropper>,
-    /// The member's memory on disk.
+    /// Saves the member's incarnation and known peers to disk, if a state file is configured.
     state_file: Option<StateFile>,
     _locks: Locks,
     /// Background tasks, which end with the loop.
@@ -76,11 +78,11 @@ pub(crate) struct Task {
     due: Option<Instant>,
     prober: Prober,
     layers: Layers,
-    /// Whether a subscription has begun since the layers' last turn.
+    /// Whether a subscription has begun since the higher protocol layers last ran.
     has_subscribed: bool,
     /// The time of the last search for dropped subscriptions.
     swept: Instant,
-    /// Wakes the task.
+    /// The timer that wakes the event loop at its next deadline.
     alarm: Sleep,
     alarm_at: Option<Instant>,
     /// Whether subscribers were woken that have not run yet.
@@ -93,22 +95,25 @@ pub(crate) struct Task {
     flushes: Vec<oneshot::Sender<()>>,
     /// Whether the core has refused a queued message. The log reports the first one.
     has_refused: bool,
-    /// The number of changes to the rules that handles know of.
+    /// The core's count of access rule changes when the rules were last shared with the
+    /// application's handles.
     rules_changes: u32,
-    /// The callers that wait for answers to the core's questions.
+    /// The reply channels of callers that wait for remote table queries, by query id.
     asking: BTreeMap<QuestionId, oneshot::Sender<Result<Answer, AskError>>>,
     closing: Option<Closing>,
 }
 
-/// An ongoing departure.
+/// The state of a graceful shutdown in progress.
 #[derive(Debug)]
 struct Closing {
     deadline: Instant,
-    /// Set once everything has been sent.
+    /// The final wait for subscribers' repair requests; set once everything has been sent or the
+    /// deadline has passed.
     linger: Option<Linger>,
     /// Bytes of messages that were not sent, once that is known.
     unsent: usize,
-    /// The callers that wait for the end.
+    /// The callers that wait for the shutdown to complete; each receives the number of unsent
+    /// bytes.
     done: Vec<oneshot::Sender<usize>>,
 }
 
@@ -186,7 +191,7 @@ impl Task {
         self
     }
 
-    /// Adds a layer that takes part from the first turn on.
+    /// Adds a protocol layer that runs from the first event-loop iteration on.
     pub(crate) fn with_layer(mut self, layer: impl layer::Layer + 'static) -> Self {
         self.layers.add(Box::new(layer));
         self
@@ -225,8 +230,8 @@ impl Task {
         }
     }
 
-    /// Lets waiting publishers fill the core's queue before it signs a burst. Each costs every
-    /// receiver a signature check and a wake-up.
+    /// Lets waiting publishers fill the core's queue before it signs a burst of packets. Each burst
+    /// costs every receiver a signature check and a wake-up.
     async fn refill(&mut self) -> Turn {
         for _ in 0..REFILLS_MAX {
             if !self.exchange.inbox.may_refill(self.capacity()) {
@@ -269,7 +274,7 @@ impl Task {
         Poll::Ready(ready)
     }
 
-    /// Whether something is due. If not, sets the alarm for it.
+    /// Returns whether the next deadline has passed; if not, arms the timer for it.
     fn poll_due(&mut self, cx: &mut Context<'_>) -> bool {
         let Some(due) = self.next_due() else { return false };
         if due <= self.clock.monotonic() {
@@ -441,7 +446,8 @@ impl Task {
         Turn::Again
     }
 
-    /// Gives the core the messages that it has room for, the parked ones first.
+    /// Moves messages into the core's send queue while they fit, first those set aside (parked) for
+    /// stalled topics.
     fn publish_messages(&mut self, now: Now) {
         let mut has_parked = self.parked.topics().next().is_some();
         while let Some((topic, draft)) = self.parked.ready(self.driver.node())
@@ -465,8 +471,8 @@ impl Task {
         }
     }
 
-    /// Returns `false` if the core has no room for a message. The handle has checked all else, but
-    /// the rules may have changed since.
+    /// Passes a message to the core; returns `false` if the send queue is full. The handle has
+    /// validated the message, but it is dropped if access rules have since forbidden it.
     fn publish(&mut self, now: Now, topic: TopicId, draft: Draft) -> bool {
         let allows = |text: &str| self.exchange.may_subscribe(text);
         Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(topic, allows);
@@ -563,7 +569,8 @@ impl Task {
         Turn::Again
     }
 
-    /// Uses the new content of the files. An invalid part changes nothing.
+    /// Applies reloaded certificates, roots, access rules and revocations. An invalid part changes
+    /// nothing, and raises an alarm.
     fn renew(&mut self, renewal: Renewal, now: Now) {
         let Renewal { security, roots, revocations, said } = renewal;
         let lists = revocations.iter().try_for_each(|list| {
@@ -583,7 +590,7 @@ impl Task {
         }
     }
 
-    /// Gives handles the current rules, if they have changed.
+    /// Shares the current access rules with the application's handles, if the rules have changed.
     fn publish_rules(&mut self) {
         let node = self.driver.node();
         if self.rules_changes != node.rules_changes() {
@@ -608,7 +615,8 @@ impl Task {
         self.host.stats.messages_lagged += dropped;
     }
 
-    /// Notifies callers that wait for something that happened in this turn.
+    /// Publishes the node's status, completes finished flushes, and advances a graceful shutdown.
+    /// Returns whether the event loop continues.
     fn publish_progress(&mut self, now: Now) -> Turn {
         let node_status = NodeStatus::of(self.driver.node(), Some(&self.node_status.borrow()));
         self.node_status
@@ -641,7 +649,8 @@ impl Task {
         Turn::Stop
     }
 
-    /// Bytes of messages that are not on the wire. An empty message counts as one.
+    /// The bytes of published messages that have not been sent yet. An empty message counts as one
+    /// byte.
     fn unsent(&self) -> usize {
         let (bytes, any) = self.exchange.inbox.waiting();
         let held: usize = self.messages.iter().map(|(_, draft)| draft.bytes() + 1).sum();
@@ -649,7 +658,8 @@ impl Task {
         self.driver.node().send_queue_bytes() + held + bytes.max(usize::from(any))
     }
 
-    /// Says good-bye. Datagrams that the sockets do not accept at once are lost.
+    /// Announces this member's departure to the others. Datagrams that the sockets do not accept at
+    /// once are lost.
     fn stop(&mut self, now: Now) {
         self.driver.leave(now);
         self.drain(now);
@@ -667,7 +677,7 @@ impl Task {
         self.layers.close();
     }
 
-    /// The core, to read from.
+    /// Returns read-only access to the protocol state machine.
     pub(crate) const fn node(&self) -> &CoreNode {
         self.driver.node()
     }
@@ -677,12 +687,12 @@ impl Task {
         self.host.traffic.report()
     }
 
-    /// The sockets and their routes, to read from.
+    /// Returns read-only access to the member's sockets and routes.
     pub(crate) const fn host(&self) -> &RuntimeHost {
         &self.host
     }
 
-    /// All counters.
+    /// Returns a snapshot of the protocol, runtime and relay counters.
     pub(crate) fn stats(&self) -> Stats {
         let relay = self.host.tunnel.as_ref().map(Tunnel::stats).unwrap_or_default();
         let publish_wait_us = self.exchange.inbox.waited_us();
@@ -691,7 +701,8 @@ impl Task {
     }
 }
 
-/// Handles the datagrams that were read from a socket.
+/// Splits the batches read from a socket into datagrams and appends them to `datagrams`, except
+/// those that fault injection drops.
 fn take<'a>(
     socket: &'a mut BatchedSocket,
     mut dropper: Option<&mut Dropper>,

@@ -9,24 +9,26 @@ use spinglass_core::table::TableRow;
 use crate::error::{Closed, DirectiveError};
 use crate::node::{NodeStatus, Shared};
 
-/// Directives to all members: new link keys, revocations, bans, the dissemination of packets.
+/// A handle for issuing and listing directives: signed commands to all members, for group key
+/// rotation, revocations, bans and packet dissemination.
 #[derive(Debug, Clone)]
 pub struct Directives {
     shared: Arc<Shared>,
 }
 
-/// A directive in force.
+/// A signed fleet-wide command (directive) that has neither expired nor been lifted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StandingDirective {
-    /// The directive's name.
+    /// The name under which the directive is stored in the fleet-wide table.
     pub name: String,
-    /// The directive's content.
+    /// The command that members are to carry out, such as a key rotation or a ban.
     pub order: Directive,
     /// The member that gave the directive.
     pub given_by: MemberId,
-    /// The time of issue, by that member's clock, in milliseconds since 1970.
+    /// When the directive was issued, by the issuer's clock, in milliseconds since 1970.
     pub given_ms: u64,
-    /// The time at which it lapses, likewise; `None` if it stays until it is lifted or replaced.
+    /// When the directive expires, by the issuer's clock, in milliseconds since 1970; `None` if it
+    /// stays until it is lifted or replaced.
     pub lapses_ms: Option<u64>,
 }
 
@@ -82,7 +84,8 @@ impl Directives {
         .await
     }
 
-    /// The number of the epoch whose link key this member seals under.
+    /// Returns the generation number (epoch) of the group key with which this member encrypts its
+    /// traffic.
     ///
     /// # Errors
     /// The node is gone.

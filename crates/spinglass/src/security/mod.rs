@@ -23,17 +23,18 @@ use crate::runtime::clock::wall;
 use crate::runtime::inbox::Command;
 use crate::security::policy::{PolicyError, PolicyFile};
 
-/// An alarm asks for a new certificate when one part in this many of its time is left.
+/// The expiry alarm is raised when less than 1/`RENEWAL_PARTS` of the certificate's validity period
+/// remains.
 const RENEWAL_PARTS: u64 = 4;
 
-/// The reason why certified mode can't be used.
+/// An error in the configuration or files for certificate-based authentication (certified mode).
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SecurityError {
     /// A file of certificates or revocations can't be used.
     #[error(transparent)]
     Certificate(#[from] CertificateError),
-    /// The policy can't be used.
+    /// The file of access rules is unreadable or invalid.
     #[error(transparent)]
     Policy(#[from] PolicyError),
     /// The member's own certificates are refused.
@@ -41,27 +42,29 @@ pub enum SecurityError {
     Refused {
         /// The certificate file.
         path: PathBuf,
-        /// The reason.
+        /// Why the certificate chain failed validation.
         refusal: Refusal,
     },
-    /// There is no certificate.
+    /// Trusted roots, access rules or revocations were configured without a certificate for this
+    /// member.
     #[error(
         "trusted roots, rules and revocations need a certificate of this member's own: give it, \
          too (`spinglass ca issue` makes one)"
     )]
     NoCertificate,
-    /// There are no trust anchors.
+    /// A certificate was configured without trusted roots to verify other members against.
     #[error(
         "a member with a certificate needs roots to check the certificates of others: give the \
          trusted root's certificate, too"
     )]
     NoTrust,
-    /// There is no private key.
+    /// A certificate was configured without its private identity key.
     #[error("a member with a certificate needs its key: give the identity key, too")]
     NoIdentity,
 }
 
-/// The files that a builder was given.
+/// The configured paths of this member's certificate, trusted roots, revocation lists and access
+/// rules.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CredentialFiles {
     pub(crate) certificate: Option<PathBuf>,
@@ -70,28 +73,28 @@ pub(crate) struct CredentialFiles {
     pub(crate) policy: Option<PathBuf>,
 }
 
-/// The content of the files.
+/// The parsed certificate chain, trusted roots, revocations and access rules of this member.
 #[derive(Debug)]
 pub(crate) struct Loaded {
     pub(crate) name: SpiffeId,
     /// The start and the end of the certificate's validity, in seconds since 1970.
     pub(crate) holds: (u64, u64),
-    /// The files' marks from before they were read, so that later changes show.
+    /// Fingerprints of the credential files from before they were read, to detect later changes.
     pub(crate) marks: Marks,
     pub(crate) security: Security,
-    /// Roots, in DER.
+    /// The trusted root certificates, DER-encoded.
     roots: Vec<Vec<u8>>,
     pub(crate) verifier: Verifier,
 }
 
-/// The rules for this member, by its policy.
+/// An access policy, with this member's certified name to evaluate it for.
 #[derive(Debug)]
 pub(crate) struct Rules {
     name: SpiffeId,
     policy: Policy,
 }
 
-/// The rules that handles check. They may change while the node runs.
+/// The access rules that the application's handles check. They may change while the node runs.
 #[derive(Debug, Default)]
 pub(crate) struct Rulebook {
     /// The number of changes; 0 if there have never been any rules.
@@ -99,11 +102,12 @@ pub(crate) struct Rulebook {
     rules: Mutex<Option<Rules>>,
 }
 
-/// The new content of changed files.
+/// The certificates, roots, access rules and revocations that were reloaded after their files
+/// changed.
 #[derive(Debug)]
 pub(crate) struct Renewal {
     pub(crate) security: Security,
-    /// Roots, in DER.
+    /// The trusted root certificates, DER-encoded.
     pub(crate) roots: Vec<Vec<u8>>,
     /// Lists of revocations, in DER.
     pub(crate) revocations: Vec<Vec<u8>>,
@@ -117,7 +121,7 @@ impl Rulebook {
         Self { revision, rules: Mutex::new(rules) }
     }
 
-    /// A number that changes with the rules; 0 for none.
+    /// A counter that rises with each change of the access rules; 0 if there have never been any.
     pub(crate) fn revision(&self) -> u64 {
         self.revision.load(Ordering::Acquire)
     }
@@ -144,7 +148,8 @@ impl Rulebook {
 }
 
 impl CredentialFiles {
-    /// Reads the files. `None` if there are none: the member is then not in certified mode.
+    /// Reads the certificate, root, revocation and policy files. Returns `None` if none are
+    /// configured: the member then runs without certificates.
     ///
     /// # Errors
     /// A file can't be used, or another file that it requires is missing.
@@ -196,7 +201,7 @@ impl CredentialFiles {
         self.certificate.is_some()
     }
 
-    /// The files.
+    /// The paths of all configured certificate, root, revocation and policy files.
     fn files(&self) -> impl Iterator<Item = &PathBuf> {
         let lists = self.trust.iter().chain(&self.revoked);
         self.certificate.iter().chain(lists).chain(&self.policy)
@@ -206,7 +211,8 @@ impl CredentialFiles {
         Marks::of(self.files().map(PathBuf::as_path))
     }
 
-    /// Reads the files again.
+    /// Reloads and verifies the credential files. Returns their content and the certificate's
+    /// validity period.
     fn renewal(&self) -> Result<(Renewal, (u64, u64)), SecurityError> {
         let loaded = self.load(true)?.ok_or(SecurityError::NoCertificate)?;
         let lists = self.revoked.iter().map(|path| load_revocations(path));
@@ -222,7 +228,8 @@ impl CredentialFiles {
     }
 }
 
-/// The kind of the alarm about changed files that can't be used.
+/// The name of the alarm raised when changed certificate, root, revocation or policy files fail to
+/// reload.
 pub(crate) const FILES: &str = "security_files";
 
 /// Polls the files and reloads them when they change; warns before the certificate expires. Ends
@@ -280,7 +287,7 @@ fn with_causes(error: &dyn Error) -> String {
     text
 }
 
-/// The alarm about changed files that can't be used. It is cleared once they can.
+/// Builds the alarm for credential files that failed to reload. A successful reload clears it.
 pub(crate) fn reload_failed(error: &str) -> Alarm {
     Alarm::new(
         FILES,
@@ -294,7 +301,7 @@ fn load_policy(path: &Path) -> Result<Policy, PolicyError> {
 }
 
 impl Loaded {
-    /// The rules for handles, if there are any.
+    /// Returns the access rules for the application's handles to check, if a policy was loaded.
     pub(crate) fn rules(&self) -> Option<Rules> {
         Some(Rules::new(&self.name, self.security.policy.as_ref()?))
     }

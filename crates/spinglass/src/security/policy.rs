@@ -20,7 +20,7 @@ use spinglass_core::rules::{ActionPattern, Effect, NamePattern, Policy, Rule, Ru
 use spinglass_crypto::text_of;
 use toml::Spanned;
 
-/// The largest file, in bytes: four times what a policy may take.
+/// The size limit of a policy file, in bytes: four times the limit of the policy itself.
 const FILE_BYTES_MAX: usize = 65_536;
 
 /// Why a policy file is invalid.
@@ -30,7 +30,7 @@ pub enum PolicyError {
     /// The file can't be read.
     #[error("cannot read {path}")]
     Io {
-        /// The file.
+        /// The path of the policy file that could not be read.
         path: PathBuf,
         /// The system's error.
         source: io::Error,
@@ -41,31 +41,31 @@ pub enum PolicyError {
     /// The file is not TOML, or has other keys than rules have.
     #[error("{path}, line {line}: {what}")]
     Syntax {
-        /// The file.
+        /// The path of the policy file with the syntax error.
         path: PathBuf,
         /// The line's number, from 1.
         line: usize,
-        /// The problem.
+        /// A description of the syntax error.
         what: String,
     },
-    /// A rule has a malformed text.
+    /// A rule has a malformed member name pattern or action pattern.
     #[error("{path}, line {line}: {what}: {error}")]
     Rule {
-        /// The file.
+        /// The path of the policy file with the malformed rule.
         path: PathBuf,
         /// The line's number, from 1.
         line: usize,
-        /// The malformed text.
+        /// The member name pattern or action pattern that failed to parse, in quotes.
         what: String,
-        /// The reason.
+        /// Why the pattern failed to parse.
         error: RuleError,
     },
     /// The file's rules do not form a valid policy.
     #[error("{path}: {error}")]
     Policy {
-        /// The file.
+        /// The path of the invalid policy file.
         path: PathBuf,
-        /// The reason.
+        /// Why the rules do not form a valid policy.
         error: RuleError,
     },
 }
@@ -109,7 +109,7 @@ impl OneOrMore {
 }
 
 impl PolicyFile {
-    /// Reads a file.
+    /// Reads and parses a TOML file of access rules.
     ///
     /// # Errors
     /// The file can't be read, or is invalid.
@@ -123,7 +123,7 @@ impl PolicyFile {
         Self::parse(&text, path)
     }
 
-    /// Reads a file's text; errors name it by `path`.
+    /// Parses access rules from TOML text; `path` only names the file in errors.
     ///
     /// # Errors
     /// The policy is invalid.
@@ -144,7 +144,7 @@ impl PolicyFile {
         Ok(Self { policy, lines })
     }
 
-    /// The policy.
+    /// The access rules parsed from the file.
     #[must_use]
     pub const fn policy(&self) -> &Policy {
         &self.policy

@@ -15,7 +15,8 @@ use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX};
 use crate::env::timeout;
 use crate::table::Table;
 
-/// The longest wait for the object that holds a row's services, if there are many.
+/// The timeout for fetching an agent's service list when it is too long for its table row and is
+/// stored as a separate object.
 const OBJECT_WITHIN: Duration = Duration::from_secs(5);
 
 /// The services of a region, by name.
@@ -61,8 +62,8 @@ impl FromIterator<Instance> for Catalogue {
     }
 }
 
-/// The text of a row's services, which an object holds if they are many. An object that does not
-/// come in time counts as no services.
+/// Returns the service list in a table row's attribute, fetching it if it is stored as a separate
+/// object. A fetch that times out gives an empty list.
 async fn text_of(table: &Table, value: &Value) -> String {
     if ObjectName::of_value(value).is_none() {
         return value.as_text().unwrap_or_default().to_owned();
@@ -85,7 +86,7 @@ pub(super) struct Location {
 }
 
 impl Location {
-    /// The instances that the machine's row advertises.
+    /// Parses the service list from the machine's table row into instances located at this machine.
     pub(super) fn instances(&self, text: &str) -> Vec<Arc<Instance>> {
         let instance = |service: Service| {
             let ip = service.address.unwrap_or_else(|| self.address.ip());
@@ -105,7 +106,7 @@ impl Location {
     }
 }
 
-/// The services of a host elsewhere, as a query returns it.
+/// Builds the service instances of a remote host from its row in a query result.
 pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Arc<Instance>> {
     let text = |name| host.get(name).and_then(Value::as_text);
     let zone = text("zone").and_then(|zone| ZonePath::parse(zone).ok());

@@ -17,7 +17,8 @@ const GRACE: Duration = Duration::from_secs(60);
 const REJOIN_TIME: Duration = Duration::from_secs(15);
 /// How long the catalogue of the whole fleet is reused.
 const FLEET_FRESH: Duration = Duration::from_secs(2);
-/// Services that are remembered. Further ones have no fallback.
+/// The maximum number of services whose last usable instances are remembered. Further services have
+/// no fallback.
 const SERVICES_MAX: usize = 4096;
 
 /// An instance, with its agent's incarnation if that is of this region.
@@ -53,7 +54,8 @@ impl Fallback {
         }
     }
 
-    /// `members` are the agents that are present.
+    /// Adds remembered instances that vanished with their agents to a lookup that found no usable
+    /// one. `members` are the agents that are present.
     fn complete(&self, name: &str, found: Lookup, members: &[(MemberId, Incarnation)]) -> Lookup {
         let is_checked = |it: &&Arc<Instance>| it.service.reason != Service::NOT_CHECKED;
         let checked = found.instances.iter().filter(is_checked);
@@ -74,7 +76,7 @@ impl Fallback {
     }
 }
 
-/// Whether a proxy's request is for a part of a service, such as `v2.web`.
+/// Whether a requested service name has a tag prefix, as in `v2.web`.
 fn has_tag(name: &str) -> bool {
     name.contains('.')
 }

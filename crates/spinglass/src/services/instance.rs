@@ -20,14 +20,15 @@ pub enum Contact {
     Silent,
 }
 
-/// A service at a machine, as others see it.
+/// One server of a service, with its address, location and health, as seen through service
+/// discovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Instance {
-    /// The service, with its state.
+    /// The advertised service definition, with its health.
     pub service: Service,
     /// The name of the machine's agent.
     pub agent: Arc<str>,
-    /// The agent's id, if it is of this region.
+    /// The member id of the instance's agent, if that agent is in this node's region.
     pub member: Option<MemberId>,
     /// The region of the instance's agent.
     pub zone: ZonePath,
@@ -35,11 +36,14 @@ pub struct Instance {
     pub address: SocketAddr,
     /// Whether the instance's machine answers this agent just now.
     pub contact: Contact,
-    /// Levels of zones up to the one that it shares with this agent; 0 in the same region.
+    /// The number of levels up the zone tree from this agent to a zone that also contains the
+    /// instance; 0 in the same region.
     pub distance: usize,
-    /// The attributes of its machine. They are there only for policies.
+    /// The table attributes of the instance's machine, provided only for weighting policies to
+    /// read.
     pub attributes: Option<Arc<Row>>,
-    /// The weight that the service's policy gives it instead of its own; 0 leaves it out.
+    /// The weight that the service's policy assigns, overriding the instance's own; 0 excludes the
+    /// instance.
     pub policy_weight: Option<u8>,
 }
 
@@ -64,7 +68,7 @@ impl From<Instances> for Lookup {
 }
 
 impl Instance {
-    /// An instance in the root zone, at a machine that answers.
+    /// Creates an instance in the root zone, with its machine marked as reachable.
     #[must_use]
     pub fn new(service: Service, agent: impl Into<Arc<str>>, address: SocketAddr) -> Self {
         Self {

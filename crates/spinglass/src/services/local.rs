@@ -13,8 +13,8 @@ use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX, ServiceError};
 use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
 
-/// The longest text that is stored in the row itself, which has space for some 700 bytes in all. A
-/// longer one is an object, which the row names.
+/// The longest service list, in bytes, stored inline in the agent's table row, which holds about
+/// 700 bytes in all. A longer list becomes an object that the row refers to.
 const TEXT_BYTES_MAX: usize = 320;
 
 /// A service of this node, by name and port.
@@ -57,7 +57,7 @@ impl Offer {
         Ok(offer)
     }
 
-    /// The service as others see it.
+    /// Returns the service definition and health that this node currently advertises.
     #[must_use]
     pub fn service(&self) -> Service {
         let all = lock(&self.shared.services.own);
@@ -85,7 +85,7 @@ impl Offer {
         self.change(|service| (service.health, service.reason) = (health, reason.into())).await
     }
 
-    /// Changes its share of the clients, from 1 to 255, and reports how busy it is, in percent.
+    /// Sets the instance's load-balancing weight, from 1 to 255, and its reported load, in percent.
     ///
     /// # Errors
     /// As [`report`](Self::report).
@@ -93,7 +93,7 @@ impl Offer {
         self.change(|service| (service.weight, service.load) = (weight.max(1), load)).await
     }
 
-    /// Changes its tags.
+    /// Replaces the tags advertised for this service instance.
     ///
     /// # Errors
     /// A tag is malformed, or as [`report`](Self::report).
@@ -104,7 +104,8 @@ impl Offer {
         self.change(|service| service.tags = tags).await
     }
 
-    /// Replaces all but its name and port in one step, so that others never miss it.
+    /// Atomically replaces the advertised service, except its name and port, so that it never
+    /// disappears from discovery.
     ///
     /// # Errors
     /// The service is malformed, or as [`report`](Self::report).
@@ -150,8 +151,8 @@ fn lock(offered: &Offered) -> std::sync::MutexGuard<'_, BTreeMap<Key, Service>> 
     offered.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Sends the services to the node's task, for its row. The caller holds the lock, so that the last
-/// change is also the last one there. The first one leaves an attribute alone that a user has set.
+/// Queues a write of the service list to this agent's table row. The caller holds the lock, which
+/// keeps writes in order. With `is_first`, fails if a user has set the attribute.
 fn write_attribute(
     shared: &Shared,
     all: &BTreeMap<Key, Service>,

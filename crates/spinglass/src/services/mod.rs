@@ -42,7 +42,7 @@ pub const SERVICES_ATTRIBUTE: &str = "services";
 /// Maximum number of services of one agent.
 pub const SERVICES_MAX: usize = 160;
 
-/// The state that all handles of a node share.
+/// The service discovery state that all handles of a node share.
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
     own: Offered,
@@ -63,9 +63,9 @@ pub enum ServiceError {
     /// This node offers the service already.
     #[error("this agent offers {name} at port {port} already")]
     Offered {
-        /// The service's name.
+        /// The name of the service that is already offered.
         name: String,
-        /// The service's port.
+        /// The port on which the service is already offered.
         port: u16,
     },
     /// A user has set the attribute that advertises services.
@@ -74,10 +74,10 @@ pub enum ServiceError {
          since this name is reserved for services"
     )]
     Taken,
-    /// This node offers too many.
+    /// This node already offers the maximum number of services.
     #[error("an agent offers at most {SERVICES_MAX} services")]
     TooMany,
-    /// The agent's row refuses the attribute.
+    /// The service list could not be written to the agent's table row.
     #[error("cannot publish the service in the agent's row: {0}")]
     Row(#[from] SetError),
     /// The node was closed or dropped.
@@ -129,8 +129,8 @@ impl Services {
         self.seen()
     }
 
-    /// The instances of a service that clients here should know: those of this region. If none of
-    /// them can be used or they are too busy, those of the smallest zone around it where any can.
+    /// Finds a service's instances in this region. If none is usable or they are too busy, also
+    /// searches the smallest enclosing zone that has usable ones.
     ///
     /// The name `v2.web` selects the instances of `web` with the tag `v2`: in the whole fleet, if
     /// none of the nearest can be used.

@@ -39,8 +39,8 @@ impl fmt::Debug for dyn ServicePolicy {
     }
 }
 
-/// The instances with the weights of a policy. Whole numbers up to 255 stay as they are; others are
-/// scaled so that the greatest is 255.
+/// Returns the instances with the weights that `policy` assigns. Whole numbers up to 255 stay as
+/// they are; otherwise all are scaled so that the greatest is 255.
 ///
 /// # Errors
 /// The policy fails, or does not give a finite number for each instance.
@@ -59,18 +59,19 @@ pub fn weighed(policy: &dyn ServicePolicy, all: &[Arc<Instance>]) -> Result<Inst
     Ok(all.iter().zip(weights).map(with).collect())
 }
 
-/// A policy that holds at this node.
+/// A service weighting policy that is in effect at this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PolicyInForce {
-    /// The service's name.
+    /// The name of the service whose instances the policy weights.
     pub service: String,
-    /// The zone in which it is installed, and its text; `None` for this node's own policy.
+    /// The zone in which the policy is installed, and its SQL text; `None` for a policy set locally
+    /// on this node.
     pub installed: Option<(ZonePath, String)>,
     /// The time until the policy expires, if it has a lifetime.
     pub left: Option<Duration>,
 }
 
-/// The policies of a node, by service.
+/// The instance weighting policies of a node, local and zone-wide, by service name.
 #[derive(Debug, Default)]
 pub(super) struct Policies(Mutex<Known>);
 
@@ -78,7 +79,7 @@ pub(super) struct Policies(Mutex<Known>);
 struct Known {
     own: BTreeMap<String, Arc<dyn ServicePolicy>>,
     installed: BTreeMap<String, (Arc<TableRow>, Result<SqlPolicy, String>)>,
-    /// Whether an own one has changed since the last catalogue.
+    /// Whether a locally set policy has changed since the service catalogue was last built.
     is_changed: bool,
 }
 
@@ -123,14 +124,15 @@ impl Policies {
         std::mem::take(&mut known.is_changed)
     }
 
-    /// The instances under the service's policy, if it has one that works.
+    /// Applies the service's weighting policy to the instances. Returns them unchanged if there is
+    /// no policy or it fails.
     pub(super) fn applied(&self, service: &str, all: Instances) -> Instances {
         let policy = self.of(service).and_then(Result::ok);
         policy.and_then(|policy| weighed(&*policy, &all).ok()).unwrap_or(all)
     }
 
-    /// Applies the policies to a region's services. Where there are other regions, a policy may
-    /// leave none here.
+    /// Applies the weighting policies to a region's services. Raises an alarm if one fails, or
+    /// excludes all healthy instances while there is no other region.
     pub(super) fn apply_all(
         &self,
         services: &mut BTreeMap<String, Instances>,
@@ -159,8 +161,8 @@ impl Policies {
 }
 
 impl Services {
-    /// Sets or removes this node's own policy for a service. It overrides an installed one, and
-    /// holds within a second.
+    /// Sets or removes this node's local weighting policy for a service. It overrides a policy
+    /// installed in a zone, and takes effect within a second.
     pub fn set_policy(&self, service: &str, policy: Option<Arc<dyn ServicePolicy>>) {
         let mut known = self.shared.services.policies.lock();
         known.own.remove(service);
@@ -168,7 +170,8 @@ impl Services {
         known.is_changed = true;
     }
 
-    /// Installs a policy at all agents of a zone on this node's path, for a time or indefinitely.
+    /// Installs a service's weighting policy at all agents of a zone that contains this node, for
+    /// `lasts` or indefinitely.
     ///
     /// # Errors
     /// As [`Table::install`](crate::Table::install); or the text is too long for a row.
@@ -191,7 +194,8 @@ impl Services {
         self.table().remove(zone, &format!("{POLICY_PREFIX}{service}")).await
     }
 
-    /// The policies of this node: its own ones, then those that are installed.
+    /// Lists this node's service weighting policies: those set locally, then those installed in its
+    /// zones.
     ///
     /// # Errors
     /// The node is gone.

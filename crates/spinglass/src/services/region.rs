@@ -19,17 +19,20 @@ use crate::env::{sleep, timeout};
 use crate::error::TableError;
 use crate::table::{Table, path_of};
 
-/// The least time between two checks at a table that keeps changing: in a large region some row
-/// does at any moment.
+/// The minimum interval between refreshes of the service catalogue: in a large region, some table
+/// row is always changing.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
 /// The time between two checks for machines that do not answer, while there are services.
 const DOUBT_EVERY: Duration = Duration::from_millis(500);
-/// The longest wait of a new agent for the rows of the others.
+/// How long a new agent waits for other agents' table rows before it serves its first service
+/// catalogue.
 const JOIN_WITHIN: Duration = Duration::from_secs(3);
-/// The largest object with the services of one machine.
+/// The size limit, in bytes, of one machine's service list when stored as an object. Larger lists
+/// are ignored.
 const TEXT_BYTES_MAX: usize = 128 << 10;
 
-/// The services of one agent, and the facts from which they were made.
+/// One agent's parsed service instances, with the attribute value and location from which they were
+/// built.
 #[derive(Debug, Default)]
 struct Advertised {
     value: Value,
@@ -44,7 +47,7 @@ struct Region {
     table: Table,
     agents: BTreeMap<MemberId, Advertised>,
     catalogue: Arc<Catalogue>,
-    /// Whether an object is being fetched.
+    /// Whether any agent's service list, stored outside its table row, is still being fetched.
     is_fetching: bool,
 }
 
@@ -72,8 +75,8 @@ pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogu
 }
 
 impl Region {
-    /// Waits until the rows of the others have arrived. Otherwise a restarting agent would give its
-    /// proxy an empty list.
+    /// Waits until the other agents' table rows have arrived. Otherwise a restarting agent would
+    /// give its proxy an empty instance list.
     async fn join(&mut self) -> Result<(), TableError> {
         let mut known = 1;
         loop {
@@ -154,7 +157,8 @@ impl Region {
     }
 }
 
-/// The text of a row's services. `None` while the object that holds it is being fetched.
+/// Returns the service list in a table row's attribute, or `None` while the separate object that
+/// holds it is being fetched.
 async fn text_now(table: &Table, value: &Value) -> Option<String> {
     let Some(object) = ObjectName::of_value(value) else {
         return Some(value.as_text().unwrap_or_default().into());

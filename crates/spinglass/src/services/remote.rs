@@ -21,14 +21,14 @@ use crate::table::Table;
 const FRESH: Duration = Duration::from_secs(1);
 /// How long a stale answer is used while a refresh is pending or fails.
 const STALE: Duration = Duration::from_secs(10);
-/// The longest wait for other agents, beside the round trips to them.
+/// The timeout of a service query to other regions, not counting network round trips.
 const WITHIN: Duration = Duration::from_secs(2);
-/// Names whose answers are kept.
+/// The maximum number of cached remote service lookups.
 const NAMES_MAX: usize = 256;
 /// Maximum number of queries in flight.
 const QUESTIONS_MAX: usize = 4;
 
-/// A question about a service.
+/// The parameters of a lookup of a service's instances in other regions.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RemoteQuery<'a> {
     pub(super) zone: Option<&'a ZonePath>,
@@ -37,7 +37,7 @@ pub(super) struct RemoteQuery<'a> {
     pub(super) with_attributes: bool,
 }
 
-/// Answers of other regions, by service.
+/// A cache of service lookups in other regions, with a limit on concurrent queries.
 #[derive(Debug)]
 pub(super) struct RemoteServices {
     kept: Mutex<BTreeMap<String, Cached>>,
@@ -53,7 +53,8 @@ struct Cached {
 }
 
 impl Cached {
-    /// Whether the answer is used again. If not, this caller asks for a new one.
+    /// Returns whether the cached result may be reused. If not, marks it as being refreshed, which
+    /// the caller must then do.
     fn serves(&mut self) -> bool {
         let serves = self.is_asked || self.at.elapsed() < FRESH;
         self.is_asked |= !serves;
@@ -104,7 +105,8 @@ impl RemoteServices {
     }
 }
 
-/// Asks about a zone, or about ever larger ones around the region.
+/// Queries a service's instances in the given zone, or in ever larger zones around the region until
+/// a usable one is found.
 pub(super) async fn ask(
     table: &Table,
     region: &ZonePath,

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::instance::{Contact, Instance};
 
-/// The part of its weight that an instance keeps while its machine is in doubt.
+/// The divisor applied to an instance's weight while its machine has missed some probes.
 const DOUBTFUL_PART: u8 = 10;
 
-/// The instances that new clients may use, with the weights that hold here.
+/// Selects the instances that new clients may use, with their effective weights at this node.
 ///
 /// - The service's policy holds, unless it leaves none that works.
 /// - Only the nearest ones are used. If they are too busy, the next ones get the excess.
@@ -59,12 +59,14 @@ fn with_weight(instance: &Arc<Instance>, weight: u8) -> Arc<Instance> {
     instance
 }
 
-/// The mean load in percent above which clients go further away.
+/// The mean load of the nearest instances, in percent, above which some clients are sent to more
+/// distant ones.
 const BUSY: f64 = 80.0;
 /// The largest share of clients that is sent to more distant instances.
 const EXCESS_MAX: f64 = 0.5;
 
-/// The share of the clients that is too much for these instances, if they report their load.
+/// Returns the fraction of clients to divert from these instances; `None` unless they report a mean
+/// load above `BUSY`.
 fn excess(instances: &[Arc<Instance>]) -> Option<f64> {
     let loads: Vec<f64> =
         instances.iter().filter_map(|it| it.service.load.map(f64::from)).collect();

@@ -16,12 +16,12 @@ use std::net::IpAddr;
 const NAME_BYTES_MAX: usize = 63;
 /// Maximum number of tags of a service.
 const TAGS_MAX: usize = 8;
-/// Maximum bytes of a reason.
+/// The maximum length, in bytes, of the text that explains an instance's health state.
 const REASON_BYTES_MAX: usize = 60;
-/// The weight of a service that names none.
+/// The default load-balancing weight of a service instance.
 const WEIGHT: u8 = 100;
 
-/// How an instance of a service does.
+/// The health state of a service instance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
     /// The instance works.
@@ -67,21 +67,21 @@ impl fmt::Display for Health {
 pub struct Service {
     /// The service's name: up to 63 of `a-z`, `0-9` and `-`.
     pub name: String,
-    /// The service's port.
+    /// The port on which the service accepts clients.
     pub port: u16,
     /// The service's address, if that is not the agent's.
     pub address: Option<IpAddr>,
-    /// Marks by which clients choose among instances.
+    /// Labels, such as `primary`, by which clients can filter instances.
     pub tags: Vec<String>,
     /// The instance's share of the clients, relative to that of other instances; 100 by default.
     pub weight: u8,
-    /// How busy it is, in percent of what it can do, if it reports it.
+    /// The instance's load, in percent of its capacity, if it reports one.
     pub load: Option<u8>,
-    /// The number of its [partitions](crate::Partitions), if it has any.
+    /// The number of [partitions](crate::Partitions) into which the service is sharded, if any.
     pub partitions: Option<u16>,
-    /// The instance's health.
+    /// The health state, which decides whether the instance gets new clients.
     pub health: Health,
-    /// The reason of its state, if it is not passing.
+    /// An explanation of the health state when it is not passing, such as "connection refused".
     pub reason: String,
 }
 
@@ -110,7 +110,8 @@ pub enum BadService {
 }
 
 impl Service {
-    /// The reason of an instance that counts as failing because its first check has not ended.
+    /// The `reason` text of an instance that counts as failing because its first health check has
+    /// not finished.
     pub const NOT_CHECKED: &str = "not checked yet";
 
     /// Creates a healthy service with this name and port.
@@ -129,7 +130,7 @@ impl Service {
         }
     }
 
-    /// Adds a tag.
+    /// Adds a tag by which clients can select this instance.
     #[must_use]
     pub fn tag(mut self, tag: &str) -> Self {
         self.tags.push(tag.into());
@@ -142,7 +143,7 @@ impl Service {
         self.tags.iter().any(|own| own.eq_ignore_ascii_case(tag))
     }
 
-    /// Checks that others can read and reach the service.
+    /// Validates the service's name, tags, address, port and weight.
     ///
     /// # Errors
     /// A part of it is malformed.
@@ -171,7 +172,8 @@ impl Service {
         }
     }
 
-    /// Reads an entry of a row. `None` for one that makes no sense.
+    /// Parses one entry of an agent's advertised service list, such as `web:8080`. Returns `None`
+    /// if it is invalid.
     #[must_use]
     pub fn parse(entry: &str) -> Option<Self> {
         let (fields, reason) = match entry.split_once(" ?") {
@@ -207,7 +209,7 @@ fn is_tag(tag: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&tag.len()) && tag.bytes().all(is_letter)
 }
 
-/// The service's entry in a row.
+/// Formats the service as an entry of the list that an agent advertises, such as `web:8080 w=50`.
 impl fmt::Display for Service {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, port, address, tags, weight, load, partitions, health, reason } = self;
@@ -240,12 +242,12 @@ impl fmt::Display for Service {
     }
 }
 
-/// The text of a row's services.
+/// Encodes services as the comma-separated list that an agent advertises in its table row.
 pub(super) fn written<'a>(services: impl IntoIterator<Item = &'a Service>) -> String {
     services.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// The services in a row's text. Entries that make no sense are left out.
+/// Parses an agent's advertised service list, skipping invalid entries.
 pub(super) fn read(text: &str) -> impl Iterator<Item = Service> {
     text.split(", ").filter_map(Service::parse)
 }

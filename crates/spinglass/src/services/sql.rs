@@ -8,7 +8,7 @@ use super::instance::Instance;
 use super::policy::ServicePolicy;
 
 const WEIGHT: &str = "weight";
-/// Steps that a policy may take for each instance.
+/// The budget of SQL evaluation steps that a weighting policy gets for each instance.
 const STEPS_EACH: u32 = 4_000;
 
 /// A policy such as `SELECT cpus AS weight FROM instances WHERE version >= 2`.
@@ -35,7 +35,8 @@ impl SqlPolicy {
         self.0.sql()
     }
 
-    /// The columns that it reads and that none of these instances has: they may be misspelt.
+    /// Returns the columns that the policy reads and that none of these instances has: they may be
+    /// misspelt.
     #[must_use]
     pub fn unknown_columns(&self, instances: &[Arc<Instance>]) -> Vec<String> {
         let rows: Vec<Row> = instances.iter().map(|it| it.row()).collect();

@@ -28,7 +28,7 @@ impl Backend {
         }
     }
 
-    /// Whether both are the same run of the same replica.
+    /// Whether both backends refer to the same replica, with no restart of it in between.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Local(one), Self::Local(other)) => one.run == other.run,
@@ -71,7 +71,8 @@ impl Backend {
         }
     }
 
-    /// Reads a key or the locks, with every change that was acknowledged before.
+    /// Performs a linearizable read of a key or the locks: it sees every change acknowledged before
+    /// the call.
     pub(super) async fn read<T>(
         &self,
         view: &View,
@@ -103,7 +104,8 @@ impl Backend {
         }
     }
 
-    /// Waits for any command of a client after a revision.
+    /// Waits until the store applies any client command after revision `since`, and returns the new
+    /// revision.
     pub(super) async fn changed(&self, since: Position) -> Result<Position, OrderedError> {
         match self {
             Self::Local(replica) => Ok(replica.changed(since).await),

@@ -15,36 +15,38 @@ use super::identity::{Absorbed, Rank, StoreId};
 use crate::env::Instant;
 use crate::pubsub::counter_header::{count_of, with_count};
 
-/// The topic of beacons, of released agents' calls for the store, and of calls for witnesses.
+/// The topic for store status announcements (beacons), for store requests by agents of earlier
+/// releases, and for requests for witnesses.
 ///
 /// A search chose the last level, so that the name begins with the same four bytes as that of
 /// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
 pub(crate) const WANTED: &str = "&store/wanted/aaldgeihjl";
 const BEACON: &str = "store.beacon";
 const BEACON_BYTES_MAX: usize = 8 << 10;
-/// Agents whose last beacon is remembered. The oldest are forgotten.
+/// The maximum number of agents whose latest store status announcement (beacon) is remembered. The
+/// oldest are evicted.
 const PEERS_MAX: usize = 256;
 /// The age up to which a beacon counts as the present status of an agent that was polled.
 pub(super) const FRESH: Duration = Duration::from_secs(3);
 
-/// The agents that should answer a beacon with their own.
+/// Selects the agents that should reply to a store status announcement (beacon) with their own.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Query {
     #[default]
     None,
     Keepers,
-    /// In a large fleet, a random sample answers.
+    /// All agents should reply; in a large fleet, only a random sample does.
     All,
 }
 
-/// An agent's part in the store that it knows.
+/// How far an agent participates in the store, from non-member to serving replica.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Stage {
     #[default]
     Outside,
-    /// The agent is a member, and has no contact with a leader.
+    /// The agent is a member of the store's consensus group, but has no contact with a leader.
     Paused,
     /// The agent is in contact with a leader.
     Live,
@@ -52,39 +54,41 @@ pub(super) enum Stage {
     Serving,
 }
 
-/// The facts about an agent that decide whether it should be a keeper.
+/// The properties of an agent that decide whether it should be a voting replica (keeper) of the
+/// store.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
-    /// Whether the agent's replica acknowledges no new write: it is catching up, has no leader, or
-    /// its disk fails. Also set if it would not without the leader, since it does not reach another
-    /// keeper.
+    /// Whether the replica acknowledges no new write: it is catching up, has no leader, or its disk
+    /// fails. Also set if it would stall on losing the leader, since it can't reach another voter.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_stalled: bool,
-    /// Agents with equal numbers may fail together.
+    /// The id of the agent's failure domain: agents with the same id may fail together.
     #[serde(rename = "place")]
     pub(super) failure_domain: u32,
-    /// Agents with equal numbers run on one machine. 0 if it is unknown, as for released agents.
+    /// The id of the agent's machine, equal for all agents on it; 0 if unknown, as for agents of
+    /// earlier releases.
     pub(super) machine: u64,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_server: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_client: bool,
-    /// Whether the node is a program without state.
+    /// Whether the node is a program that embeds the library and has no persistent state.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_transient: bool,
 }
 
 impl Traits {
-    /// Votes go to the lowest class that the fleet has: servers, other agents, and then programs
-    /// without state in the same order.
+    /// Returns the agent's priority for becoming a voter. Only the fleet's lowest class votes:
+    /// servers, other agents, then programs without persistent state in the same order.
     pub(super) fn class(&self) -> u8 {
         2 * u8::from(self.is_transient) + u8::from(!self.is_server)
     }
 
-    /// Whether this agent counts toward the `--store-expect` of a founder.
+    /// Whether this agent counts toward the number of agents (`--store-expect`) that `founder`
+    /// needs to create a store.
     pub(super) const fn counts_for(&self, founder: &Self) -> bool {
         !self.is_client && (!self.is_transient || founder.is_transient)
     }
@@ -101,21 +105,22 @@ pub(super) struct Beacon {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) stage: Stage,
     pub(super) traits: Traits,
-    /// Whether the agent is about to found a store.
+    /// Whether the agent is campaigning to create a new store.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_candidate: bool,
-    /// Whether the agent needs a store, and may not found one.
+    /// Whether the agent needs a store but may not create one itself.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) needs_founder: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_leaving: bool,
-    /// Whether the agent is expected back with its log.
+    /// Whether the agent is stopping only to restart, and is expected to return with its replica's
+    /// log.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_restarting: bool,
-    /// The run of its replica, for calls.
+    /// The id of the current start of the agent's replica, which clients include in their requests.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) run: u64,
-    /// The revision of its replica, or of the copy that it kept.
+    /// The store revision of the agent's replica, or of the copy of the state that the agent saved.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) revision: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -131,30 +136,35 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
-    /// The number of the view, and how many of its keepers are failing.
+    /// The sequence number of the store's current membership configuration (view).
     pub(super) view: u64,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) silent_keepers: usize,
-    /// The keepers that are stalled, were not seen in the view lately, or do not confirm writes.
+    /// The ids of the voting replicas (keepers) that are stalled, were not seen in the current view
+    /// lately, or do not confirm writes.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) failing_keepers: Vec<u128>,
-    /// The machines of the keepers, and how many may fail. `None` from a released leader.
+    /// The number of machines that host voting replicas. `tolerated_failures` says how many may
+    /// fail, and is `None` from a leader of an earlier release.
     pub(super) machines: usize,
     pub(super) tolerated_failures: Option<usize>,
-    /// The [class](Traits::class) of the agents that get votes.
+    /// The priority [class](Traits::class) from which voting replicas are chosen.
     pub(super) voting_class: Option<u8>,
-    /// The machines that have a working keeper, if each machine has one vote at most.
+    /// The ids of the machines that have a working voting replica (keeper), if each machine is
+    /// limited to one vote.
     pub(super) voting_machines: Vec<u64>,
-    /// The keepers that have been silent for so long that no agent should count on them.
+    /// The ids of the voting replicas (keepers) that have been silent for so long that no agent
+    /// should count on them.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) lost_keepers: Vec<u128>,
-    /// Whether any agent that may keep the store would be invited.
+    /// Whether the leader would invite any eligible agent to become a voting replica.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) has_vacancy: bool,
-    /// The agents that should join.
+    /// The ids of the agents that the leader invites to join the store's consensus group.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) invited: Vec<u128>,
-    /// The frozen rank, while stores meet.
+    /// The rank that decides which store survives a merge; frozen while separate stores are in
+    /// contact.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) rank: Option<Rank>,
 }
@@ -168,7 +178,8 @@ impl Leader {
         self.members.saturating_sub(self.lost_keepers.len())
     }
 
-    /// Whether the votes go to a better class than that of an agent with these traits.
+    /// Whether voters are chosen from a higher-priority class than that of an agent with these
+    /// traits.
     pub(super) fn prefers_others_to(&self, traits: &Traits) -> bool {
         self.voting_class.is_some_and(|class| class < traits.class())
     }
@@ -185,7 +196,7 @@ impl Beacon {
     }
 }
 
-/// The last beacon of each agent.
+/// The latest store status announcement (beacon) from each agent, with its arrival time.
 #[derive(Debug, Default)]
 pub(super) struct Peers(BTreeMap<MemberId, (Instant, Beacon)>);
 

@@ -14,21 +14,24 @@ use super::report::Availability;
 use crate::env::{self, Instant};
 use crate::node::fleet::Fleet;
 
-/// The time in which other agents answer a candidate.
+/// How long a candidate for creating the store waits for other agents to answer its poll.
 const CAMPAIGN: Duration = Duration::from_millis(800);
 /// Round trips that are added to `CAMPAIGN`: for the subscription, the beacon, and their repairs.
 const CAMPAIGN_ROUND_TRIPS: u32 = 4;
-/// The length of a campaign if most members do not answer, since they run no store or are
-/// unreachable. An agent notices within this time that it is cut off.
+/// How long a candidate waits before creating a store if most members do not answer, since they run
+/// no store or are unreachable. An agent notices within this time that it is cut off.
 const LONG_CAMPAIGN: Duration = Duration::from_secs(9);
-/// The time for which a beacon of another candidate, or of an agent with a store, holds this back.
+/// How long a rival candidate's announcement keeps this agent from creating a store. `STORE_HOLDS`
+/// does the same for that of an agent with a store.
 const CANDIDATE_HOLDS: Duration = Duration::from_millis(1_500);
 const STORE_HOLDS: Duration = Duration::from_secs(10);
 /// The time for which members that were seen still count toward the fleet's size.
 const PEAK_COUNTS_FOR: Duration = Duration::from_secs(60);
-/// Answers that are enough in any fleet. Only a sample answers in a large one.
+/// The number of poll replies that suffices to create a store in a fleet of any size. Only a sample
+/// replies in a large fleet.
 const ANSWERS_ENOUGH: usize = 32;
-/// In a large fleet, candidates begin after a random time: up to so much for each agent.
+/// In a large fleet, each agent adds this much to the upper bound of the random delay before a
+/// campaign to create the store.
 const DELAY_EACH: Duration = Duration::from_millis(5);
 const DELAY_MAX: Duration = Duration::from_secs(2);
 
@@ -37,7 +40,8 @@ pub(super) fn acknowledgements(expect: usize) -> usize {
     expect.min(ANSWERS_ENOUGH)
 }
 
-/// Whether an agent was seen that has a better claim to a vote, and so should found the store.
+/// Whether a recently seen agent has a higher voting priority, and so should create the store
+/// instead of this one.
 pub(super) fn sees_better_founder(own: &Traits, peers: &Peers) -> bool {
     let mut staying = peers.within(STORE_HOLDS).filter(|(_, it)| !it.is_leaving);
     staying.any(|(_, it)| it.traits.may_keep && it.traits.class() < own.class())
@@ -52,7 +56,7 @@ pub(super) fn stagger(fleet: &Fleet) -> Duration {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Decision {
     Wait(Availability),
-    /// The campaign goes on, and this is the state of the store meanwhile.
+    /// Keep polling other agents before creating a store, and report this availability meanwhile.
     Campaign(Availability),
     Found,
 }
@@ -60,16 +64,18 @@ pub(super) enum Decision {
 #[derive(Debug)]
 pub(super) struct Bootstrap {
     own: MemberId,
-    /// `--store-expect`; 0 if it is not set.
+    /// The number of agents required to create a store (`--store-expect`); 0 if it is not set.
     expect: usize,
     /// The largest fleet seen lately, and when.
     peak: (usize, Instant),
-    /// When the campaign begins, or began.
+    /// When this agent's campaign to create a store begins or began; `None` if it is not a
+    /// candidate.
     campaign: Option<Instant>,
 }
 
 impl Bootstrap {
-    /// `remembered` is the number of members that the agent knew before its start.
+    /// Sets up the decision whether to create a store. `remembered` is the number of members that
+    /// the agent knew before its start.
     pub(super) fn new(own: MemberId, expect: usize, remembered: usize) -> Self {
         Self { own, expect, peak: (remembered, Instant::now()), campaign: None }
     }
@@ -96,7 +102,8 @@ impl Bootstrap {
         }
     }
 
-    /// `sees_released` says whether released agents were seen. They answer no poll.
+    /// Decides whether to wait, campaign, or create the store now. `sees_released` says whether
+    /// agents of earlier releases, which answer no poll, were seen.
     pub(super) fn decide(
         &mut self,
         (fleet, has_seeds): (&Fleet, bool),

@@ -21,21 +21,22 @@ use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
 use crate::pubsub::group::Group;
 
-/// The time after which a refused call is made again. It doubles each time, up to the second one.
+/// The initial delay before a refused request is retried. It doubles each time, up to
+/// `RETRY_AFTER_MAX`.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(500);
 pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(2);
-/// The time without progress, beside a few timeouts of the path, after which later calls go to
-/// another server. A lease has time for several such changes.
+/// The time without progress, plus a few timeouts of the network path, after which later requests
+/// go to another server. A lease outlasts several such failovers.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
 /// The limit to which `SUSPECT_AFTER` grows while calls take long: another server would wait for
 /// the same quorum.
 const SUSPECT_AFTER_MAX: Duration = SUSPECT_AFTER.saturating_mul(4);
-/// The time for which a change is still sent to its server. No other server may get it.
+/// How long a write is retried at its original server. It must not be sent to any other server.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 /// The time by which a repeated call must have ended: its server forgets a result after a minute.
 const REPEAT_TIMEOUT: Duration = Duration::from_secs(40);
 
-/// The times that a call may take without progress.
+/// The inactivity timeouts of one request to a remote replica.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Patience {
     pub(super) started: Instant,
@@ -76,11 +77,12 @@ impl CallTime {
     }
 }
 
-/// Numbers the calls of an agent.
+/// The store client of an agent without a replica: assigns request ids, and tracks response times
+/// across servers.
 #[derive(Debug)]
 pub(super) struct Client {
     calls: Group,
-    /// The topic on which a server needs the right to publish.
+    /// The name of this agent's reply topic, on which access rules must allow a server to publish.
     answers: Arc<str>,
     next: AtomicU64,
     call_time: CallTime,
@@ -108,7 +110,8 @@ impl Client {
         self.legacy.on_server_down(server);
     }
 
-    /// A connection to a run of a server's replica; run 0 for a released agent.
+    /// Returns a handle for requests to a server's replica. `run` identifies the replica's current
+    /// start, and is 0 for an agent of an earlier release.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
         let (client, calls) = (Arc::clone(self), self.calls.for_member(server));
         Remote { client, server, run, calls, is_suspect: Arc::default() }
@@ -134,7 +137,8 @@ impl Remote {
         self.run == 0
     }
 
-    /// Notes that the server does not answer as it should. A change may still take effect.
+    /// Marks the server as suspect, to trigger failover. Returns `Unknown`, since a pending write
+    /// may still take effect.
     pub(super) fn suspect(&self) -> OrderedError {
         if !self.is_suspect.swap(true, Ordering::Relaxed) {
             self.client.suspicion.notify_one();
@@ -142,7 +146,8 @@ impl Remote {
         OrderedError::Unknown
     }
 
-    /// Calls the server. It executes a change once, however often that is sent.
+    /// Sends a request to the server and waits for the reply. The server executes a write once,
+    /// however often it is resent.
     pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
         let id = self.client.next.fetch_add(1, Ordering::Relaxed);
         let is_timed = matches!(call, Call::Change(_) | Call::See(_) | Call::Alive(_));
@@ -212,7 +217,8 @@ impl Remote {
         call.answer(patience.fail).await
     }
 
-    /// Reads a part of the state. Returns also whether there is more.
+    /// Reads the part of the store that `view` selects from the server. Also returns whether more
+    /// pages follow.
     pub(super) async fn read_view(&self, view: View) -> Result<(bool, State), OrderedError> {
         let Answer::Seen(more, part) = self.ask(Call::See(view)).await? else {
             return Err(self.suspect());
@@ -220,7 +226,8 @@ impl Remote {
         Ok((more, codec::read_state(&part).ok_or_else(|| self.suspect())?))
     }
 
-    /// Reads the keys with a prefix page by page. A released server reads each page again.
+    /// Reads the keys with a prefix page by page. A server of an earlier release reads each page
+    /// from its current state, not from one snapshot.
     pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
         let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
         loop {

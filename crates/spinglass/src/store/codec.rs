@@ -135,12 +135,14 @@ fn take_ttl(from: &mut &[u8]) -> Option<Option<Duration>> {
     Some((seconds > 0).then(|| Duration::from_secs(seconds.into())))
 }
 
-/// Serializes a value of the store's own, which can't fail: none has a map.
+/// Serializes one of the store's internal types as JSON. This can't fail, since none of them
+/// contains a map.
 pub(super) fn json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
 
-/// The part of an upgraded state that can grow: released agents ignore unknown fields.
+/// The extensible JSON header in the snapshot of an upgraded store: agents of earlier releases
+/// ignore unknown fields.
 #[derive(Serialize, Deserialize)]
 struct Header {
     #[serde(flatten)]
@@ -182,7 +184,7 @@ pub(super) fn state(state: &State) -> Bytes {
     bytes.freeze()
 }
 
-/// Reads the saved part of a state.
+/// Decodes a snapshot of the store's persistent state; `None` if it is malformed.
 pub(super) fn read_state(mut bytes: &[u8]) -> Option<State> {
     let from = &mut bytes;
     let mut state = State::default();

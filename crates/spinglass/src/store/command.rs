@@ -9,12 +9,13 @@ use super::identity::{Absorbed, Rank, StoreId};
 use super::timers::Tick;
 use crate::ordered::Position;
 
-/// A change of a key.
+/// A write or deletion of one key in the store, optionally conditional on its revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyChange {
-    /// The key.
+    /// The key to set or delete.
     pub key: String,
-    /// The revision that it must have, if any; 0 if it must not exist.
+    /// The revision that the key must have for the change to apply: 0 if it must not exist, `None`
+    /// for no condition.
     pub expected: Option<Position>,
     /// The key's new value. `None` deletes it.
     pub value: Option<Bytes>,
@@ -22,10 +23,10 @@ pub struct KeyChange {
     pub lasts: Option<Duration>,
 }
 
-/// A command.
+/// A command in the store's replicated log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Change {
-    /// All of these, or none.
+    /// Applies these key changes atomically: all of them, or none.
     Keys(Vec<KeyChange>),
     /// Deletes the keys that still have these revisions: key expiry in a legacy store.
     Expire(Vec<(String, Position)>),
@@ -36,7 +37,8 @@ pub(super) enum Change {
         waits: bool,
         run: Option<String>,
     },
-    /// `done` names the work once it is done.
+    /// Releases a lock or leaves its queue. `done` names completed work, which later lock requests
+    /// must not repeat.
     Unlock {
         name: String,
         session: u64,
@@ -45,31 +47,35 @@ pub(super) enum Change {
     Extended(Extended),
 }
 
-/// The commands that released agents skip. In a legacy store only `Upgrade` changes anything.
+/// The log commands that agents of earlier releases skip. In a store that is not yet upgraded, only
+/// `Upgrade` changes anything.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Extended {
-    /// Ends the legacy format, if every member of the view is among these.
+    /// Upgrades the store from the legacy format and gives it `id`, if all its current members are
+    /// listed in `members`.
     Upgrade {
         id: StoreId,
         members: Vec<u128>,
     },
-    /// Lets a new store serve.
+    /// Marks a newly created store as open for client requests.
     Open,
     Tick(Tick),
-    /// An encoded [`Renewal`](super::lease_length::Renewal).
+    /// Renews lock leases; holds an encoded [`Renewal`](super::lease_length::Renewal).
     Renew(Vec<u64>),
     DeletePrefix(String),
-    /// Freezes the store's rank, with this many keepers.
+    /// Fixes the rank by which this store is compared with a rival store, using this number of
+    /// voting replicas.
     Freeze(u8),
     Thaw,
     GiveWay(Rank),
-    /// Notes former stores. Later revisions and fencing tokens are greater than `floor`.
+    /// Records the stores that this one has replaced. Later revisions and fencing tokens are
+    /// greater than `floor`.
     Absorb {
         stores: Vec<Absorbed>,
         floor: u64,
     },
-    /// Ends the alarm about former stores.
+    /// Clears the alarm about writes that were saved aside from stores that this one replaced.
     Dismiss,
 }
 
@@ -84,7 +90,8 @@ impl From<Extended> for Change {
 pub(super) enum Changed {
     /// The change was applied; the key has this revision now, or had it before it was deleted.
     Done(Position),
-    /// The key has this revision, or none: 0.
+    /// The expected revision did not match. Holds the key's actual revision, or 0 if the key does
+    /// not exist.
     Conflict(Position),
     /// The caller holds the lock, with this fencing token.
     Held(Position),
@@ -92,13 +99,13 @@ pub(super) enum Changed {
     Waiting,
     /// Another caller holds the lock.
     Refused,
-    /// The work was done before.
+    /// The lock was not granted, because the named once-only work has already been completed.
     WasDone,
-    /// A limit is reached.
+    /// The command was rejected at the store's limit on bytes, locks or lock waiters.
     Full,
     /// The store does not support the command.
     Unknown,
-    /// The store has given way to another one, and nothing was changed.
+    /// Another store has superseded this one, so the command was not applied.
     Replaced,
     /// The number of deleted keys.
     Deleted(u64),

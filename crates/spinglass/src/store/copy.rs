@@ -18,9 +18,9 @@ const TAG: &[u8] = b"spinglass-store-copy v1\n";
 #[derive(Debug)]
 pub(super) struct Copy {
     pub(super) state: State,
-    /// Names the generation of its group.
+    /// An id derived from the generation of the consensus group that this copy was taken from.
     pub(super) generation: StoreId,
-    /// Whether the copy's group yielded to another one.
+    /// Whether the consensus group that this copy came from was superseded by another one.
     pub(super) is_displaced: bool,
 }
 
@@ -42,8 +42,8 @@ impl Copy {
         self.is_displaced || self.state.identity.as_ref().is_some_and(|it| it.id != known)
     }
 
-    /// The entry that the present store should have about this copy's store. `None` if the copy is
-    /// only an earlier state of the present store.
+    /// Returns the record that the current store should keep about the replaced store that this
+    /// copy came from. `None` if the copy is only an earlier state of the current store.
     pub(super) fn former(&self, present: &State, generation: Generation) -> Option<Absorbed> {
         let recoveries = generation.number.saturating_sub(1).into();
         let generation = StoreId::of(generation);

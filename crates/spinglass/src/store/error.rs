@@ -7,14 +7,14 @@ use super::locks::{LOCKS_MAX, WAITING_MAX};
 use super::state::{KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use crate::ordered::{OrderedError, Position};
 
-/// An error of the store.
+/// An error from an operation on the fleet's key-value store or its locks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
     /// The key, or a lock's name, is empty or too long.
     #[error("a key or a lock's name has 1 to {KEY_BYTES_MAX} bytes")]
     BadKey,
-    /// The value is too large.
+    /// The value exceeds `VALUE_BYTES_MAX` bytes.
     #[error("a value has at most {VALUE_BYTES_MAX} bytes: store a large one as an object")]
     TooLarge,
     /// The key has another revision than was expected.
@@ -26,14 +26,15 @@ pub enum StoreError {
          and another caller may have held it since"
     )]
     LockLost,
-    /// The store is full.
+    /// The store has reached its limit on total bytes, locks or waiters for one lock.
     #[error(
         "the store is full: it holds at most {} MiB and {LOCKS_MAX} locks, and at most \
          {WAITING_MAX} callers wait for one lock",
         STORE_BYTES_MAX >> 20
     )]
     Full,
-    /// Other agents hold the store for this one.
+    /// The operation needs a local replica, and this agent uses the store only through other
+    /// agents.
     #[error(
         "other agents hold the store for this one: ask one whose `spinglass ordered` shows &store"
     )]
@@ -41,13 +42,14 @@ pub enum StoreError {
     /// An agent that holds the store is of an older version.
     #[error("the agents that hold the store are of an older version: upgrade them first")]
     TooNew,
-    /// The store gave way to another one, or was recovered without this agent.
+    /// The store was superseded by another one, or was recovered without this agent. Its locks and
+    /// watches have ended.
     #[error(
         "the store was replaced by another one of this fleet, so its locks and watches have ended: \
          see `spinglass doctor`, and start again"
     )]
     Replaced,
-    /// Another agent has more of the store to recover from.
+    /// The given agent has a more recent copy of the store, so recovery must run there.
     #[error("agent {0} has a later copy of the store: recover it there")]
     RecoverElsewhere(MemberId),
     /// A client cannot recover the store, since it would then vote.
@@ -56,7 +58,7 @@ pub enum StoreError {
          `--store-role server`"
     )]
     ClientRole,
-    /// The group behind the store fails.
+    /// An error from the consensus group that replicates the store.
     #[error(transparent)]
     Group(#[from] OrderedError),
 }
@@ -66,7 +68,7 @@ fn revision_in_words(revision: &Position) -> String {
 }
 
 impl StoreError {
-    /// The error for a result that the caller has no other use for.
+    /// Converts an unsuccessful or unexpected command result to an error.
     pub(super) const fn of(result: &Changed) -> Self {
         match result {
             Changed::Conflict(revision) => Self::Conflict(*revision),

@@ -19,24 +19,30 @@ use super::timers::Tick;
 use crate::env::{self, Instant};
 use crate::ordered::Position;
 
-/// The interval between ticks: short while a timer is pending or nearly due.
+/// The shortest interval between ticks of the replicated expiry clock, used while a timer is
+/// pending or nearly due.
 const TICK_MIN: Duration = Duration::from_millis(400);
 const TICK_MAX: Duration = Duration::from_secs(5);
-/// The time that other members leave to the leader, and each of them to the one before it.
+/// The extra delay before a non-leader proposes a tick of the expiry clock. Each further member
+/// waits `MEMBER_FIRST` longer.
 const LEADER_FIRST: Duration = Duration::from_millis(800);
 const MEMBER_FIRST: Duration = Duration::from_millis(200);
-/// A tick that takes longer to commit shows a pause, in which clients could not renew.
+/// An expiry tick that takes longer than this to commit indicates an outage, during which clients
+/// could not renew their leases.
 const COMMIT_MAX: Duration = Duration::from_secs(1);
-/// The time before a timer fires at which the leader extends a longer lease, and at which the other
-/// members do. That is early, since a released replica may have joined, whose ticks do not wait.
+/// How long before its timer fires the leader extends a long lease; others use `MEMBER_EXTENDS_AT`.
+/// That is early, since a replica of an earlier release may have joined, whose ticks do not wait.
 const LEADER_EXTENDS_AT: Duration = Duration::from_secs(5);
 const MEMBER_EXTENDS_AT: Duration = Duration::from_secs(4);
-/// Keys in a legacy request. The rest follows soon.
+/// The maximum number of keys in one expiry command of a legacy store. The rest expire in later
+/// rounds.
 const KEYS_MAX: usize = 1_000;
-/// The time that each member of a legacy store leaves to the one before it.
+/// In a legacy store, each member waits this much longer than the previous one before it proposes
+/// to expire a key.
 const TURN: Duration = Duration::from_secs(2);
 
-/// Runs until it is cancelled.
+/// Proposes the clock ticks that expire keys and locks, and extends long leases, until it is
+/// cancelled.
 pub(super) async fn run(replica: Replica) {
     expire_legacy(&replica).await;
     // The number of ticks, and a time that is no earlier than the proposal of the last one.
@@ -85,7 +91,7 @@ pub(super) async fn run(replica: Replica) {
     }
 }
 
-/// Expires keys as released agents do, until the store is upgraded.
+/// Expires keys by local timers, as agents of earlier releases do, until the store is upgraded.
 async fn expire_legacy(replica: &Replica) {
     let (mut expiry, begun) = (LegacyExpiry::default(), Instant::now());
     while replica.read(|state| state.identity.is_none()) {

@@ -26,16 +26,19 @@ const COPY: &str = ".copy";
 /// The content of `state.store.id`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
-    /// `None`: the agent has begun to found a store, and has not served a call.
+    /// The id of the store that the agent knows of. `None` if the agent has begun to create a
+    /// store, but has not served a request.
     pub(super) store: Option<StoreId>,
     /// The most recoveries that the store is known to have had.
     pub(super) recoveries: u64,
-    /// Whether the store has had several keepers, so that a single one is cause for an alarm.
+    /// Whether the store has ever had several voting replicas, in which case having only one raises
+    /// an alarm.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) was_replicated: bool,
 }
 
-/// The content of the files at an agent's start.
+/// The store's state as found on disk at an agent's start: its id record, whether a log exists, and
+/// any saved copy.
 #[derive(Debug, Default)]
 pub(super) struct Found {
     pub(super) record: Record,
@@ -43,12 +46,13 @@ pub(super) struct Found {
     pub(super) copy: Option<Copy>,
 }
 
-/// The files of an agent: cheap to clone. Without a disk there are none.
+/// A cheaply cloned handle to the store's files at an agent. An agent without persistent state has
+/// no files.
 #[derive(Debug, Clone)]
 pub(super) struct Files {
     pub(super) log: Option<PathBuf>,
     disk: Disk,
-    /// The keys of displaced stores that are not in a file.
+    /// The keys rescued from superseded stores, held in memory when they can't be saved to a file.
     displaced: Arc<Mutex<Option<Snapshot>>>,
 }
 
@@ -57,7 +61,8 @@ impl Files {
         Self { log, disk, displaced: Arc::default() }
     }
 
-    /// Works on the files on another thread. `None` without a disk, or after a logged error.
+    /// Runs blocking file I/O on another thread, passing it the log's path. Returns `None` without
+    /// a disk, or after a logged error.
     async fn work<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
@@ -84,13 +89,15 @@ impl Files {
         self.work(load).await.unwrap_or_default()
     }
 
-    /// Returns whether the record is as durable as this agent can make it.
+    /// Writes the store's id record to disk. Returns `true` if that succeeds or the agent has no
+    /// disk.
     pub(super) async fn save_record(&self, record: Record) -> bool {
         let save = move |log: &Path| fs::replace(&beside(log, ID), &codec::json(&record));
         self.work(save).await.is_some() || self.log.is_none()
     }
 
-    /// Returns whether the copy is as durable as this agent can make it.
+    /// Writes a copy of the store's state to disk. Returns `true` if that succeeds or the agent has
+    /// no disk.
     pub(super) async fn save_copy(&self, copy: &Copy) -> bool {
         let copy = copy.clone();
         let save = move |log: &Path| fs::replace(&beside(log, COPY), &copy.encode());

@@ -24,35 +24,43 @@ use crate::ordered::Gate;
 
 const TAG: &str = "store";
 
-/// The observations of a gate, for the supervisor.
+/// The facts about other agents that the store's control message filter (gate) collects for the
+/// supervisor task.
 #[derive(Debug, Default)]
 pub(super) struct Observed {
-    /// This agent's traits, which the supervisor keeps up to date.
+    /// The properties that decide this agent's eligibility to vote; the store's supervisor task
+    /// keeps them up to date.
     pub(super) own: Traits,
-    /// Whether this agent is in the group. Until then it accepts only the store that it knows.
+    /// Whether this agent has joined the store's consensus group. Until then it accepts only
+    /// messages of the store that it knows.
     pub(super) is_inside: bool,
-    /// The traits of the senders; none for a released agent.
+    /// The voting properties that each sender of control messages reported; agents of earlier
+    /// releases have no entry.
     pub(super) senders: BTreeMap<MemberId, Traits>,
     /// When each sender was last seen.
     pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
-    /// When each keeper last sent the empty message that checks its link to this agent.
+    /// When each voting replica (keeper) last sent the empty message that checks its link to this
+    /// agent.
     pub(super) link_checked_at: BTreeMap<MemberId, Instant>,
-    /// When a released agent was last seen.
+    /// When a control message from an agent of an earlier release was last accepted.
     pub(super) released_at: Option<Instant>,
-    /// When a leader was last seen from outside the group.
+    /// When this agent, while outside the consensus group, last saw a message from the group's
+    /// leader.
     pub(super) leader_at: Option<Instant>,
-    /// When a released agent was last seen leading another store.
+    /// When an agent of an earlier release was last seen leading another store.
     pub(super) released_leader_at: Option<Instant>,
-    /// Whether a released agent is about to found another store.
+    /// Whether an agent of an earlier release is about to create another store.
     pub(super) sees_released_founder: bool,
     /// When a member of another upgraded store was last seen.
     pub(super) foreign_at: Option<Instant>,
-    /// The store and generation that this member's generation must yield to, if it is its own.
+    /// The store id and group generation that outrank this member's generation. The member must
+    /// yield if that store is its own.
     pub(super) outranked_by: Option<(StoreId, Generation)>,
     pub(super) set_aside: Option<String>,
-    /// The store of the last admitted message.
+    /// The store id in the header of the last accepted control message.
     last_store: Option<StoreId>,
-    /// The headers for outgoing messages, and what they say.
+    /// The cached headers for outgoing control messages, with the store id and traits that they
+    /// encode.
     headers: Option<((StoreId, Traits), Row)>,
 }
 
@@ -73,7 +81,7 @@ impl StoreGate {
     }
 }
 
-/// Adds the header of an agent with these traits in this store.
+/// Adds to a control message the header that carries the sender's store id and voting properties.
 pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
     let Traits { is_durable, may_keep, is_stalled, is_server, is_client, is_transient, .. } =
         traits;
@@ -84,7 +92,8 @@ pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
     draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
 }
 
-/// The store and the traits of a control message's sender. `None` for a released agent.
+/// Parses the sender's store id and voting properties from a control message. `None` for agents of
+/// earlier releases, which send no such header.
 pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
     let Value::Bytes(bytes) = message.headers.get(TAG)? else { return None };
     let mut bytes = &bytes[..];

@@ -13,17 +13,17 @@ const BYTES_KEPT: usize = 16 << 20;
 /// Keys with their new entries; `None` for a deletion.
 pub(super) type KeyEvents = Vec<(String, Option<Entry>)>;
 
-/// Changes under a prefix.
+/// The changes to keys under a prefix, grouped by revision, as returned to a watch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Batch {
     pub(super) revisions: Vec<(Position, KeyEvents)>,
-    /// There is no other change up to this revision.
+    /// The revision up to which the batch contains every matching change.
     pub(super) until: Position,
 }
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct History {
-    /// Every change after this revision is here.
+    /// The compaction point: the history holds every change after this revision.
     pub(super) floor: Position,
     pub(super) revisions: VecDeque<(Position, Arc<KeyEvents>)>,
     bytes: usize,
@@ -50,7 +50,8 @@ impl History {
         }
     }
 
-    /// Whole revisions after one, until there are `bytes` of them. `None` if some are forgotten.
+    /// Returns the changes under `prefix` after a revision, in whole revisions, up to about
+    /// `bytes`. `None` if some have been compacted.
     pub(super) fn after(&self, after: Position, prefix: &str, mut bytes: usize) -> Option<Batch> {
         if after < self.floor {
             return None;

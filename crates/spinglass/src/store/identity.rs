@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use spinglass_core::crypto::Domain;
 use spinglass_order::Generation;
 
-/// Former stores that a store remembers. The oldest are forgotten.
+/// The maximum number of replaced stores that a store remembers. The oldest are forgotten.
 const ABSORBED_MAX: usize = 16;
 
-/// The id of a store. It is drawn when the store is founded.
+/// The unique id of a store, chosen at random when the store is created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct StoreId(pub(super) u64);
@@ -43,10 +43,10 @@ impl fmt::Display for StoreId {
     }
 }
 
-/// The figures by which stores are compared.
+/// The figures that decide which store survives when two separately created stores meet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Rank {
-    /// The number of the store's keepers, apart from programs without state.
+    /// The number of the store's voting replicas, excluding programs without persistent state.
     pub(super) keepers: u8,
     pub(super) writes: u64,
     pub(super) id: StoreId,
@@ -60,7 +60,7 @@ impl Rank {
     }
 }
 
-/// A former store whose agents belong to this one.
+/// The record of a store that this store has replaced, and whose agents it has taken over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Absorbed {
     pub(super) id: StoreId,
@@ -70,7 +70,8 @@ pub(super) struct Absorbed {
     /// The former store's writes that this store took over: none, unless this store was recovered
     /// from a copy.
     pub(super) writes_kept: u64,
-    /// Whether other writes of it were saved aside, and the operator has not dismissed the alarm.
+    /// Whether the replaced store had writes that were only saved aside, and the operator has not
+    /// dismissed the alarm about them.
     pub(super) is_alarming: bool,
 }
 
@@ -80,14 +81,14 @@ pub(super) struct Identity {
     pub(super) id: StoreId,
     /// Whether enough agents know the store for it to serve.
     pub(super) is_open: bool,
-    /// Added to a position in the log, it gives the revision.
+    /// The offset added to a log position to get the store revision.
     pub(super) base: u64,
-    /// Changes of keys, and grants of locks.
+    /// The number of key changes and lock grants so far, used to rank rival stores.
     pub(super) writes: u64,
-    /// The number of recoveries, and the writes at the last one.
+    /// The number of recoveries from quorum loss, and the store's write count at the last one.
     pub(super) recovered: (u64, u64),
     pub(super) frozen: Option<Rank>,
-    /// The store that this one gave way to. Nothing changes afterwards.
+    /// The store that superseded this one. Once it is set, no command changes the state.
     pub(super) successor: Option<StoreId>,
     pub(super) absorbed: Vec<Absorbed>,
 }
@@ -106,7 +107,8 @@ impl Identity {
         }
     }
 
-    /// The last recovery and the writes at it, once the group has had this many recoveries.
+    /// Returns the recovery count and the write count at the last recovery, given that the
+    /// consensus group has had `recoveries` recoveries.
     pub(super) const fn recovered_by(&self, recoveries: u64) -> (u64, u64) {
         if recoveries > self.recovered.0 { (recoveries, self.writes) } else { self.recovered }
     }
@@ -118,8 +120,8 @@ impl Identity {
         }
     }
 
-    /// Gives way if the rival has the higher rank. A legacy store has no rank: it continues only in
-    /// place of a store without writes.
+    /// Marks this store as superseded if `rival` has the higher rank. A legacy rival has no rank,
+    /// and supersedes only a store without writes.
     pub(super) fn give_way(&mut self, rival: Rank) {
         if let Some(Rank { keepers, writes: 0, .. }) = self.frozen {
             // The first write counts, also if it came after the figures were frozen.

@@ -8,11 +8,12 @@
 
 use std::time::Duration;
 
-/// The round trips from the last renewal that a failed leader confirms to the first of the next
-/// one, with a failed term and some repairs. [`FAILOVER_MIN`] is the part that depends on no path.
+/// The round trips that a leader failover may put between two confirmed lease renewals, allowing
+/// for a failed election and some retransmissions. [`FAILOVER_MIN`] is the fixed part.
 const FAILOVER_ROUND_TRIPS: u32 = 24;
 const FAILOVER_MIN: Duration = Duration::from_secs(2);
-/// The length of a failover in commits, whose time includes the disks and the holder's own path.
+/// The assumed duration of a leader failover as a multiple of the commit latency, which includes
+/// the disks and the lock holder's network path.
 const FAILOVER_COMMITS: u32 = 8;
 /// The time that a lease leaves for the holder's work to end.
 const STOP_TIME: Duration = Duration::from_secs(3);
@@ -26,12 +27,14 @@ impl Lease {
     /// The longest lease. It bounds the time for which a dead holder keeps its lock.
     pub(super) const MAX: Self = Self(60);
 
-    /// The lease for this round trip to the farthest keeper, or to a client's server.
+    /// Returns a lease long enough to outlast a failover, given the round trip to the farthest
+    /// voting replica or to a client's server.
     pub(super) fn for_round_trip(rtt: Duration) -> Self {
         Self::covering(FAILOVER_MIN + rtt.saturating_mul(FAILOVER_ROUND_TRIPS))
     }
 
-    /// The lease for a holder whose renewals take this long.
+    /// Returns a lease long enough to outlast a failover, for a lock holder whose renewals take
+    /// `time` to commit.
     pub(super) fn for_commit_time(time: Duration) -> Self {
         Self::covering(time.saturating_mul(FAILOVER_COMMITS))
     }
@@ -55,19 +58,22 @@ impl Lease {
     }
 }
 
-/// Sessions with the lease that they request, or that they are granted.
+/// A lease renewal request or response: the ids of lock sessions, and the lease length requested or
+/// granted.
 ///
 /// In the log and in calls it is a list of numbers, in which the lease follows the sessions.
 /// Released agents ignore it as an unknown session, and so leave it out of their answers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Renewal {
     pub(super) sessions: Vec<u64>,
-    /// `None` stands for [`Lease::BASE`], which a server must not raise.
+    /// The lease length requested or granted. `None` stands for [`Lease::BASE`], which a server
+    /// must not raise.
     pub(super) lease: Option<Lease>,
 }
 
 impl Renewal {
-    /// The lowest number of a session.
+    /// The lowest valid session id; lower numbers in an encoded renewal are reserved for lease
+    /// lengths.
     pub(super) const SESSION_MIN: u64 = Lease::MAX.0 + 1;
 
     pub(super) fn decode(mut numbers: Vec<u64>) -> Self {

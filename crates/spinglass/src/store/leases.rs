@@ -44,10 +44,10 @@ pub(super) struct Leases(Mutex<Table>);
 struct Table {
     deadlines: BTreeMap<u64, Deadline>,
     renewer: Option<Scoped>,
-    /// The times that the last two grants or renewals took. The shorter one counts: a pause ends,
-    /// and a slow path or disk stays.
+    /// The latencies of the last two lock grants or renewals. The shorter one is used, so that a
+    /// single pause is ignored but a slow path or disk is not.
     commit_times: [Duration; 2],
-    /// Whether a renewal by the usual route has been overdue since the last prompt one.
+    /// Whether the latest lease renewal through the usual backend was overdue.
     is_late: bool,
 }
 
@@ -99,7 +99,8 @@ impl Leases {
         Ok((granted.sessions, sent + granted.lease.unwrap_or(Lease::BASE).held_for()))
     }
 
-    /// Takes the result of a renewal. A lease that has run out meanwhile stays lost.
+    /// Extends the deadlines of the renewed sessions in `alive`, and marks the rest of `asked` as
+    /// lost. A lease that has expired meanwhile stays lost.
     fn confirm(&self, asked: &[u64], mut alive: Vec<u64>, renewed_until: Instant) {
         alive.sort_unstable();
         let (mut table, now) = (self.table(), Instant::now());
@@ -139,8 +140,8 @@ async fn renew(store: Weak<Shared>) {
     }
 }
 
-/// A replica applies the log in order, so a large write on a narrow link holds up its renewals.
-/// They then also go to the leader, over a connection that has priority.
+/// Renews the sessions once. A large write on a slow link delays renewals at a replica, which
+/// applies the log in order; they then also go to the leader, over a priority connection.
 async fn renew_once(store: Store, sessions: Vec<u64>) {
     let (link, lease_server) = (&store.0.link, store.0.route.borrow().lease_server.clone());
     let usual = async {
@@ -169,11 +170,12 @@ async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64]) {
 /// The outcome of a request for a lock.
 #[derive(Debug)]
 pub enum Locked {
-    /// The caller holds it until the guard is dropped or [released](Guard::release).
+    /// The lock was acquired, and is held until the guard is dropped or [released](Guard::release).
     Held(Guard),
     /// Another caller holds the lock.
     Busy,
-    /// The run was done before.
+    /// The lock was not acquired, because the once-only work named by `run` has already been
+    /// completed.
     WasDone,
 }
 
@@ -182,13 +184,14 @@ pub enum Locked {
 #[derive(Debug)]
 pub struct Guard {
     store: Store,
-    /// The store that was asked, once one was reached.
+    /// The agent's count of store replacements when the lock request first reached a store, to
+    /// detect a later replacement.
     epoch: Option<u64>,
     name: String,
     session: u64,
     run: Option<String>,
     fence: Position,
-    /// `None` until the lock is granted.
+    /// Watches the local expiry time of the lease; `None` until the lock is granted.
     deadline: Option<watch::Receiver<Option<Instant>>>,
     is_released: bool,
 }
@@ -321,7 +324,8 @@ impl Guard {
         }
     }
 
-    /// Gives the lock to the next caller. If the run [was done](Store::lock), no caller repeats it.
+    /// Releases the lock to the next waiter. With `was_done`, records the work named in
+    /// [`Store::lock`] as completed, so that no caller repeats it.
     ///
     /// # Errors
     /// The lock was lost before, or may have been.

@@ -18,12 +18,13 @@ use super::identity::StoreId;
 use crate::env::Instant;
 use crate::ordered::ControlMessage;
 
-/// The answer of a member, also while its group has no quorum.
+/// The legacy reply by which a store member says that a store exists, even while it has no quorum.
 pub(super) const STANDS: &[u8] = b"it stands";
-/// The call of an agent in whose region the rules let no agent keep the store.
+/// The legacy request that lets any agent create the store; sent when access rules allow no agent
+/// in the sender's region to be a voter.
 const ANYBODY: &[u8] = b"anybody";
 const MARK: &[u8] = b"beacons";
-/// Maximum number of released members that are remembered.
+/// The maximum number of remembered store members that run an earlier release.
 const MEMBERS_MAX: usize = 64;
 /// The number of a generation to which every legacy store yields.
 pub(super) const EVICTING: u16 = u16::MAX;
@@ -33,7 +34,7 @@ pub(super) const EVICTING: u16 = u16::MAX;
 pub(super) enum Sign {
     /// The message's sender leads a group.
     Leads,
-    /// The message's sender is about to found a group.
+    /// The message's sender is about to create a consensus group.
     Founds,
 }
 
@@ -47,13 +48,14 @@ pub(super) fn sign_of(message: &Message) -> Option<Sign> {
     }
 }
 
-/// A call. Released members answer it, and those that should hold the store ask to join.
+/// Builds a legacy store discovery request. Members of earlier releases answer it, and those that
+/// should hold a replica ask to join.
 pub(super) fn call(founder: MemberId) -> Bytes {
     [&founder.0[..], MARK].concat().into()
 }
 
-/// A heartbeat of a group that does not exist. It keeps a released agent from founding a store. If
-/// it `evicts`, members of a legacy store also give that up. Upgraded stores ignore it.
+/// Builds a fake leader heartbeat, which keeps agents of earlier releases from creating a store.
+/// With `evicts`, members of a legacy store also abandon it. Upgraded stores ignore it.
 pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
     let life = Life { member: spinglass_order::MemberId(own.0), ..Life::default() };
     let append = Append { epoch: Term(0), settled: Index(evicts.into()), slice: Slice::default() };
@@ -63,12 +65,13 @@ pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
     gate::tag(bytes.into(), StoreId(u64::MAX), Traits::default())
 }
 
-/// When released agents were last seen doing what.
+/// The times at which agents of earlier releases were last seen requesting, creating, leading or
+/// holding a store.
 #[derive(Debug, Default)]
 pub(super) struct LegacyPeers {
     pub(super) last_seen_at: Option<Instant>,
     pub(super) called_at: Option<Instant>,
-    /// A call that lets this agent found the store.
+    /// When a legacy discovery request last allowed this agent to create the store.
     pub(super) named_at: Option<Instant>,
     pub(super) founds_at: Option<Instant>,
     pub(super) leads_at: Option<Instant>,
@@ -76,7 +79,8 @@ pub(super) struct LegacyPeers {
 }
 
 impl LegacyPeers {
-    /// Takes a message without headers. `has_beacon` says whether its sender is a newer agent.
+    /// Records a legacy store discovery request or reply, which has no headers. Ignores it if the
+    /// sender is a newer agent, as `has_beacon` indicates.
     pub(super) fn on_call(&mut self, message: &Message, own: MemberId, has_beacon: bool) {
         let now = Some(Instant::now());
         if message.payload.ends_with(MARK) || has_beacon {
@@ -96,7 +100,8 @@ impl LegacyPeers {
         }
     }
 
-    /// Handles a control message that was received from outside the group.
+    /// Records whether a control message, overheard from outside the group, shows an agent of an
+    /// earlier release leading or creating a store.
     pub(super) fn on_control(&mut self, message: &Message) {
         if gate::tag_of(message).is_some() {
             return;
@@ -109,7 +114,7 @@ impl LegacyPeers {
         }
     }
 
-    /// The released members that answered within `age`.
+    /// The store members that run an earlier release and answered a discovery request within `age`.
     pub(super) fn members(&self, age: Duration) -> impl Iterator<Item = MemberId> {
         self.members.iter().filter(move |(_, at)| at.elapsed() < age).map(|(id, _)| *id)
     }

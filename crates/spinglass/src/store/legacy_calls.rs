@@ -18,7 +18,8 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// Callers whose topic a server remembers. When there are more, all are forgotten.
+/// The maximum number of callers whose reply topic a server caches. Beyond it, the cache is
+/// cleared.
 const CALLERS_MAX: usize = 4_096;
 /// Answers up to this size overtake other messages.
 const URGENT_BYTES: usize = 32 << 10;
@@ -72,7 +73,7 @@ async fn receive(calls: Weak<TopicCalls>, mut answers: Subscription) {
     }
 }
 
-/// A call. It is forgotten when this is dropped.
+/// A store request that awaits its reply. Dropping this unregisters the request.
 pub(super) struct Pending<'a> {
     calls: &'a TopicCalls,
     id: u64,
@@ -80,7 +81,8 @@ pub(super) struct Pending<'a> {
 }
 
 impl Pending<'_> {
-    /// Waits until the server is declared down, while the call is not on its topic.
+    /// Waits until the server is declared down. Use it only while the request has not been
+    /// published on the server's topic.
     pub(super) async fn server_down(&mut self) {
         let _ = (&mut self.answered).await;
     }

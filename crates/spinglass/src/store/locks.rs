@@ -15,7 +15,8 @@ use crate::ordered::Position;
 pub(super) const LOCKS_MAX: usize = 10_000;
 /// Maximum number of callers that may wait for a lock.
 pub(super) const WAITING_MAX: usize = 1_000;
-/// Runs that are remembered, so that they are not repeated. The oldest are forgotten.
+/// The maximum number of completed once-only jobs (runs) that are remembered to prevent repeats.
+/// The oldest are forgotten.
 const RUNS_MAX: usize = 10_000;
 
 /// A caller that holds a lock or waits for it.
@@ -27,10 +28,10 @@ pub struct Holder {
     pub session: u64,
 }
 
-/// A lock that is held.
+/// The state of a held lock: its holder, fencing token and wait queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Lock {
-    /// The lock's holder.
+    /// The agent and session that currently hold the lock.
     pub holder: Holder,
     /// The fencing token: greater than that of every holder before.
     pub fence: Position,
@@ -41,7 +42,7 @@ pub struct Lock {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Locks {
     pub(super) held: BTreeMap<String, Lock>,
-    /// Runs that are done, the oldest first.
+    /// The completed once-only jobs, as lock name and run name, oldest first.
     pub(super) runs: VecDeque<(String, String)>,
     /// The greatest fencing token so far.
     pub(super) fence: Position,
@@ -55,13 +56,14 @@ impl Locks {
         })
     }
 
-    /// The caller of a lock with this session.
+    /// Finds the holder or waiter with this session id on the named lock.
     pub(super) fn caller(&self, name: &str, session: u64) -> Option<Holder> {
         let lock = self.held.get(name)?;
         std::iter::once(&lock.holder).chain(&lock.waiting).find(|it| it.session == session).copied()
     }
 
-    /// Removes the callers of members that are gone.
+    /// Removes the lock holders and waiters whose agents are not in `members`, and passes their
+    /// locks on.
     pub(super) fn keep_members(&mut self, at: Position, members: &[MemberId]) {
         let is_here = |holder: &Holder| members.contains(&holder.member);
         self.held.values_mut().for_each(|lock| lock.waiting.retain(is_here));
@@ -125,7 +127,8 @@ impl Locks {
         Changed::Done(at)
     }
 
-    /// Forgets a caller. Returns whether it held the lock.
+    /// Releases a caller's lock, or removes the caller from the wait queue. Returns whether it held
+    /// the lock.
     pub(super) fn give_up(&mut self, at: Position, name: &str, holder: Holder) -> bool {
         let Some(lock) = self.held.get_mut(name) else { return false };
         if lock.holder != holder {

@@ -77,7 +77,7 @@ use crate::env::{self, Disk};
 use crate::node::{Node, NodeHandle};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
-/// The topic of the store's group.
+/// The topic on which the store's consensus group communicates.
 const STORE: &str = "&store";
 /// Maximum number of requests that wait for the supervisor.
 const REQUESTS_MAX: usize = 8;
@@ -97,7 +97,8 @@ struct Shared {
     own: MemberId,
     node: NodeHandle,
     topics: Topics,
-    /// Agents in a fleet of which all join the groups that they use.
+    /// The largest fleet in which every agent becomes a full member of the ordered groups that it
+    /// uses.
     all_join: usize,
     role: VotingRole,
     link: Arc<Link>,
@@ -139,7 +140,7 @@ impl Store {
         Self(Arc::new(Shared { own, node, topics, all_join, role, link, route, requests }))
     }
 
-    /// The value of a key.
+    /// Reads a key's current value and revision; `None` if the key does not exist.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -250,7 +251,8 @@ impl Store {
         self.read(&View::Locks, |state| state.locks.held.clone().into_iter().collect()).await
     }
 
-    /// Waits for the next change of anything. [`watch`](Self::watch) also says what has changed.
+    /// Waits for any change to the store after revision `since`, and returns the new revision.
+    /// [`watch`](Self::watch) also says what has changed.
     ///
     /// # Errors
     /// This member has left.
@@ -272,8 +274,8 @@ impl Store {
         StoreReport { revision: revision.unwrap_or(report.revision), ..report }
     }
 
-    /// Whether another agent may be stopped now. It is false while this agent looks for a store
-    /// after its start, and while a working store brings it up to date.
+    /// Whether this agent is ready, so that a rolling restart may stop the next one. False while it
+    /// looks for a store after its start, or catches up with a working store.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.0.route.borrow().is_ready
@@ -298,15 +300,16 @@ impl Store {
         }
     }
 
-    /// The keys of a store that gave way to the present one, if this agent has them in memory. An
-    /// agent with a disk writes them to a file beside its state instead.
+    /// Returns the keys rescued from a store that the current one superseded, if this agent has
+    /// them in memory. An agent with a disk writes them to a file beside its state instead.
     #[must_use]
     pub fn displaced(&self) -> Option<Snapshot> {
         self.0.link.files.displaced().clone()
     }
 
-    /// Ends the alarm about a displaced store at all agents, and those about a damaged log and
-    /// a single copy at this one. Files stay; [copies in memory](Self::displaced) are dropped.
+    /// Clears the alarm about a superseded store at all agents, and the damaged-log and
+    /// single-replica alarms at this one. Files stay; [copies in memory](Self::displaced) are
+    /// dropped.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -318,8 +321,8 @@ impl Store {
         Ok(())
     }
 
-    /// Asks which agents are left, while the store has no quorum. An agent that is outside the
-    /// store's group names only itself, of 0 members.
+    /// Finds the agents that are still reachable while the store has no quorum. An agent outside
+    /// the consensus group reports only itself, with a member count of 0.
     ///
     /// # Errors
     /// The store works, another agent has more of it, or this one is a client.
@@ -331,9 +334,9 @@ impl Store {
         }
     }
 
-    /// Goes on with the [survivors](Self::survivors) alone: see
-    /// [`Ordered::recover`](crate::Ordered::recover). An agent that is outside the store's group
-    /// founds a new store from the copy that it kept when it left, or an empty one.
+    /// Recovers from quorum loss with the [survivors](Self::survivors) alone: see
+    /// [`Ordered::recover`](crate::Ordered::recover). An agent outside the consensus group creates
+    /// a new store from the copy that it saved when it left, or an empty one.
     ///
     /// # Errors
     /// As [`survivors`](Self::survivors).

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use spinglass_core::crypto::Domain;
 
-/// The largest fleet in which every agent that uses the store has a replica: by default, and at
-/// most, since others must find space in the group.
+/// The default for the largest fleet in which every agent that uses the store has a replica.
+/// `REPLICAS_LIMIT` caps the setting, to leave space in the group for others.
 pub(super) const REPLICAS_MAX: usize = 64;
 const REPLICAS_LIMIT: usize = 200;
 
@@ -14,12 +14,14 @@ const REPLICAS_LIMIT: usize = 200;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum VotingRole {
-    /// The node may get a vote unless the fleet has servers.
+    /// The node may become a voting replica, unless the fleet has nodes with the `Server` role.
     #[default]
     Auto,
-    /// Only servers get votes. One with a disk keeps its vote while it restarts.
+    /// The node is a designated voter: if the fleet has servers, only they vote. A server with a
+    /// disk keeps its vote while it restarts.
     Server,
-    /// The node has no replica, never votes and founds no store. Other nodes answer its calls.
+    /// The node has no replica, never votes and never creates a store. Other nodes serve its
+    /// requests.
     Client,
 }
 
@@ -75,9 +77,9 @@ impl Default for StoreOptions {
 }
 
 impl StoreOptions {
-    /// Founds a store only with this many agents, this one included. With more than half of the
-    /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
-    /// decision to the agent; 1 lets it found a store though none of its seeds answers.
+    /// Sets how many agents, this one included, are needed to create a store. With more than half
+    /// of the fleet, two network partitions can't both create one. 0, the default, leaves the
+    /// decision to the agent; 1 lets it create a store even if no seed answers.
     ///
     /// Clients do not count. Programs without state count only for each other.
     #[must_use]
@@ -85,14 +87,14 @@ impl StoreOptions {
         Self { expect: agents, ..self }
     }
 
-    /// In a fleet of up to this many agents, all that use the store have a replica. In a larger one
-    /// five do, and answer the others' calls. Default: 64; at most 200.
+    /// Sets the largest fleet in which every agent that uses the store has a replica. In a larger
+    /// fleet five do, and serve the others' requests. Default: 64; at most 200.
     #[must_use]
     pub fn replicas_max(self, agents: usize) -> Self {
         Self { replicas_max: agents.min(REPLICAS_LIMIT), ..self }
     }
 
-    /// Whether this node votes. Default: [`VotingRole::Auto`].
+    /// Sets whether this node votes in the store. Default: [`VotingRole::Auto`].
     #[must_use]
     pub const fn role(self, role: VotingRole) -> Self {
         Self { role, ..self }
@@ -113,7 +115,8 @@ impl StoreOptions {
         Self { machine: Some(machine_number(name.as_bytes())), ..self }
     }
 
-    /// The number of this node's machine. `None` on a system that does not identify its boots.
+    /// Returns the machine's id: a hash of its configured name, or else of the kernel's boot id and
+    /// network namespace. `None` if neither is available.
     pub(super) fn machine_number(&self) -> Option<u64> {
         let by_variable = || std::env::var("SPINGLASS_MACHINE").ok().filter(|it| !it.is_empty());
         let by_kernel = || {
@@ -126,7 +129,8 @@ impl StoreOptions {
     }
 }
 
-/// Hashes a machine's name, so that the name does not travel. The result is never 0.
+/// Hashes a machine's name to a non-zero id, so that the name itself is never sent over the
+/// network.
 pub(super) fn machine_number(name: &[u8]) -> u64 {
     let hash = spinglass_crypto::hash(Domain::Member, name).0;
     (u128::from_le_bytes(hash) as u64).max(1)

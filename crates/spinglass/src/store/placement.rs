@@ -7,23 +7,24 @@ use spinglass_order::placement::{Profile, keeper_count};
 
 use super::beacon::Traits;
 
-/// The number of keepers in a fleet that is large enough.
+/// The target number of voting replicas (keepers) in a fleet that is large enough.
 pub(super) const KEEPERS: usize = 5;
 
 pub(super) type Agent = (MemberId, Traits);
 
-/// The keepers that these agents should have.
+/// Returns how many of these agents should be voting replicas (keepers).
 pub(super) fn keepers_among<'a>(agents: impl Iterator<Item = &'a Agent>) -> usize {
     let eligible = agents.filter(|(_, traits)| traits.may_keep);
     keeper_count(eligible.map(|(_, traits)| profile(traits)), &Settings::lan())
 }
 
-/// The class of those among these agents that get votes.
+/// Returns the best priority class among the eligible agents; only agents of that class get votes.
 pub(super) fn voting_class<'a>(agents: impl Iterator<Item = &'a Agent>) -> Option<u8> {
     agents.filter(|(_, traits)| traits.may_keep).map(|(_, traits)| traits.class()).min()
 }
 
-/// An agent as the group's choice of keepers sees it. The group learns the rules by itself.
+/// Converts an agent's traits to the profile by which the consensus group chooses voters. The group
+/// learns the access rules by itself.
 pub(super) fn profile(traits: &Traits) -> Profile {
     let mut profile = Profile::default();
     profile.machine = traits.machine;
@@ -34,8 +35,8 @@ pub(super) fn profile(traits: &Traits) -> Profile {
     profile
 }
 
-/// The volunteers among the best five agents of the voting class: on different machines first, then
-/// those with a disk, then spread over failure domains, then present members.
+/// Returns the volunteers to invite as replicas: those among the five best voter candidates,
+/// preferring distinct machines, then a disk, then distinct failure domains, then current members.
 pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
     let class = voting_class(members.iter().chain(volunteers));
     let all = members.iter().map(|it| (false, it)).chain(volunteers.iter().map(|it| (true, it)));

@@ -18,11 +18,12 @@ use crate::ordered::{Ordered, OrderedError, OrderedStatus, Position, Replicated}
 /// Bytes of keys and values in a page or a batch of changes, beyond which the reader asks again.
 pub(super) const PAGE_BYTES: usize = 512 << 10;
 
-/// One run of a member of the store's group: cheap to clone.
+/// A cheaply cloned handle to this agent's replica of the store, from one start of the replica to
+/// its end.
 #[derive(Debug, Clone)]
 pub(super) struct Replica {
     pub(super) own: MemberId,
-    /// A random number for this run; never 0.
+    /// A random, non-zero id that distinguishes this start of the replica from earlier ones.
     pub(super) run: u64,
     pub(super) state: Replicated<State>,
     pub(super) signals: Arc<Signals>,
@@ -32,9 +33,9 @@ pub(super) struct Replica {
 /// The facts that decide which leases a replica grants. The supervisor keeps them up to date.
 #[derive(Debug, Default)]
 pub(super) struct LeaseTerms {
-    /// The round trip to the farthest keeper.
+    /// The round-trip time to the farthest voting replica (keeper).
     pub(super) round_trip: Duration,
-    /// The members that are known to extend leases.
+    /// The members known to support leases longer than the base lease.
     pub(super) extending: Vec<MemberId>,
 }
 
@@ -98,7 +99,8 @@ impl Replica {
         Ok(Renewal { sessions, lease: lease.filter(|_| self.do_all_extend()) })
     }
 
-    /// Whether no member would expire a longer lease early.
+    /// Whether all members support leases longer than the base lease, so that none would expire one
+    /// early.
     fn do_all_extend(&self) -> bool {
         let extending = self.lease_terms.borrow().extending.clone();
         self.read(|state| {
@@ -134,7 +136,8 @@ impl Replica {
         while self.read(waits) && changes.changed().await.is_ok() {}
     }
 
-    /// Waits for any command of a client after a revision.
+    /// Waits until this replica applies any client command after revision `since`, and returns the
+    /// new revision.
     pub(super) async fn changed(&self, since: Position) -> Position {
         let mut changed = self.signals.changed.subscribe();
         changed.wait_for(|at| *at > since).await.map_or(since, |at| *at)

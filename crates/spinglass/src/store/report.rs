@@ -14,29 +14,29 @@ use crate::ordered::Position;
 pub enum Availability {
     /// The store serves this agent's calls.
     Available,
-    /// This agent knows of no store. The first call founds one.
+    /// This agent knows of no store. The first request creates one.
     #[default]
     Unused,
-    /// The store is being founded, or this agent is catching up.
+    /// The store is being created, or this agent is catching up.
     Starting,
     /// This agent does not reach enough others to know that there is no store.
     NoPeers,
-    /// Founding waits for more agents.
+    /// The store will not be created until the expected number of agents is up.
     TooFewAgents {
         /// The agents that this one sees, itself included.
         seen: usize,
-        /// The number that it [expects](crate::StoreOptions::expect).
+        /// The number of agents [required](crate::StoreOptions::expect) to create the store.
         expected: usize,
     },
-    /// This agent has a replica, and does not reach a quorum of the keepers.
+    /// This agent has a replica, but can't reach a majority of the voting replicas.
     NoQuorum,
     /// This agent knows of a store, and reaches no member of it.
     Unreachable,
-    /// This agent stops.
+    /// This agent is shutting down, and has left the store.
     Stopped,
     /// The fleet's rules give this agent no access to the store.
     Denied,
-    /// There is no store, this agent may not found one, and no agent that may has answered.
+    /// There is no store, this agent may not create one, and no agent that may has answered.
     NoServer,
 }
 
@@ -96,7 +96,8 @@ impl fmt::Display for Availability {
     }
 }
 
-/// An agent's part in the store.
+/// How an agent currently participates in the store: as a voter, a non-voting replica, a client, or
+/// not at all.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StoreRole {
@@ -111,31 +112,36 @@ pub enum StoreRole {
     None,
 }
 
-/// The store's condition. Figures are those of the last view that this agent knows.
+/// The store's availability, replication and fault tolerance, as of the last membership view that
+/// this agent knows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StoreReport {
-    /// The store's id; `None` if there is no store, or it is not upgraded.
+    /// The store's id; `None` if there is no store, or it still uses the legacy format, which has
+    /// no id.
     pub id: Option<StoreId>,
     /// Whether the store serves this agent's calls.
     pub availability: Availability,
-    /// This agent's part.
+    /// Whether this agent is a voter, a non-voting replica or a client of the store.
     pub role: StoreRole,
     /// The file for this agent's replica; `None` if it would be in memory only.
     pub file: Option<PathBuf>,
-    /// Agents with a replica.
+    /// The number of agents that have a replica, voting or not.
     pub members: usize,
     /// The number of voting replicas.
     pub keepers: usize,
-    /// The keepers with a disk. Those that were not seen are taken to be like this agent.
+    /// The number of voting replicas (keepers) with a disk. Those not heard from are assumed to
+    /// have one if this agent does.
     pub durable_keepers: usize,
-    /// The machines that the keepers run on.
+    /// The number of distinct machines that host voting replicas.
     pub machines: usize,
-    /// The keepers that do not count at present: they are silent, or do not confirm writes.
+    /// The voting replicas (keepers) that do not count toward fault tolerance now: they are silent,
+    /// or do not confirm writes.
     pub failing_keepers: Vec<MemberId>,
     /// How many more machines may fail at once, whichever they are.
     pub tolerated_failures: usize,
-    /// Whether all replicas support leases and the rule for stores that meet.
+    /// Whether the store has left the legacy format: all replicas support lock leases, and
+    /// resolving conflicts between rival stores.
     pub is_upgraded: bool,
     /// The revision of this agent's replica, or of the copy that it kept when it left; else 0.
     pub revision: Position,

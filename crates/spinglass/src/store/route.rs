@@ -13,17 +13,19 @@ use super::report::StoreReport;
 use super::{Shared, Store, StoreError};
 use crate::ordered::{OrderedError, Position};
 
-/// The supervisor's present answer to callers.
+/// The backend to which store requests currently go, and the store's status, as published by the
+/// supervisor task.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Route {
     pub(super) backend: Option<Backend>,
     /// Whether new calls go to the backend. Calls that it has already wait for their results.
     pub(super) is_serving: bool,
-    /// Rises when this agent gives up a store for another.
+    /// A counter that rises each time this agent abandons one store for another.
     pub(super) epoch: u64,
     pub(super) error: Option<OrderedError>,
     pub(super) replica: Option<Replica>,
-    /// The leader, while this agent's replica is late with renewals.
+    /// A direct route to the leader for lease renewals, set while renewals through the local
+    /// replica are late.
     pub(super) lease_server: Option<Backend>,
     pub(super) is_ready: bool,
     pub(super) report: StoreReport,
@@ -34,7 +36,8 @@ impl Route {
         self.error.is_none() && self.backend.as_ref().is_some_and(|own| own.is_same(backend))
     }
 
-    /// Whether callers would do the same by both routes.
+    /// Whether both routes have the same backend, serving state and error, so that callers would
+    /// act the same.
     pub(super) fn routes_like(&self, other: &Self) -> bool {
         let is_same = match (&self.backend, &other.backend) {
             (Some(one), Some(other)) => one.is_same(other),
@@ -131,7 +134,8 @@ impl Store {
         }
     }
 
-    /// Runs an operation on a backend until calls go elsewhere. Its outcome is then unknown.
+    /// Runs an operation on a backend. If requests are rerouted to another backend first, abandons
+    /// it and returns `Unknown`.
     pub(super) async fn while_routed<T>(
         &self,
         backend: &Backend,

@@ -30,14 +30,15 @@ use super::command::Changed;
 use super::history::Batch;
 use crate::ordered::Position;
 
-/// Sessions in a call at most.
+/// The maximum number of lock sessions in one lease renewal request.
 pub(super) const SESSIONS_MAX: usize = 4_096;
 
-/// The header that names the run of the replica that a call is for. A later run refuses the call:
-/// it can't know whether an earlier one executed it.
+/// The header that identifies the replica start (run) that a request is for. A restarted replica
+/// refuses the request: it can't know whether it executed it before.
 pub(super) const REPLICA: &str = "store.replica";
 
-/// The topics below which each agent has one for calls to it, and for answers to it.
+/// The prefix of each agent's topic for incoming store requests; `ANSWERS` is the prefix for
+/// replies.
 pub(super) const CALLS: &str = "&store/calls";
 pub(super) const ANSWERS: &str = "&store/answers";
 
@@ -45,7 +46,7 @@ pub(super) const ANSWERS: &str = "&store/answers";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum View {
     Key(String),
-    /// The keys that begin so, from behind one of them on.
+    /// The keys with this prefix, starting after the given key, if any.
     Prefix(String, Option<String>),
     Locks,
 }
@@ -63,7 +64,7 @@ pub(super) enum Call {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// A part of the state, and whether there is more.
+    /// The reply to a read: whether more pages follow, and the encoded part of the state.
     Seen(bool, Bytes),
     Changed(Changed),
     Done(Position),
@@ -129,7 +130,7 @@ impl Call {
         bytes.freeze()
     }
 
-    /// Reads a call and its number. `None` if it is not valid.
+    /// Decodes a store request and its id; `None` if it is malformed.
     pub(super) fn read(bytes: &Bytes) -> Option<(u64, Self)> {
         let mut rest = &bytes[..];
         let from = &mut rest;
@@ -214,7 +215,7 @@ impl Answer {
         bytes.freeze()
     }
 
-    /// Reads an answer and the number of its call. `None` if it is not valid.
+    /// Decodes a reply and the id of the request that it answers; `None` if it is malformed.
     pub(super) fn read(bytes: &Bytes) -> Option<(u64, Self)> {
         let mut rest = &bytes[..];
         let from = &mut rest;

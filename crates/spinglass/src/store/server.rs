@@ -23,14 +23,16 @@ use crate::ordered::{OrderedError, Position};
 use crate::pubsub::counter_header::count_of;
 use crate::pubsub::event::Event;
 
-/// The longest time until the answer to a call that waits for something.
+/// The longest time that the server holds a long-poll request, such as a watch or a lock wait,
+/// before replying.
 pub(super) const LONG_POLL: Duration = Duration::from_secs(3);
 /// The time without a renewal after which a caller loses its locks in a legacy store.
 const LEGACY_LEASE: Duration = Duration::from_secs(10);
-/// Calls that are executed at a time. Others are sent again.
+/// The maximum number of requests executed concurrently. Further ones are dropped, and their
+/// callers retry.
 const CALLS_MAX: usize = 4_096;
-/// The results of changes are kept for longer than a caller sends them again. While there are too
-/// many, further changes wait.
+/// How long write results are cached for deduplication: longer than a caller retries. While
+/// `RESULTS_MAX` are cached, further writes wait.
 const RESULTS_KEPT_FOR: Duration = Duration::from_secs(60);
 const RESULTS_MAX: usize = 1 << 18;
 /// Maximum number of snapshots that callers read page by page.
@@ -46,7 +48,8 @@ type Pinned = Arc<Mutex<BTreeMap<Id, (Position, Entries, Instant)>>>;
 /// A call that is being executed.
 struct Running {
     is_change: bool,
-    /// The connection of its last copy. `None` if that came on the topic.
+    /// The reply channel of the request's latest transmission; `None` if that arrived on a topic
+    /// instead of a connection.
     responder: Option<Responder>,
     _task: Scoped,
 }
@@ -80,7 +83,8 @@ impl Server {
         }
     }
 
-    /// Answers until it is cancelled, or the node is gone.
+    /// Serves the store requests of agents without a replica, until it is cancelled or the node is
+    /// gone.
     pub(super) async fn run(mut self) {
         let topic = self.node.topic(CALLS).for_member(self.replica.own);
         let mut calls = topic.shared().connections.listen(topic.topic(), topic.name());
@@ -111,7 +115,8 @@ impl Server {
         }
     }
 
-    /// Begins a call for a `run` of the replica. One that is dropped here is made again.
+    /// Starts executing a request, unless it is a duplicate or `run` names another start of the
+    /// replica. The caller retries a request that is dropped here.
     fn begin(
         &mut self,
         (caller, responder): (MemberId, Option<Responder>),
@@ -291,7 +296,8 @@ fn page(entries: &Entries, prefix: &str, after: Option<&str>) -> (bool, State) {
     (false, part)
 }
 
-/// A part of the state, and whether there is more that the caller wants.
+/// Extracts the key, page of keys or locks that `view` selects. Also returns whether more pages
+/// follow.
 fn part(state: &State, view: &View) -> (bool, State) {
     let mut part = State::default();
     match view {

@@ -10,18 +10,18 @@ use tokio::sync::{Notify, watch};
 use super::identity::StoreId;
 use crate::ordered::Position;
 
-/// The notifications of one replica.
+/// The notifications by which a replica's state machine wakes the tasks that wait for changes.
 #[derive(Debug, Default)]
 pub(super) struct Signals {
     /// The id of the store; [`StoreId::LEGACY`] until it is known to be upgraded.
     id: AtomicU64,
-    /// The last command of a client.
+    /// Publishes the revision of the last applied client command.
     pub(super) changed: watch::Sender<Position>,
-    /// A lock has passed on, or a waiter was removed.
+    /// Notified when a lock is released or passed on, or a waiter is removed.
     pub(super) locks: watch::Sender<()>,
-    /// The store's identity has changed.
+    /// Notified when the store's replicated metadata, such as its id or successor, has changed.
     pub(super) identity: Notify,
-    /// The clock has ticked, or needs to sooner.
+    /// Notified when the replicated expiry clock has ticked, or a new timer needs an earlier tick.
     pub(super) timers: Notify,
     /// The watchers, by prefix.
     watchers: Mutex<BTreeMap<String, Vec<Arc<Slot>>>>,

@@ -29,9 +29,10 @@ const BATCH_BYTES: usize = 1 << 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Snapshot {
-    /// The revision. A [watch](crate::Store::watch) from it misses no later change.
+    /// The store revision at which the keys were read. A [watch](crate::Store::watch) from it
+    /// misses no later change.
     pub revision: Position,
-    /// The keys, in order.
+    /// The keys with their values, sorted by key.
     pub entries: Vec<(String, Entry)>,
 }
 
@@ -108,7 +109,7 @@ fn size((key, entry): &(String, Entry)) -> usize {
 }
 
 impl Snapshot {
-    /// A snapshot with these keys.
+    /// Creates a snapshot from key-value entries and the revision at which they were read.
     #[must_use]
     pub const fn new(revision: Position, entries: Vec<(String, Entry)>) -> Self {
         Self { revision, entries }

@@ -24,28 +24,30 @@ use crate::ordered::{BadState, Position, StateMachine};
 
 /// The longest key of the store, and the longest name of a lock, in bytes.
 pub const KEY_BYTES_MAX: usize = 512;
-/// The largest value.
+/// The maximum size of one value in the store, in bytes.
 pub const VALUE_BYTES_MAX: usize = 1 << 20;
-/// Bytes of all keys and values.
+/// The maximum total size of the store's keys and values, in bytes.
 pub const STORE_BYTES_MAX: usize = 64 << 20;
-/// Bytes that a key takes beside its text and value.
+/// The overhead, in bytes, that each entry counts toward size limits in addition to its key and
+/// value.
 pub(super) const ENTRY_BYTES: usize = 64;
 
-/// A value in the store.
+/// A key's value in the store, with its revision and TTL.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The value.
+    /// The bytes stored under the key.
     pub value: Bytes,
-    /// The revision at which it was set. It rises with each change of the key.
+    /// The store revision at which the key was last set. It rises with each change of the key.
     pub revision: Position,
-    /// The time to live (TTL) with which it was set.
+    /// The time to live (TTL) with which the key was set; `None` if it does not expire.
     pub lasts: Option<Duration>,
 }
 
-/// Keys and their values. A copy shares all that does not change.
+/// A persistent sorted map from keys to values: clones share all unchanged entries.
 pub(super) type Entries = RedBlackTreeMapSync<String, Entry>;
 
-/// The keys that begin with a prefix, from behind one of them on.
+/// Iterates over the entries whose keys begin with `prefix`, starting after the key `after`, if
+/// given.
 pub(super) fn with_prefix<'a>(
     entries: &'a Entries,
     prefix: &'a str,
@@ -56,16 +58,17 @@ pub(super) fn with_prefix<'a>(
     entries.take_while(move |(key, _)| key.starts_with(prefix))
 }
 
-/// The store.
+/// The store's replicated state machine: keys, locks, expiry timers and the history for watches.
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) entries: Entries,
     pub(super) locks: Locks,
-    /// `None` in a legacy store.
+    /// The store's id and other store-wide metadata; `None` until it is upgraded from the legacy
+    /// format.
     pub(super) identity: Option<Identity>,
     pub(super) timers: Timers,
-    /// The part of each session's lease that its timer does not cover yet. It never changes the
-    /// result of a command, since released replicas do not know it.
+    /// The part of each lock session's lease that its timer does not cover yet. It never affects a
+    /// command's result, since replicas of earlier releases do not track it.
     pub(super) extensions: BTreeMap<u64, Duration>,
     pub(super) history: History,
     /// The revision of the last command.
@@ -74,7 +77,7 @@ pub(super) struct State {
     pub(super) timed: BTreeSet<String>,
     /// The lock of each session, in an upgraded store.
     sessions: BTreeMap<u64, String>,
-    /// Bytes of keys and values.
+    /// The current total size of all keys and values, including the overhead per entry.
     bytes: usize,
     /// The members of the last view.
     pub(super) members: Vec<MemberId>,
@@ -112,7 +115,7 @@ impl State {
         state
     }
 
-    /// The number of writes, by which stores are compared.
+    /// The store's write count, which helps decide which of two rival stores survives.
     pub(super) fn writes(&self) -> u64 {
         let content = self.entries.size() + self.locks.held.len() + self.locks.runs.len();
         self.identity.as_ref().map_or(content as u64, |identity| identity.writes)
@@ -123,7 +126,7 @@ impl State {
         self.applied.max(self.locks.fence)
     }
 
-    /// A copy of all that is saved.
+    /// Clones the persistent part of the state, without derived indexes or notifications.
     pub(super) fn copy(&self) -> Self {
         Self {
             entries: self.entries.clone(),
@@ -137,7 +140,8 @@ impl State {
         }
     }
 
-    /// Rebuilds all that is not saved.
+    /// Rebuilds the derived byte count and the TTL and session indexes, which snapshots omit, and
+    /// wakes all waiters.
     fn index(&mut self) {
         let size = |(key, entry): (&String, &Entry)| key.len() + entry.value.len() + ENTRY_BYTES;
         self.bytes = self.entries.iter().map(size).sum();
@@ -153,7 +157,8 @@ impl State {
         self.signals.on_everything();
     }
 
-    /// Ends the legacy format. All TTLs and leases begin now.
+    /// Upgrades the store from the legacy format, and starts the timers of all TTLs and leases from
+    /// now.
     fn upgrade(&mut self, identity: Identity) {
         self.identity = Some(identity);
         self.index();
@@ -311,7 +316,8 @@ impl State {
         self.timers.arm(timer, self.applied.0, duration);
     }
 
-    /// The caller that a command is about. In an upgraded store a session may change its agent.
+    /// Returns the lock holder or waiter that a command refers to. In an upgraded store the session
+    /// id alone identifies it, since a session may switch agents.
     fn caller(&self, name: &str, member: MemberId, session: u64) -> Holder {
         let known = self.identity.as_ref().and_then(|_| self.locks.caller(name, session));
         known.unwrap_or(Holder { member, session })
@@ -415,7 +421,8 @@ impl State {
         self.signals.changed.send_replace(self.applied);
     }
 
-    /// Moves on to a position of the log. Returns false if the store has ended.
+    /// Advances the applied revision to log position `at`. Returns `false` if another store has
+    /// superseded this one.
     fn advance(&mut self, at: Position) -> bool {
         let Some(identity) = &mut self.identity else {
             self.applied = at;
@@ -434,11 +441,11 @@ impl State {
     }
 }
 
-/// A store that an operator has given up.
+/// A store that an operator has declared lost, with any saved copy from which to recover it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lost<'a> {
     pub(super) id: StoreId,
-    /// The highest revision that it is known to have reached.
+    /// The highest revision that the lost store is known to have reached.
     pub(super) revision: Position,
     pub(super) copy: Option<&'a State>,
 }
@@ -750,7 +757,8 @@ mod tests {
             let _ = it.load(&bytes);
         }
 
-        /// A member that joins has the same state as the others, and goes on alike.
+        /// A member that joins from a snapshot gives the same results as the others for all later
+        /// commands, and reaches the same state.
         #[test]
         fn a_state_restored_from_a_snapshot_behaves_like_the_original(
             is_upgraded: bool,

@@ -9,25 +9,27 @@ use std::time::Duration;
 use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
 use serde::{Deserialize, Serialize};
 
-/// The subject of a timer.
+/// Identifies an expiry timer: that of a key's TTL, or of a lock session's lease.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Timer {
     Key(String),
     Session(u64),
 }
 
-/// A step of the clock.
+/// A log command that advances the replicated clock by which keys and locks expire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Tick {
     /// The number of ticks before this one. Of two with the same number, the second is ignored.
     pub(super) number: u64,
-    /// At most the time between the proposals of the previous tick and of this one.
+    /// The milliseconds by which the clock advances: at most the time between the proposals of the
+    /// previous tick and this one.
     pub(super) elapsed_ms: u64,
     /// The last revision that the proposer had applied.
     pub(super) applied: u64,
 }
 
-/// The clock and its timers. A copy shares all that does not change.
+/// The store's replicated clock, with the timers of TTLs and leases. Clones share all unchanged
+/// data.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Timers {
     pub(super) ticks: u64,
@@ -39,7 +41,8 @@ pub(super) struct Timers {
 }
 
 impl Timers {
-    /// Starts a timer again.
+    /// Starts or restarts a timer. It begins to count down at the first tick whose proposer had
+    /// applied `revision`.
     pub(super) fn arm(&mut self, timer: Timer, revision: u64, duration: Duration) {
         self.cancel(&timer);
         let duration = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);

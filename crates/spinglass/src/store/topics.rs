@@ -13,21 +13,23 @@ use crate::env::{self, Instant, sleep, timeout};
 use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError, OrderedStatus};
 use crate::pubsub::group::Group;
 
-/// Begins the store's keys for ordered topics. The value is the agent that founded the group.
+/// The prefix of the store keys that register ordered topics. The value is the id of the agent that
+/// created the topic's group.
 const KEYS: &str = "&order/";
 /// A group counts as abandoned if it neither admits a member nor shows a leader for this time.
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
-/// Round trips that are added to it: for the subscriptions, the request, the view and the state.
+/// The round trips added to the join timeout `JOIN_WITHIN`: for the subscriptions, the request, the
+/// view and the state.
 const JOIN_ROUND_TRIPS: u32 = 4;
-/// The longest such time.
+/// The upper limit of the timeout for joining an ordered topic's group.
 const JOIN_TIMEOUT_MAX: Duration = Duration::from_secs(8);
-/// A join goes on for so many such times after its caller has given up. On a long path or with slow
-/// disks, founding a group takes longer than a call waits, and the next call must not begin anew.
+/// The number of join timeouts for which a join continues after its caller gives up. With slow
+/// links or disks, creating a group outlasts a call, and the next call must not start over.
 const DETACHED_JOIN_TIMEOUTS: u32 = 9;
-/// Members of a group from which the readers of a large fleet follow it: enough for its keepers
-/// and their successors.
+/// The group size at which readers in a large fleet become learners instead of members: enough for
+/// the voters and their successors.
 const MEMBERS_ENOUGH: usize = 16;
-/// The time between two attempts to join while an earlier one ends.
+/// The delay between attempts to join a group while this node's earlier membership is still ending.
 const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The ordered topics that are in use on this node.
@@ -109,7 +111,8 @@ impl Store {
             .min(JOIN_TIMEOUT_MAX)
     }
 
-    /// Founds a group, unless another agent does so first.
+    /// Creates a topic's ordered group under a store lock. Returns `None` if another agent does so
+    /// first.
     async fn found(&self, topic: &Group, key: &str) -> Result<Option<Ordered>, StoreError> {
         // Each turn at the lock takes several commits, so others do not wait for theirs.
         let locked = tokio::select! {
@@ -137,8 +140,8 @@ impl Store {
         }
     }
 
-    /// Has a member that nobody admits found its group, unless one answers it now. Other founders
-    /// wait meanwhile.
+    /// Recreates a topic's ordered group when no member readmits this one, unless one answers now.
+    /// A store lock makes other creators wait meanwhile.
     async fn found_again(&self, topic: &str, group: &Weak<Ordered>) -> Result<(), StoreError> {
         let key = format!("{KEYS}{topic}");
         let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(()) };
@@ -152,7 +155,8 @@ impl Store {
         lock.release(false).await
     }
 
-    /// Joins or follows an existing group.
+    /// Joins a topic's existing ordered group. In a large fleet, stays a read-only learner if the
+    /// group has enough members.
     async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
         let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.is_none_or(|agents| agents <= self.0.all_join) {
@@ -181,14 +185,14 @@ async fn unless_abandoned<T>(
     None
 }
 
-/// Keeps a group until those that have waited for it have joined: agents beside its founder, or a
-/// caller that has timed out. If it ended at once, they would wait anew, and could lose every time.
+/// Keeps a group alive for two join timeouts, so that waiting agents, or a caller that timed out,
+/// can join. If it ended at once, they would start over and could miss it every time.
 async fn stay_for_others(_group: Arc<Ordered>, join_timeout: Duration) {
     sleep(2 * join_timeout).await;
 }
 
-/// Founds a group again whenever this member was dropped from it, and its other members have left
-/// before they took this one back. It ends with the member.
+/// Recreates an ordered group whenever this member was removed and the others left before
+/// readmitting it. Runs until the member ends.
 async fn keep_in_group(
     store: Weak<Shared>,
     topic: String,
@@ -217,13 +221,14 @@ fn is_inside(status: &OrderedStatus) -> bool {
     !status.view.members.is_empty()
 }
 
-/// A group in memory that has lost its quorum may never regain it, and is then founded afresh.
+/// Returns the builder for a topic's ordered group, set to yield to a new group while it has no
+/// quorum: an in-memory group may never regain one.
 fn group_of(topic: &Group, founders: Founders) -> OrderedBuilder {
     topic.ordered(founders).yield_when_paused()
 }
 
-/// Waits until this node has ended its earlier membership of a group. That may take longer than a
-/// group has to take it in.
+/// Waits until this node's earlier membership of the topic's group has ended, which may take longer
+/// than the join timeout.
 async fn until_left(topic: &Group) {
     let registry = &topic.shared().registry;
     registry.stop_witnessing(topic.topic()).await;

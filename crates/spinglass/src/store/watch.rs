@@ -13,7 +13,7 @@ use super::state::Entry;
 use super::{Store, StoreError};
 use crate::ordered::{OrderedError, Position};
 
-/// An event of a [`Watch`].
+/// An event from a [`Watch`]: a full snapshot of the watched keys, or the changes of one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WatchEvent {
@@ -26,7 +26,7 @@ pub enum WatchEvent {
     },
     /// The changes of one revision.
     Changes {
-        /// The revision. A watch from it continues behind these changes.
+        /// The store revision of these changes. A watch started from it resumes right after them.
         revision: Position,
         /// Keys with their new entries; `None` for a deletion.
         changes: Vec<(String, Option<Entry>)>,
@@ -38,14 +38,17 @@ pub enum WatchEvent {
 pub struct Watch {
     store: Store,
     prefix: String,
-    /// All changes up to this revision are in `ready`, or were returned. `None`: list first.
+    /// The revision up to which all changes are in `ready` or were returned. `None` if a snapshot
+    /// must be fetched first.
     after: Option<Position>,
     is_reset: bool,
     ready: VecDeque<WatchEvent>,
-    /// The store that is watched, once one was reached.
+    /// The agent's count of store replacements when the watch first reached a store, to detect a
+    /// later replacement.
     epoch: Option<u64>,
     watcher: Option<Watcher>,
-    /// The keys as last listed by a released server, which has no history.
+    /// The last key listing from a server of an earlier release, which has no history; changes are
+    /// found by comparing with it.
     listed: Option<BTreeMap<String, Entry>>,
 }
 
@@ -131,7 +134,8 @@ impl Watch {
         Ok(batch)
     }
 
-    /// Finds changes by comparing the listings of a released server. Quick ones merge.
+    /// Derives changes by comparing successive key listings from a server of an earlier release.
+    /// Changes between two listings are merged.
     async fn compare(
         &mut self,
         remote: &Remote,

@@ -19,18 +19,22 @@ use spinglass_core::MemberId;
 use super::{SynchronousEvent, SynchronousMessage};
 use crate::ordered::OrderedView;
 
-/// The time after the first report in which the others count. Later members are not waited for.
+/// How long after the first member reports its message counts for a view change the other reports
+/// are awaited. Later ones are ignored.
 const REPORT_WITHIN: Duration = Duration::from_millis(500);
-/// The time after which a member repeats a note that has not come back.
+/// The delay before a member resends a flush control message (note) that has not appeared in the
+/// ordered log.
 const REPEAT_AFTER: Duration = Duration::from_secs(2);
-/// The time that the multicast gets to bring the messages of a cut.
+/// How long a member waits for missing messages of an ending view, once the set to deliver (the
+/// cut) is agreed.
 const FETCH_WITHIN: Duration = Duration::from_secs(5);
 /// The time for which a message waits for a view that this member does not know.
 const EARLY_FOR: Duration = Duration::from_secs(30);
-/// Events that may wait, and the bytes of their messages. Further messages are left out.
+/// The maximum number of buffered messages; `BYTES_MAX` limits their size. Further messages are
+/// dropped.
 const EVENTS_MAX: usize = 65_536;
 const BYTES_MAX: usize = 64 << 20;
-/// Maximum number of views that may wait for their cuts.
+/// The maximum number of views that may await agreement on their final set of messages (the cut).
 const VIEWS_MAX: usize = 64;
 
 /// A message's view, and its number among those of its sender in that view.
@@ -43,15 +47,16 @@ pub(super) struct Tag {
 #[derive(Debug)]
 pub(super) struct Flush {
     own: MemberId,
-    /// The view that messages are delivered in, then the later ones.
+    /// The state of the view in which messages are currently delivered, followed by that of later
+    /// known views.
     stays: VecDeque<Stay>,
     /// Messages of views that the log has not brought yet, and when they arrived.
     early: VecDeque<(Duration, Tag, SynchronousMessage)>,
-    /// The tag of this member's next message, unless there is a later view.
+    /// The view and sequence number for this member's next message, unless a later view has begun.
     next: Tag,
     events: VecDeque<SynchronousEvent>,
     notes: VecDeque<Bytes>,
-    /// Messages anywhere in here, and their bytes.
+    /// The total number of messages buffered in all queues; `bytes` is their total size.
     count: usize,
     bytes: usize,
 }
@@ -69,18 +74,21 @@ struct Stay {
 
 #[derive(Debug)]
 struct Ending {
-    /// This member's report.
+    /// The number of messages from each sender that this member reported having when the view
+    /// ended.
     reported: Vec<u64>,
-    /// The highest counts so far.
+    /// For each sender, the highest message count that any member has reported so far: the messages
+    /// to deliver before the next view.
     cut: Vec<u64>,
-    /// Members whose reports are missing. Without any the cut is final.
+    /// The members that have not yet reported their message counts. Once it is empty, `cut` is
+    /// final.
     missing: BTreeSet<MemberId>,
     has_reports: bool,
     due: Duration,
 }
 
-/// A note is its view as u64 and its kind as u8. A report continues with pairs of an index as u16
-/// and a count as u64. Numbers are little-endian.
+/// The kind byte of a flush message that reports counts. Layout, little-endian: view as u64, kind
+/// as u8, then for a report pairs of a sender index as u16 and a count as u64.
 const REPORT: u8 = 0;
 const CLOSE: u8 = 1;
 
@@ -106,7 +114,8 @@ impl Flush {
         Self { own, stays, early, next: Tag::default(), events, notes, count: 0, bytes: 0 }
     }
 
-    /// The tag for this member's next message. `None` while it is in no view.
+    /// Returns the view and sequence number for this member's next message; `None` while it is in
+    /// no view.
     pub(super) fn tag(&self) -> Option<Tag> {
         let view = self.stays.back()?.view.number;
         Some(if self.next.view == view { self.next } else { Tag { view, number: 0 } })
@@ -118,7 +127,8 @@ impl Flush {
         self.on_message(now, tag, SynchronousMessage { from: self.own, payload });
     }
 
-    /// Handles a message. Those of one sender come in its order.
+    /// Delivers a received message, or buffers it until its view is current. Each sender's messages
+    /// must be passed in the order sent.
     pub(super) fn on_message(&mut self, now: Duration, tag: Tag, message: SynchronousMessage) {
         let is_known = self.stays.back().is_some_and(|stay| tag.view <= stay.view.number);
         let has_capacity = self.count < EVENTS_MAX && self.bytes < BYTES_MAX;
@@ -149,7 +159,8 @@ impl Flush {
         }
     }
 
-    /// Handles the log's next view.
+    /// Takes the next view from the ordered log, and starts flushing the previous view by reporting
+    /// this member's message counts.
     pub(super) fn on_view(&mut self, now: Duration, view: OrderedView) {
         let is_member = view.members.contains(&self.own);
         let is_next = |last: &Stay| last.view.number.checked_add(1) == Some(view.number);
@@ -195,8 +206,8 @@ impl Flush {
         }
     }
 
-    /// Handles the log's next message. One that makes no sense changes nothing, at all members
-    /// alike.
+    /// Applies a flush control message from the ordered log: a member's counts, or the end of
+    /// reporting. All members ignore an invalid one alike.
     pub(super) fn on_note(&mut self, now: Duration, from: MemberId, mut note: &[u8]) {
         let (Ok(view), Ok(kind)) = (note.try_get_u64_le(), note.try_get_u8()) else { return };
         let stay = self.stays.iter_mut().find(|stay| stay.view.number == view);
@@ -219,7 +230,8 @@ impl Flush {
         self.advance(now);
     }
 
-    /// Does what is due.
+    /// Resends or closes overdue flush reports, drops expired messages of unknown views, and
+    /// delivers the events that are now ready.
     pub(super) fn on_timeout(&mut self, now: Duration) {
         for Stay { view, ending, .. } in &mut self.stays {
             let is_due = |it: &&mut Ending| !it.missing.is_empty() && it.due <= now;
@@ -237,7 +249,7 @@ impl Flush {
         self.advance(now);
     }
 
-    /// When something is due next.
+    /// Returns the next time at which `on_timeout` must be called.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let endings = self.stays.iter().filter_map(|stay| stay.ending.as_ref()).enumerate();
         // A view whose cut is known waits for those before it.
@@ -246,7 +258,7 @@ impl Flush {
         endings.map(|(_, ending)| ending.due).chain(early).min()
     }
 
-    /// The next message for the log.
+    /// Takes the next flush control message that the caller must append to the ordered log.
     pub(super) fn poll_note(&mut self) -> Option<Bytes> {
         self.notes.pop_front()
     }
@@ -275,7 +287,8 @@ impl Flush {
         (self.count, self.bytes) = (self.count - 1, self.bytes - message.payload.len());
     }
 
-    /// Delivers all that may be, and the views behind complete cuts.
+    /// Delivers all deliverable messages, and moves on to the next view whenever a view's agreed
+    /// messages are complete.
     fn advance(&mut self, now: Duration) {
         while let Some(mut stay) = self.stays.pop_front() {
             if !self.deliver(now, &mut stay) {

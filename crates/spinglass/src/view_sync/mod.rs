@@ -43,9 +43,11 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// Begins the topic of the ordered group that makes a topic's views.
+/// The prefix of the topic of the ordered group that agrees on a view-synchronous topic's
+/// membership views.
 pub(crate) const VIEWS: &str = "&order/&views/";
-/// The headers with a message's [`Tag`].
+/// The name of the header with the view number of a message's [`Tag`]; `NUMBER` names that with its
+/// sequence number.
 const VIEW: &str = "view.number";
 const NUMBER: &str = "view.place";
 
@@ -53,7 +55,8 @@ const NUMBER: &str = "view.place";
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SynchronousEvent {
-    /// A message, perhaps of this member. All that get it do so in the same view.
+    /// A message from any member, including this one. All members that deliver it do so in the same
+    /// view.
     Message(SynchronousMessage),
     /// The next view. All members that did not receive [`Skipped`](Self::Skipped) in the one before
     /// have got the same messages there.
@@ -76,8 +79,8 @@ pub struct SynchronousMessage {
     pub payload: Bytes,
 }
 
-/// A member of a group with views, but without one order for all. It leaves when this is dropped.
-/// See [`OrderedBuilder::fifo`].
+/// A member of a view-synchronous group: membership views are agreed, but messages have no total
+/// order. It leaves when this is dropped. See [`OrderedBuilder::fifo`].
 #[derive(Debug)]
 pub struct Synchronous {
     shared: Arc<Shared>,
@@ -102,14 +105,15 @@ impl Shared {
     }
 }
 
-/// The messages of other members.
+/// The source of other members' messages, in FIFO or causal order.
 enum Incoming {
     Fifo(Subscription),
     Causal(Box<Causal>),
 }
 
 impl Incoming {
-    /// Cancel-safe. A loss shows in the numbers of later messages.
+    /// Receives the next message; cancel-safe. Gap events are skipped, since the numbers of later
+    /// messages reveal a loss.
     async fn next(&mut self) -> Option<Message> {
         match self {
             Self::Causal(causal) => causal.next().await,
@@ -171,7 +175,8 @@ impl OrderedBuilder {
     }
 }
 
-/// Carries messages, views and notes to the flush and from it, until the node is gone.
+/// Drives the flush protocol: feeds it messages, views and timeouts, and appends its control
+/// messages to the log, until the node is gone.
 async fn carry(shared: &Shared, mut incoming: Incoming, log: &Ordered, mut events: OrderedEvents) {
     // Events may still belong to this view, and of earlier ones.
     let first = log.status().view;
@@ -220,7 +225,8 @@ async fn carry(shared: &Shared, mut incoming: Incoming, log: &Ordered, mut event
     }
 }
 
-/// `None` for other messages on the topic.
+/// Reads a message's view and sequence number from its headers; `None` if it is not a
+/// view-synchronous message.
 fn tag_of(message: &Message) -> Option<Tag> {
     Some(Tag { view: count_of(message, VIEW)?, number: count_of(message, NUMBER)? })
 }
@@ -262,7 +268,8 @@ impl Synchronous {
         }
     }
 
-    /// `None` while this member is in no view.
+    /// Tries to publish a message in the latest view without waiting. Returns `None` while this
+    /// member is in no view.
     fn try_publish(&self, message: &Bytes) -> Option<Result<(), TryPublishError>> {
         let mut flush = self.shared.lock();
         let tag = flush.tag()?;

@@ -58,8 +58,8 @@ impl World {
         }
     }
 
-    /// Crashes a member. Its last messages are lost, but for those that a member has, or that it
-    /// has reported: others get these by repair.
+    /// Crashes a member. Its last messages are lost, except those that another member has or that
+    /// it has reported, which the others get by repair.
     fn kill(&mut self, dead: usize) {
         self.live.remove(&dead);
         let last = self.members[dead].tag().map(|tag| tag.view);
@@ -109,7 +109,8 @@ impl World {
     }
 }
 
-/// Runs a group in which members join and die, and one may sleep. Returns that one, too.
+/// Simulates a group in which members join and crash, and one may pause. Returns the final state
+/// and the pausing member, if any.
 fn run(seed: u64) -> (World, Option<usize>) {
     let mut world = World {
         now: Duration::ZERO,

@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-/// Keys that clients use in turn.
+/// The number of distinct keys that the test clients cycle through.
 pub(crate) const KEYS: usize = 3;
 
-/// A call that returned: the revision that it wrote or saw, and the value.
+/// A completed store read or write, with its start and end times, and the revision and value that
+/// it saw or wrote.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Call {
     pub(crate) key: usize,

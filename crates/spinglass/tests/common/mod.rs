@@ -7,14 +7,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass::{Builder, Event, Node, Subscription};
 
-/// A test that takes longer has failed.
+/// The timeout for each wait in these tests; exceeding it fails the test.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) async fn patiently<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(PATIENCE, future).await.expect("the wait timed out")
 }
 
-/// Waits until something is true.
+/// Polls until `is_true` holds, and fails the test after `PATIENCE`.
 pub(crate) async fn until(is_true: impl Fn() -> bool) {
     let looks = async {
         while !is_true() {
@@ -24,7 +24,8 @@ pub(crate) async fn until(is_true: impl Fn() -> bool) {
     patiently(looks).await;
 }
 
-/// Members that know one another; `describe` changes the builder of each.
+/// Starts `count` members and waits until all know one another; `describe` customizes each one's
+/// builder.
 pub(crate) async fn members(
     count: usize,
     describe: impl Fn(usize, Builder) -> Builder,
@@ -51,7 +52,7 @@ pub(crate) async fn next_message(subscription: &mut Subscription) -> Bytes {
     }
 }
 
-/// Subscribes, and waits until the node knows: it answers after that.
+/// Subscribes to a topic, and waits until the node's event loop has registered the subscription.
 pub(crate) async fn subscribe_to(node: &Node, topic: &str) -> Subscription {
     let subscription = node.group(topic).subscribe();
     node.stats().await;

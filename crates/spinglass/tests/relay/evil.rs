@@ -20,7 +20,7 @@ use tokio_tungstenite::tungstenite::http::HeaderValue;
 
 use super::papers::Tls;
 
-/// Datagrams that are kept, to be sent again much later.
+/// The number of datagrams that the hostile relay saves to replay much later.
 const KEPT: usize = 512;
 
 /// A hostile relay for one member. It stops when this is dropped.
@@ -98,8 +98,8 @@ async fn serve(listener: TcpListener, acceptor: TlsAcceptor) {
 
 type Sent = (SocketAddr, Vec<u8>);
 
-/// The datagrams sent in place of one: it twice, a changed one, a shortened one, an invented one,
-/// and one that was sent long ago.
+/// Returns the datagrams that the hostile relay sends in place of one: two copies, a corrupted one,
+/// a truncated one, a forged one, and an old one replayed.
 fn mischief(
     datagram: &[u8],
     addresses: &[SocketAddr],

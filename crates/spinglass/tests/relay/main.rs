@@ -20,9 +20,9 @@ use tokio::task::JoinSet;
 
 use papers::{Papers, Tls};
 
-/// A test that takes longer has failed.
+/// The timeout for each wait in these tests; exceeding it fails the test.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The group's key.
+/// The shared secret that encrypts the test members' traffic and admits them to the relay.
 const GROUP: [u8; 32] = [7; 32];
 
 async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
@@ -447,7 +447,8 @@ fn entries(mut rest: &[u8]) -> impl Iterator<Item = Entry<'_>> {
     })
 }
 
-/// Checks that a recording holds the choice of paths, and that a replay repeats it.
+/// Checks that a recording contains the probes and the switch between relayed and direct paths, and
+/// that it replays identically.
 fn replays(recording: &[u8]) {
     let asked = entries(recording).filter(|entry| matches!(entry, Entry::AskPath { .. })).count();
     let moves = |entry: &Entry<'_>| matches!(entry, Entry::SetAddress { .. });

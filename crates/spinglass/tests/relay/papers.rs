@@ -45,7 +45,8 @@ impl Drop for Tls {
     }
 }
 
-/// A root, and a folder with its certificates, which is removed when this is dropped.
+/// A root certificate authority for a test, and a folder of the certificates that it issues, which
+/// is removed on drop.
 pub(crate) struct Papers {
     folder: PathBuf,
     root: Authority,
@@ -78,19 +79,20 @@ impl Papers {
         self.folder.join(name.replace('/', "-"))
     }
 
-    /// A list with the certificate that a member of this name has now.
+    /// Returns a revocation list that revokes the named member's current certificate.
     pub(crate) fn revoke(&self, name: &str) -> Revocations {
         let chain = load_chain(&self.certificate(name)).expect("the certificate file loads");
         let serial = chain.first().expect("valid certificate").serial();
         self.root.revoke(None, &[serial], lifetime().now).expect("the root can revoke")
     }
 
-    /// A member of this name with its own certificate.
+    /// Returns a builder for a member with a new key and a certificate for `name`.
     pub(crate) fn member(&self, name: &str) -> Builder {
         self.member_with(name, &SigningKey::generate())
     }
 
-    /// A certified member with this name and key. It writes the certificate's file again.
+    /// Issues a certificate for this name and key, overwriting the member's certificate file, and
+    /// returns a builder that uses it.
     pub(crate) fn member_with(&self, name: &str, key: &SigningKey) -> Builder {
         let path = self.certificate(name);
         let name = SpiffeId::parse(&format!("spiffe://example.org{name}")).expect("valid name");

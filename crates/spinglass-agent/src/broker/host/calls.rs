@@ -15,15 +15,17 @@ use crate::broker::native::agent_id;
 use crate::broker::state::State;
 use crate::broker::wire::AgentId;
 
-/// The time for which a call may make no progress, beside a few timeouts of its path.
+/// How long a call to another broker may make no progress, in addition to a few timeouts of its
+/// network path.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// Replaces `PATIENCE` for a call whose answer waits for a transfer, or shares its path with
-/// topics.
+/// Replaces `PATIENCE` for a call whose answer waits for a transfer, or competes with topic traffic
+/// on the network path.
 const LONG_PATIENCE: Duration = Duration::from_secs(5);
-/// Handovers that this agent takes at a time. Further ones are refused.
+/// The maximum number of concurrent session handovers that this agent accepts from stopping agents.
 const HANDOVERS_MAX: usize = 16;
 
-/// An answer, and the certified name of its agent, if the fleet has rules.
+/// Another broker's response, and the name in that agent's certificate if the fleet has access
+/// rules.
 pub(super) type Signed<T> = (T, Option<String>);
 
 impl Host {
@@ -36,7 +38,7 @@ impl Host {
         }
     }
 
-    /// `None` if there is no valid answer.
+    /// Sends `call` to the broker of `agent`. Returns `None` if there is no valid response.
     pub(super) async fn call<T: Codec>(&self, agent: AgentId, call: &Call) -> Option<Signed<T>> {
         let member = *self.members.lock().unwrap_or_else(PoisonError::into_inner).get(&agent)?;
         let is_urgent = matches!(call, Call::Copy(..));

@@ -12,7 +12,8 @@ use crate::broker::calls::Call;
 use crate::broker::state::State;
 use crate::broker::wire::AgentId;
 
-/// The ticks for which one page waits for subscribers.
+/// The maximum number of ticks for which a page of missed messages waits for subscribers' queues to
+/// drain.
 const DRAIN_TICKS_MAX: usize = 50;
 
 impl Host {
@@ -45,8 +46,8 @@ impl Host {
         self.with(|state| state.receive_page(agent, fetch, page, &may_publish));
     }
 
-    /// The history arrives faster than it was published, and would overflow the queue of a client
-    /// that normally keeps up. So a page waits while long queues shrink.
+    /// Waits while subscribers' backlogs shrink. Missed messages are fetched faster than they were
+    /// published, and would overflow the queue of a client that normally keeps up.
     async fn let_subscribers_drain(&self) {
         let mut before = usize::MAX;
         for _ in 0..DRAIN_TICKS_MAX {

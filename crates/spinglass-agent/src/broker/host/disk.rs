@@ -30,7 +30,7 @@ pub(crate) enum File {
 }
 
 impl File {
-    /// The time between two saves that nobody waits for.
+    /// Returns the interval between background saves of this file, when no caller requests one.
     const fn interval(self) -> Duration {
         match self {
             Self::Retained => Duration::from_millis(200),
@@ -39,7 +39,8 @@ impl File {
     }
 }
 
-/// The numbers of a file's last requested save, and of its last finished one.
+/// The sequence numbers of a file's last requested and last finished save, and the duration of its
+/// last write.
 #[derive(Default)]
 pub(super) struct Saves {
     requested: watch::Sender<u64>,
@@ -48,7 +49,8 @@ pub(super) struct Saves {
 }
 
 impl Host {
-    /// Saves the changes so far. The result waits for that, or for the alarm about its failure.
+    /// Requests a save of all changes so far. The returned future resolves when they are saved, or
+    /// when a failure has been reported as an alarm.
     pub(crate) fn save(self: &Arc<Self>, file: File) -> impl Future<Output = ()> + use<> {
         let Saves { requested, finished, last_write } = &self.saves[file as usize];
         let limit = SAVE_TIMEOUT + SAVE_TIMEOUT.min(*last_write.borrow()) * WRITES_AWAITED;
@@ -73,7 +75,8 @@ impl Host {
         self.saves[File::Sessions as usize].finished.send_replace(u64::MAX);
     }
 
-    /// All changes that arrive during one write share the next one.
+    /// Writes the broker's unsaved changes to `file` in a loop. All changes that arrive during one
+    /// write are batched into the next.
     async fn keep_saving<R: Format>(
         &self,
         file: File,

@@ -20,12 +20,15 @@ use crate::broker::codec::Codec as _;
 use crate::broker::native::agent_id;
 use crate::broker::wire::{ClientKey, Stamp};
 
-/// The part of the time that a service manager allows an agent to stop. It is no estimate of any
-/// peer's speed: each call has a timeout of its own, which follows its path.
+/// The time limit for handing over sessions: part of the time that a service manager allows for
+/// stopping. It does not estimate any peer's speed: each call has its own timeout, adapted to its
+/// path.
 const TIME_MAX: Duration = Duration::from_secs(8);
-/// The sessions of one call, which are copied at once and share a write to the disk.
+/// The maximum number of sessions per handover call. They are copied concurrently and saved in one
+/// disk write.
 const BATCH_MAX: usize = 2048;
-/// A batch is also offered to an idle successor after this many times that one's last call.
+/// An unconfirmed batch of sessions is also offered to an idle agent after this multiple of the
+/// duration of that agent's last call.
 const STRAGGLER_FACTOR: u32 = 4;
 
 impl Host {
@@ -41,7 +44,8 @@ impl Host {
         }
     }
 
-    /// Empties a list of sessions, each with the time of its open offer.
+    /// Offers the sessions in `left` to other agents, and removes those that are taken. Each entry
+    /// has the time of its pending offer, if any.
     async fn offer_sessions(&self, left: &mut Vec<((ClientKey, Stamp), Option<Instant>)>) {
         let (mut calls, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         let mut call_times = BTreeMap::new();

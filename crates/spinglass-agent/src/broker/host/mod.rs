@@ -34,16 +34,20 @@ use super::state::{Rules, State, TICK_MS};
 use super::wire::{self, AgentId};
 use crate::{Error, ErrorKind, Result};
 
-/// The topic of batches and heartbeats, and the two topics of items.
+/// The internal topic on which brokers exchange message batches and heartbeats. The next two topics
+/// carry their replicated items.
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
-/// Begins the key of a claim among the items of clients. Released agents ignore such keys.
+/// The key prefix of session ownership claims among the items of the `CLIENTS` topic. Agents of
+/// earlier releases ignore such keys.
 const CLAIM_PREFIX: &str = "session/";
-/// The largest packet, and the headers of its message.
+/// The maximum size of one of the broker's replicated items: the largest MQTT packet plus message
+/// headers.
 const ITEM_BYTES_MAX: usize = Limits::PACKET_BYTES_CEILING + (64 << 10);
 
-/// The index for the broker's items. Agents of one fleet must agree on its quota.
+/// The namespace and limits of the broker's replicated items, such as retained messages. All agents
+/// of a fleet must use the same quota.
 const ITEMS: ItemSpace = ItemSpace::new("&mqtt/")
     .quota(ITEM_BYTES_MAX, 300_000, 192 << 20)
     .memory(448 << 20, 512 << 20)
@@ -70,13 +74,14 @@ pub(super) struct Host {
     has_presences: Notify,
     has_claims: Notify,
     has_forwards: Notify,
-    /// The outbox's position up to which the node has taken it.
+    /// The byte position up to which the outbox has been passed to the node for multicast.
     sent: watch::Sender<u64>,
     saves: [Saves; 2],
-    /// The members behind the other brokers.
+    /// The member id of each other broker's agent, for addressing calls to it.
     members: Mutex<BTreeMap<AgentId, MemberId>>,
     searches: Searches,
-    /// Whether all announced items of retained messages, and of clients, have arrived.
+    /// Whether all announced replicated items have arrived, for the `RETAINED` and the `CLIENTS`
+    /// topic respectively.
     is_complete: watch::Sender<[Option<bool>; 2]>,
     pub(super) is_ready: watch::Sender<bool>,
     backlog_until_ms: AtomicU64,
@@ -167,12 +172,14 @@ impl Host {
         Ok((host, tasks))
     }
 
-    /// The state, for a call that needs no time and causes no output.
+    /// Locks the broker's state without updating its clock or waking tasks. For operations that
+    /// need no current time and produce no output.
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Calls the state at the present time, and wakes the tasks that have work afterwards.
+    /// Runs `call` on the broker's state with an updated clock, then wakes the tasks that have
+    /// output to send.
     pub(super) fn with<T>(&self, call: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.lock();
         let now_ms = self.started.elapsed().as_millis() as u64;

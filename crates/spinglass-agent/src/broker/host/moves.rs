@@ -15,21 +15,24 @@ use crate::broker::calls::{Call, SessionCopy};
 use crate::broker::state::{Answer, State};
 use crate::broker::wire::{AgentId, ClientKey, Stamp};
 
-/// How long one connection waits for its session. The front end allows a handshake 10 s.
+/// How long a connecting client waits for its session to be fetched from other agents. The front
+/// end allows a handshake 10 s.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
-/// After attempts for so long, a client gets the best copy that is available, or a new session.
+/// How long to search other agents for a client's latest session before it gets the best available
+/// copy, or a new session.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(40);
-/// An unfinished search is remembered for the next attempt of a client that backs off.
+/// How long an unfinished session search is remembered, for the next connection attempt of a client
+/// that backs off.
 const SEARCH_MEMORY: Duration = Duration::from_secs(600);
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
-/// Sessions that are merged at a time.
+/// The maximum number of session copies that are fetched and merged concurrently.
 const COPIES_MAX: usize = 64;
 
-/// When a search began, and a lock that its attempts take in turn.
+/// When the search for a client's session began, and a lock that serializes its attempts.
 type Search = (Instant, Arc<AsyncMutex<()>>);
 
-/// The unfinished searches.
+/// The unfinished searches for MQTT sessions at other agents, by client.
 #[derive(Default)]
 pub(super) struct Searches(Mutex<BTreeMap<ClientKey, Search>>);
 
@@ -38,7 +41,8 @@ impl Searches {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether the search has taken too long, and its lock.
+    /// Starts or joins the search for a client's session. Returns whether it has lasted
+    /// `SEARCH_TIME_MAX`, and the lock for its attempts.
     fn enter(&self, client: ClientKey) -> (bool, Arc<AsyncMutex<()>>) {
         let mut all = self.lock();
         let (since, turn) = all.entry(client).or_insert_with(|| (Instant::now(), Arc::default()));
@@ -73,7 +77,8 @@ impl Host {
         timeout(CONNECT_TIMEOUT, attempts).await.ok_or(Refusal::SessionUnavailable)
     }
 
-    /// Asks all agents, since a client can move faster than claims spread.
+    /// Asks all `agents` for the client's session, since a client can move faster than ownership
+    /// claims spread. Returns whether the search is over.
     async fn search(
         &self,
         (client, stamp): (ClientKey, Stamp),
@@ -98,7 +103,8 @@ impl Host {
         self.with(|state| state.finish_search((client, stamp), answers, is_last_attempt))
     }
 
-    /// Fetches one agent's copy of a session, and passes it to the state.
+    /// Fetches the copy of a client's session from `agent`, and calls `take` with the broker's
+    /// state and that copy.
     pub(super) async fn with_copy<T>(
         &self,
         agent: AgentId,
@@ -110,8 +116,8 @@ impl Host {
         self.with(|state| take(state, Answer { copy, may_publish }))
     }
 
-    /// Merges the sessions that were out of reach when their clients came here, and takes back
-    /// those that the last run has handed over.
+    /// Periodically merges session copies that were unreachable when their clients connected here,
+    /// and takes back sessions handed over before the last restart.
     pub(super) async fn merge_sessions(self: Arc<Self>) {
         let host = &*self;
         loop {

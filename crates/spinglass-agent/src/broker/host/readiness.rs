@@ -9,13 +9,16 @@ use crate::broker::alarms::Problem;
 
 use spinglass::env::sleep;
 
-/// After this time a broker serves what it has.
+/// How long a starting broker waits for other agents' retained messages before it serves clients
+/// anyway.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a starting broker waits for its restored sessions to be announced and up to date.
 const CATCH_UP_MS: u64 = 15_000;
-/// A longer time between two calls of the state is a stall.
+/// The broker counts as stalled if more milliseconds than this pass between two updates of its
+/// state's clock.
 const STALL_MS: u64 = 1_000;
-/// The time in which the connections that have waited during a stall are accepted.
+/// How long after a stall of the broker new connections are assumed to have waited in the accept
+/// backlog.
 const BACKLOG_MS: u64 = 3_000;
 
 impl Host {

@@ -17,12 +17,14 @@ use crate::broker::records::Claim;
 use crate::broker::topic;
 use crate::broker::wire::{ClientKey, Envelope, Heartbeat, Presence};
 
-/// The pause after the node has refused a pattern.
+/// The delay before retrying after the node has refused the broker's wildcard subscription.
 const RESUBSCRIBE_DELAY: Duration = Duration::from_secs(5);
-/// Bytes of messages after which connections get their turn.
+/// The number of message bytes after which a receiving task yields, so that client connections can
+/// run.
 const TURN_BYTES_MAX: usize = 96 << 10;
 
-/// The work since a task last yielded. Subscribers must run as often, or their queues grow.
+/// The bytes and deliveries that a task has processed since it last yielded. It must yield to
+/// subscribers regularly, or their queues grow.
 #[derive(Default)]
 pub(super) struct Turn {
     bytes: usize,
@@ -40,7 +42,8 @@ impl Turn {
 }
 
 impl Host {
-    /// Gaps need no handling here: the next header shows which messages to fetch.
+    /// Passes other brokers' message batches and heartbeats to the state. Gaps are ignored here:
+    /// the next batch header shows which messages to fetch.
     pub(super) async fn receive_batches(self: Arc<Self>) {
         let (mut subscription, mut turn) = (self.topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {

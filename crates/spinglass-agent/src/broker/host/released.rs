@@ -7,9 +7,10 @@ use std::collections::VecDeque;
 
 const BATCHES_MAX: usize = 4096;
 const STEP: usize = 4;
-/// The bytes that all agents together keep: a quarter of a member's buffers.
+/// The fleet-wide budget for message batches retained for agents of earlier releases: a quarter of
+/// a member's buffers.
 const BYTES_MAX: usize = 8 << 20;
-/// The header and signature of a packet.
+/// The bytes counted per batch for its packet's header and signature.
 const OVERHEAD_BYTES: usize = 160;
 
 #[derive(Debug, Default)]
@@ -20,7 +21,8 @@ pub(super) struct KeptBatches {
 }
 
 impl KeptBatches {
-    /// Notes the next batch. Returns the number to keep, if it changes.
+    /// Records the size of an outgoing batch. Returns the new number of batches that the multicast
+    /// should retain, if that changes.
     pub(super) fn add(&mut self, bytes: usize, agents: usize) -> Option<usize> {
         self.sizes.push_back(bytes + OVERHEAD_BYTES);
         self.bytes += bytes + OVERHEAD_BYTES;

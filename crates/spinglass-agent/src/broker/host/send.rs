@@ -16,7 +16,7 @@ use crate::broker::native::Outgoing;
 use crate::broker::state::State;
 use crate::broker::topic;
 
-/// Signing a larger item takes so long that other tasks run afterwards.
+/// The task yields after writing an item larger than this, because signing it takes long.
 const LARGE_ITEM_BYTES: usize = 16 << 10;
 
 impl Host {
@@ -50,7 +50,8 @@ impl Host {
         }
     }
 
-    /// A claim makes other agents drop their copies, so this one must be saved and working.
+    /// Publishes session ownership claims. A claim makes other agents drop their copies, so the
+    /// local session is first saved and its workers are started.
     pub(super) async fn send_claims(self: Arc<Self>) {
         loop {
             self.has_claims.notified().await;

@@ -13,9 +13,10 @@ use crate::broker::state::{State, pattern_for};
 use crate::broker::wire::ClientKey;
 use crate::broker::{Refusal, topic};
 
-/// Unfinished messages that one member of a shared subscription holds.
+/// The maximum number of unfinished messages that one member of a shared subscription holds.
 const CAPACITY: usize = 128;
-/// An idle member would have taken a job in this time.
+/// The time within which an idle member of a shared subscription would have taken a waiting
+/// message.
 const UNWANTED_AFTER: Duration = Duration::from_millis(300);
 
 impl Host {
@@ -29,7 +30,8 @@ impl Host {
         })
     }
 
-    /// Starts the missing workers of sessions that come from the disk or from another agent.
+    /// Starts the missing shared-subscription workers of sessions restored from disk or copied from
+    /// another agent.
     pub(super) async fn start_shares(&self, clients: impl Iterator<Item = ClientKey>) {
         let mut starts = Vec::new();
         for client in clients {
@@ -45,8 +47,8 @@ impl Host {
         join_all(starts).await;
     }
 
-    /// Messages for absent members wait in the memory of their publishers' agents. When one of
-    /// those stops, they move into the members' sessions.
+    /// Moves shared-subscription messages into the sessions of offline subscribers while another
+    /// agent stops, since they wait only in the memory of the publisher's agent.
     pub(super) async fn save_shared_backlogs(self: Arc<Self>) {
         loop {
             sleep(2 * TICK).await;

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::broker::Refusal;
 
-/// The sum of some [`Charge`]s.
+/// A shared counter of resource usage: the sum of its live [`Charge`]s.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Account(Arc<AtomicUsize>);
 
@@ -19,7 +19,8 @@ impl Account {
         Charge(self.clone(), amount)
     }
 
-    /// Refuses a further amount that would exceed the limit with this name.
+    /// Fails with a quota refusal labelled `name` if adding `amount` to the total would exceed
+    /// `limit`.
     pub(super) fn check(
         &self,
         amount: usize,
@@ -31,7 +32,7 @@ impl Account {
     }
 }
 
-/// An amount that counts in an account until it is dropped.
+/// A guard that adds an amount of resource usage to an `Account` until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Charge(Account, usize);
 
@@ -54,7 +55,7 @@ impl Drop for Charge {
     }
 }
 
-/// The accounts of one user, with the meanings of `UserLimits`.
+/// One user's current resource usage, with a counter for each limit in `UserLimits`.
 #[derive(Debug, Default)]
 pub(super) struct Usage {
     pub(super) connections: Account,
@@ -62,11 +63,13 @@ pub(super) struct Usage {
     pub(super) subscriptions: Account,
     pub(super) shared_subscriptions: Account,
     pub(super) queued_bytes: Account,
-    /// The size of the user's retained messages, and until when that count is trusted.
+    /// The cached size in bytes of the user's retained messages, and when that cached value
+    /// expires.
     pub(super) retained_bytes: (usize, u64),
 }
 
-/// One session's part of its user's accounts. Its queue has a charge of its own.
+/// One session's contribution to its user's usage counters. The session's queue accounts for its
+/// own bytes.
 #[derive(Debug)]
 pub(super) struct Charges {
     pub(super) connection: Charge,

@@ -12,13 +12,15 @@ use super::streams::Stream;
 use crate::broker::calls::{Call, Fetch, Page, Position};
 use crate::broker::wire::{AgentId, RunId};
 
-/// A heartbeat overtakes batches, so these get some ticks to arrive before they are fetched.
+/// How many ticks to wait for announced batches to arrive by multicast before fetching them, since
+/// heartbeats overtake batches.
 const MULTICAST_TICKS: u64 = 20;
 /// The pause after a failed fetch doubles up to this many ticks.
 const BACKOFF_TICKS_MAX: u64 = 50;
-/// Agents that are asked in turn for one stream.
+/// The maximum number of agents that are asked in turn for the missed messages of one stream.
 const HOLDERS_MAX: usize = 4;
-/// The interval at which the region's holder is asked for messages that it still awaits.
+/// The interval in ticks for polling the agent that fetches a remote stream for this region, while
+/// it still awaits the messages itself.
 const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
 const PAGE_BYTES: usize = 256 << 10;
@@ -31,16 +33,19 @@ const NOTICE_TICKS: u64 = 3_000;
 /// Ticks (one hour) after which an unreachable agent's messages are given up, if they block later
 /// ones that another agent has.
 const ORPHANED_TICKS_MAX: u64 = 36_000;
-/// An age is stale by the time that its request arrives, so it is rounded up by this much.
+/// The margin added to the message age in a fetch request, because that age is stale by the time
+/// the request arrives.
 const AGE_MARGIN_MS: u64 = 1_000;
 
-/// The fetches of one stream since its last progress.
+/// The retry state for fetching one stream's missed messages, reset whenever a fetch makes
+/// progress.
 #[derive(Debug, Default)]
 pub(super) struct Attempts {
     is_running: bool,
     multicast_until_tick: u64,
     retry_tick: u64,
-    /// The time spent waiting for the region's holder, and whether the running fetch asks it.
+    /// Ticks spent waiting for the agent that fetches this stream for the region. `is_regional` is
+    /// set if the running fetch asks that agent.
     regional_ticks: u64,
     is_regional: bool,
     failures: usize,
@@ -65,7 +70,8 @@ impl Stream {
 }
 
 impl State {
-    /// Whether messages that a reachable agent has are still to come.
+    /// Whether a fetch of missed messages is running or due for any stream whose fetches have not
+    /// failed.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.streams.values().any(|it| {
             it.expects_more()
@@ -96,7 +102,8 @@ impl State {
         }
     }
 
-    /// The agents to ask for a stream, in order.
+    /// Returns the agents to ask for the missed messages of stream `run`, starting with its
+    /// publisher.
     fn holders(&self, run: RunId) -> Vec<AgentId> {
         let mut agents = self.callable_agents();
         // The stream's own agent is the most likely to have the messages. Each agent shuffles the
@@ -106,7 +113,8 @@ impl State {
         agents
     }
 
-    /// The calls to make now. The host reports the result of each.
+    /// Returns the catch-up calls to other agents that are now due. The host must report the result
+    /// of each.
     pub(crate) fn take_catch_up_calls(&mut self) -> Vec<(AgentId, Call)> {
         let lists = std::mem::take(&mut self.wanted_lists).into_iter();
         let mut calls: Vec<_> = lists.map(|agent| (agent, Call::List)).collect();
@@ -177,7 +185,8 @@ impl State {
         page
     }
 
-    /// Learns of the messages that another agent has delivered.
+    /// Updates the known ends of streams from another agent's delivery positions, so that missed
+    /// messages get fetched.
     pub(crate) fn receive_positions(&mut self, positions: &[Position]) {
         for &Position { run, next, age_ms } in positions {
             let (published_ms, is_owed) = (self.clock.before(age_ms), age_ms < self.owed_age_ms());
@@ -196,7 +205,8 @@ impl State {
         }
     }
 
-    /// Sets the first position in a stream. The message before it was published at this time.
+    /// Starts delivering stream `run` at sequence number `first`. `published_ms` is when the
+    /// preceding message was published.
     fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
         self.streams.entry(run).or_default().advance(first, published_ms);
         self.history.missing_ms.insert(run, published_ms);
@@ -204,7 +214,8 @@ impl State {
         sessions.for_each(|session| session.on_stream_begun(run, first));
     }
 
-    /// Handles the result of a fetch. `may_publish` has the rights of the answering agent.
+    /// Applies a fetched page of missed messages, or schedules a retry if it brings no progress.
+    /// `may_publish` checks the answering agent's rights.
     pub(crate) fn receive_page(
         &mut self,
         holder: AgentId,
@@ -231,7 +242,8 @@ impl State {
         }
     }
 
-    /// `None` if the page brings no progress.
+    /// Queues the batches of a fetched page for delivery. Returns `None` if the page brings no
+    /// progress.
     fn apply_page(
         &mut self,
         holder: AgentId,
@@ -309,8 +321,9 @@ impl State {
         }
     }
 
-    /// Notes that a session has arrived. Sessions overtake pages on a full link, so the timeouts of
-    /// fetches so far are no reason to give messages up.
+    /// Resets the give-up timers of unanswered fetches after a session has arrived. Session
+    /// transfers overtake fetches on a congested link, so those timeouts do not show that messages
+    /// are lost.
     pub(super) fn excuse_failed_fetches(&mut self) {
         let attempts = self.streams.values_mut().map(|stream| &mut stream.attempts);
         let unanswered = attempts.filter(|it| !it.is_lost_at_origin && !it.is_evicted_elsewhere);

@@ -12,7 +12,8 @@ use crate::broker::records::Claim;
 use crate::broker::wire::{AgentId, ClientKey, Stamp};
 
 impl State {
-    /// Handles a change of an agent's claim, which may be this agent's own.
+    /// Stores or removes an agent's claim to a client's session, then decides again which copy
+    /// stays. The claim may be this agent's own.
     pub(crate) fn receive_claim(&mut self, agent: AgentId, client: ClientKey, item: Option<Claim>) {
         match item {
             Some(claim) => self.claims.insert((client, agent), claim),
@@ -27,7 +28,8 @@ impl State {
         self.settle_claims(client);
     }
 
-    /// Notes that the host has put or deleted a claim. A later one may be waiting already.
+    /// Removes a session claim from the pending writes once the host has published or deleted it,
+    /// unless a newer claim has replaced it.
     pub(crate) fn on_claim_written(&mut self, client: ClientKey, claim: Option<Claim>) {
         if self.claim_writes.get(&client) == Some(&claim) {
             self.claim_writes.remove(&client);
@@ -38,12 +40,14 @@ impl State {
         self.claims.range(at_any_agent(client)).map(|((_, agent), claim)| (*agent, *claim))
     }
 
-    /// The claims of other agents that have a copy, whether they are reachable or not.
+    /// Returns the claims of other agents that hold a copy of this client's session, whether they
+    /// are reachable or not.
     pub(super) fn other_copies(&self, client: ClientKey) -> impl Iterator<Item = (AgentId, Claim)> {
         self.claims_of(client).filter(|(agent, it)| *agent != self.agent && it.lineage.is_some())
     }
 
-    /// Copies whose last connection precedes the result have expired, or were discarded.
+    /// Returns a cutoff timestamp: copies of the client's session whose last connection is earlier
+    /// have expired or were discarded.
     pub(super) fn ended_before(&self, client: ClientKey) -> Stamp {
         // A session ends by a claim without a lineage, by a clean start at another agent, or by a
         // transient session here. This agent's claim counts even before it is written.
@@ -56,7 +60,8 @@ impl State {
         ends.chain(clean_starts).chain(transient.map(|it| it.connection)).max().unwrap_or(0)
     }
 
-    /// Updates this agent's claim after a change of its session.
+    /// Queues an update of the claim by which this agent announces its copy of the client's
+    /// session, after the session has changed or ended.
     pub(super) fn update_claim(&mut self, client: ClientKey, has_ended: bool) {
         let has_copies = self.other_copies(client).next().is_some();
         let Some(session) = self.sessions.get_mut(&client) else { return };
@@ -76,7 +81,8 @@ impl State {
         }
     }
 
-    /// Drops this agent's copy if another one replaces it, and notes earlier sessions to merge.
+    /// Drops the local copy of a client's session if another agent's copy supersedes it, and
+    /// schedules merges of diverged earlier copies.
     pub(super) fn settle_claims(&mut self, client: ClientKey) {
         self.contested.remove(&client);
         let Some(session) = self.sessions.get(&client) else { return };
@@ -118,8 +124,9 @@ impl State {
         }
     }
 
-    /// Counts a handover as a connection, once the former agent no longer queues for its own copy.
-    /// This one may then get messages that no history can bring to the other.
+    /// Records a session's handover as a connection in its lineage, once the previous agent has
+    /// stopped queueing for its copy. The local copy may then get messages that the other cannot
+    /// recover.
     pub(super) fn mark_as_only_copy(&mut self, client: ClientKey) {
         if let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied)
             && !session.lineage.has_connection((self.agent, session.connection))
@@ -130,7 +137,8 @@ impl State {
         }
     }
 
-    /// Ends this agent's copy without a will, and without ending the session elsewhere.
+    /// Discards the local copy of a client's session, without publishing its will or ending the
+    /// session at other agents.
     pub(super) fn drop_copy(&mut self, client: ClientKey) {
         self.take_will(client);
         self.sessions.entry(client).and_modify(|session| session.has_moved = true);

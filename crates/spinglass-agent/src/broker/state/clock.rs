@@ -4,11 +4,13 @@ use crate::broker::wire::Stamp;
 
 /// A stamp is the wall clock's milliseconds, shifted by this many bits.
 const SHIFT: u32 = 20;
-/// The distance between two stamps. Wills take the places in between.
+/// The minimum increment between two timestamps of the hybrid clock. The values in between are
+/// reserved for will messages.
 pub(super) const STEP: Stamp = 1 << 10;
 /// The clock follows other agents' stamps that are at most this far ahead.
 const AHEAD_MAX_MS: u64 = 60_000;
-/// Ages come from other agents. This bound of 35 years keeps sums of them from overflowing.
+/// The cap (35 years) on message ages reported by other agents, which keeps sums of them from
+/// overflowing.
 const AGE_MAX_MS: u64 = 1 << 40;
 
 #[derive(Debug, Default)]
@@ -17,7 +19,8 @@ pub(crate) struct Clock {
     pub(crate) ms: u64,
     /// The wall clock's time at which `ms` was zero.
     pub(crate) epoch_ms: u64,
-    /// How far `epoch_ms`, which follows the fleet, is ahead of this machine's own clock.
+    /// How many milliseconds `epoch_ms`, which tracks the fleet's time, is ahead of this machine's
+    /// own clock.
     pub(crate) correction_ms: i64,
     last: Stamp,
 }
@@ -41,7 +44,7 @@ impl Clock {
         (self.ms.cast_signed() - ms).try_into().unwrap_or(0)
     }
 
-    /// A new stamp, which is also later than `earlier`.
+    /// Advances the hybrid clock and returns a new timestamp that is also later than `earlier`.
     pub(super) fn after(&mut self, earlier: Stamp) -> Stamp {
         self.last = (self.wall_ms() << SHIFT).max(self.last.saturating_add(STEP));
         self.last.max(earlier.saturating_add(STEP))
@@ -51,7 +54,7 @@ impl Clock {
         self.last
     }
 
-    /// The stamp of a moment in the past.
+    /// Returns the hybrid timestamp for the moment `ms` milliseconds ago.
     pub(super) fn ago(&mut self, ms: u64) -> Stamp {
         self.after(0).saturating_sub(ms.saturating_mul(1 << SHIFT))
     }

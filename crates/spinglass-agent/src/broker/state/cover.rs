@@ -4,7 +4,8 @@ use spinglass::Pattern;
 
 use crate::broker::topic::covers_levels;
 
-/// Half of the patterns that an agent's row can list.
+/// The maximum number of wildcard patterns that the broker subscribes with: half of what an agent's
+/// table row can list.
 const PATTERNS_MAX: usize = 12;
 const LEVELS_MAX: usize = 8;
 
@@ -13,7 +14,8 @@ pub(crate) fn pattern_for(filter: &str) -> Option<Pattern> {
     Pattern::new(filter).ok().or_else(|| truncate(filter, LEVELS_MAX - 1))
 }
 
-/// The first levels of a filter, followed by `#`.
+/// Returns a wildcard pattern made of at most the first `levels` levels of `filter`, followed by
+/// `#`.
 fn truncate(filter: &str, levels: usize) -> Option<Pattern> {
     (0..=levels).rev().find_map(|levels| {
         let levels: Vec<_> = filter.split('/').take(levels).chain(["#"]).collect();
@@ -21,7 +23,8 @@ fn truncate(filter: &str, levels: usize) -> Option<Pattern> {
     })
 }
 
-/// Extends the patterns to a filter. Beyond the limit, it joins the two that are most alike.
+/// Extends `patterns` to cover `filter`. Beyond `PATTERNS_MAX`, the two most similar patterns are
+/// merged into a broader one.
 pub(super) fn add(patterns: &mut Vec<Pattern>, filter: &str) {
     if filter.starts_with("$SYS/") || patterns.iter().any(|it| covers_levels(it.as_str(), filter)) {
         return;

@@ -9,9 +9,11 @@ use crate::broker::Refusal;
 use crate::broker::alarms::Problem;
 use crate::broker::wire::ClientKey;
 
-/// Sessions without a connection. Beyond that, a hundredth of them is ended.
+/// The maximum number of disconnected sessions. When it is exceeded, sessions are evicted down to
+/// 99 % of it.
 const OFFLINE_MAX: usize = 50_000;
-/// The memory of all queues. Beyond that, sessions are ended until an eighth is free.
+/// The memory limit for all session queues together. When it is exceeded, sessions are evicted
+/// until an eighth is free.
 const QUEUED_BYTES_MAX: usize = 256 << 20;
 
 impl State {
@@ -29,8 +31,9 @@ impl State {
         }
     }
 
-    /// A queue is ranked by the memory of its messages in all queues. So the many short queues of a
-    /// broadcast go before a longer one that has no part in it.
+    /// Evicts sessions if all queues exceed `QUEUED_BYTES_MAX`. A queue is ranked by its messages'
+    /// memory across all queues, so a broadcast's many short queues go before a longer, unrelated
+    /// one.
     pub(super) fn bound_queues(&mut self) {
         if self.account.total() <= QUEUED_BYTES_MAX {
             return;
@@ -47,8 +50,8 @@ impl State {
         }
     }
 
-    /// Orders sessions for max-min fairness among users. `judge` gives a session's rank among those
-    /// of its user, lowest first, and the amount that it takes.
+    /// Returns sessions in eviction order, with max-min fairness among users. `judge` gives a
+    /// session's rank among its user's sessions (lowest is evicted first) and its resource usage.
     fn victims<R: Ord>(
         &mut self,
         judge: impl Fn(&mut Session) -> Option<(R, usize)>,

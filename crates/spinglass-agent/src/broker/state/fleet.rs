@@ -15,14 +15,15 @@ use crate::broker::wire::{
 const HEARTBEAT_TICKS: u64 = 20;
 const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
-/// All agents receive each heartbeat. So the fast interval grows with their number, from this one.
+/// The number of agents by which the fast heartbeat interval is scaled. It grows with the fleet
+/// because every agent receives each heartbeat.
 const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was last seen within this many ticks.
 pub(super) const REACHABLE_TICKS: u64 = 60;
-/// Runs of other agents that are remembered.
+/// The maximum number of process incarnations (runs) of other agents that the broker tracks.
 const PEERS_MAX: usize = 16_384;
 
-/// One run of another agent.
+/// The liveness and status of one process incarnation (run) of another agent's broker.
 #[derive(Debug, Default)]
 pub(super) struct Peer {
     met_tick: u64,
@@ -31,8 +32,8 @@ pub(super) struct Peer {
     pub(super) last_alive: Stamp,
     status: Option<Status>,
     is_released: bool,
-    /// The peer's digest of unreachable runs when they were last listed, and whether it has a new
-    /// one.
+    /// The peer's digest of unreachable agents' streams when its positions were last requested.
+    /// `has_other_orphans` is set if it now reports a different digest.
     listed: u32,
     has_other_orphans: bool,
     replicated: u64,
@@ -58,7 +59,7 @@ impl State {
         self.peers.get(&(run, agent)).is_some_and(|it| self.ticks < it.heard_tick + REACHABLE_TICKS)
     }
 
-    /// The reachable agents, including this one.
+    /// Returns the number of reachable agents that run a broker, including this one.
     pub(crate) const fn agent_count(&self) -> usize {
         self.stats.agents as usize
     }
@@ -68,17 +69,20 @@ impl State {
         self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
     }
 
-    /// Whether no further messages of a run can come by multicast for now.
+    /// Whether the broker process that publishes this stream is unreachable, so that none of its
+    /// messages can arrive by multicast for now.
     pub(super) fn is_orphaned(&self, (agent, run): RunId) -> bool {
         (agent, run) != (self.agent, self.run) && !self.is_reachable(run, agent)
     }
 
-    /// Whether a run is reachable, or this one is too new to know.
+    /// Whether this incarnation of `agent` is reachable, or the local broker started too recently
+    /// to know.
     pub(super) fn is_expected(&self, run: Stamp, agent: AgentId) -> bool {
         self.is_reachable(run, agent) || self.ticks < REACHABLE_TICKS
     }
 
-    /// Whether a run is of a release that answers no calls.
+    /// Whether this peer incarnation runs an earlier release that does not answer broker-to-broker
+    /// calls.
     pub(super) fn is_released(&self, (agent, run): RunId) -> bool {
         self.peers.get(&(run, agent)).is_some_and(|it| it.is_released)
     }
@@ -95,7 +99,8 @@ impl State {
         self.reachable().any(|id| self.peers[id].status.is_some_and(|it| it.is_stopping))
     }
 
-    /// The status of each reachable agent's latest run, if it answers calls.
+    /// Returns the latest heartbeat status of each reachable agent that supports broker-to-broker
+    /// calls.
     fn statuses(&self) -> BTreeMap<AgentId, Status> {
         self.reachable().filter_map(|id| Some((id.1, self.peers[id].status?))).collect()
     }
@@ -104,7 +109,8 @@ impl State {
         self.statuses().into_keys().collect()
     }
 
-    /// The agent that fetches a stream of another region for this one, unless that is this agent.
+    /// Returns the agent that fetches the stream of `origin` on behalf of this region. `None` if
+    /// that is this agent, or `origin` is in this region.
     pub(super) fn regional_holder(&self, origin: AgentId) -> Option<AgentId> {
         let mut agents = self.statuses();
         agents.retain(|_, it| it.region == self.region && !it.is_stopping);
@@ -120,7 +126,8 @@ impl State {
         agents.into_iter().filter(|(_, it)| it.is_durable == has_durable).map(|it| it.0).collect()
     }
 
-    /// A digest of the positions in the streams of unreachable runs.
+    /// Returns a digest of this agent's delivery positions in the streams of unreachable brokers,
+    /// for comparison through heartbeats.
     fn orphans_digest(&self) -> u32 {
         let orphans = self.streams.keys().filter(|run| self.is_orphaned(**run));
         let terms = orphans.map(|run| self.position(*run).wrapping_mul(run.0 ^ run.1 >> 20 | 1));
@@ -168,7 +175,8 @@ impl State {
         self.publish_orphaned_wills();
     }
 
-    /// Handles a heartbeat, which may overtake messages.
+    /// Updates a peer's liveness, status and stream length from its heartbeat, which may overtake
+    /// its messages.
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
         let Heartbeat { run, stamp, replicated, oldest_pending, status } = heartbeat;
         let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
@@ -199,12 +207,14 @@ impl State {
         }
     }
 
-    /// Has the next heartbeat of an agent cause another attempt to list its positions.
+    /// Arranges for a failed request for an agent's stream positions to be retried upon its next
+    /// heartbeat.
     pub(crate) fn on_list_failed(&mut self, agent: AgentId) {
         self.peers.iter_mut().filter(|(id, _)| id.1 == agent).for_each(|(_, it)| it.listed = 0);
     }
 
-    /// Reports a gap for runs that have ended unseen, and whose history was on no disk.
+    /// Reports a possible message gap for each ended peer incarnation that had neither announced
+    /// its stop nor saved its history to disk.
     fn report_volatile_runs(&mut self, has_ended: impl Fn(&(Stamp, AgentId), &Peer) -> bool) {
         let ended = self.peers.iter_mut().filter(|(id, peer)| has_ended(id, peer));
         let lost = ended.filter_map(|(id, peer)| {
@@ -215,14 +225,14 @@ impl State {
         }
     }
 
-    /// Whether another agent has retained messages from before this one's start, which are not
-    /// among the items yet. That happens when their writer dies at once.
+    /// Whether another agent holds retained messages that predate this agent's start but are not
+    /// yet replicated as items, as when their writer died right after publishing.
     pub(crate) const fn awaits_retained(&self) -> bool {
         self.ticks < self.awaited_until_tick
     }
 
-    /// Whether another agent has more retained messages. On a congested link, its heartbeats show
-    /// that before its items do.
+    /// Whether a reachable agent has more retained messages than this one. On a congested link,
+    /// heartbeats show this before the messages arrive.
     pub(crate) fn lacks_retained(&self) -> bool {
         self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
     }
@@ -253,8 +263,8 @@ impl State {
             })
     }
 
-    /// Handles a message of another agent's client, and the shared subscriptions that it has
-    /// missed.
+    /// Delivers a message from another agent's client to local subscribers, and to the shared
+    /// subscriptions in `missed`, which its publisher did not know.
     pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
         let version = envelope.version;
         self.clock.observe(version.stamp);
@@ -272,7 +282,8 @@ impl State {
         self.bound_queues();
     }
 
-    /// Handles a change of an agent's item for a retained message.
+    /// Merges the retained message that `agent` has replicated for `topic`, and records which
+    /// version that agent holds, if any.
     pub(crate) fn receive_retained(
         &mut self,
         agent: AgentId,
@@ -286,7 +297,8 @@ impl State {
         self.retained.set_copy(topic, agent, item.map(|it| it.version), &self.clock);
     }
 
-    /// Handles a change of an agent's item for a client.
+    /// Stores or removes an agent's record of a client connection. A later connection elsewhere
+    /// cancels older wills and takes over the local session.
     pub(crate) fn receive_presence(
         &mut self,
         agent: AgentId,
@@ -333,7 +345,8 @@ impl State {
         self.connections(client).map(|(_, connection)| connection).max().unwrap_or(0)
     }
 
-    /// Forgets the wills of a client's connections before this one.
+    /// Discards the remote and inherited wills of the client's connections that precede the
+    /// timestamp `connection`.
     pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
         if self.orphans.inherited.get(&client).is_some_and(|it| it.version.connection < connection)
         {

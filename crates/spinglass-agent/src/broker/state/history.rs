@@ -10,17 +10,18 @@ use crate::broker::served::Served;
 use crate::broker::topic;
 use crate::broker::wire::{AgentId, Envelope, Header, MessageId, RunId};
 
-/// The memory of a batch beside its bytes.
+/// The estimated memory overhead of a batch in the history, in addition to its encoded bytes.
 const OVERHEAD_BYTES: usize = 256;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Batch {
     pub(super) run: RunId,
-    /// The sequence numbers of its first message, and of the one after its last.
+    /// The sequence number of the batch's first message. `end` is one past its last.
     pub(super) first: u64,
     pub(super) end: u64,
     pub(super) bytes: Bytes,
-    /// On this agent's monotonic clock, and so negative if it precedes the start.
+    /// When the batch was published, on this agent's monotonic clock. Negative if that was before
+    /// the agent started.
     pub(super) published_ms: i64,
     /// Whether the batch has a message with a quality of service above 0.
     pub(super) is_acknowledged: bool,
@@ -80,7 +81,7 @@ pub(super) struct History {
     arrivals: u64,
     own: Budget,
     others: Budget,
-    /// The own batches that were added since the last save.
+    /// The number of this agent's own batches that were added since the last save to disk.
     unsaved: usize,
     /// For each stream, when the message before its oldest batch here was published.
     pub(super) missing_ms: BTreeMap<RunId, i64>,
@@ -110,7 +111,8 @@ impl History {
         }
     }
 
-    /// The batches of a stream that reach `from` or begin later, with their numbers of arrival.
+    /// Returns the batches of stream `run` that contain sequence number `from` or later ones, each
+    /// with its arrival number.
     pub(super) fn range(
         &self,
         run: RunId,
@@ -119,8 +121,9 @@ impl History {
         self.batches.range((run, from)..=(run, u64::MAX)).map(|(_, batch)| batch)
     }
 
-    /// The first message here that was published since this time, and the time of the one before.
-    /// If that one is recent too, the history does not reach back far enough.
+    /// Returns the sequence number of the first stored message published since `since_ms`, and its
+    /// predecessor's publication time. If that is recent too, the history does not reach back far
+    /// enough.
     pub(super) fn start_since(&self, run: RunId, since_ms: i64, next: u64) -> (u64, Option<i64>) {
         let mut start = next;
         for (_, batch) in self.range(run, 0).rev() {
@@ -132,7 +135,8 @@ impl History {
         (start, self.missing_ms.get(&run).copied().filter(|_| start > 0))
     }
 
-    /// The own batches to save: the new ones, or all.
+    /// Returns this agent's batches with `QoS` above 0 for saving to disk: those added since the
+    /// last call, or all if `all` is set.
     pub(super) fn take_unsaved(&mut self, all: bool) -> impl Iterator<Item = &Batch> {
         let saved = self.own.keys.len().saturating_sub(std::mem::take(&mut self.unsaved));
         let keys = self.own.keys.range(if all { 0 } else { saved }..);

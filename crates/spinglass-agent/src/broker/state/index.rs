@@ -84,7 +84,8 @@ impl Index {
     }
 }
 
-/// The levels' hashes are secret, so a quick mix suffices against chosen collisions.
+/// Derives a child trie node's id from its parent and a topic level's hash. Those hashes are
+/// secret, so a quick mix suffices against chosen collisions.
 const fn child(parent: Node, level: u64) -> Node {
     let product = (parent.rotate_left(23) ^ level) as u128 * 0x9e37_79b9_7f4a_7c15;
     (product >> 64) as u64 ^ product as u64

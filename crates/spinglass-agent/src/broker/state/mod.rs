@@ -57,16 +57,19 @@ use super::{BrokerStats, ClientInfo, Limits, Message};
 
 /// The interval at which the host calls [`State::tick`].
 pub(super) const TICK_MS: u64 = 100;
-/// Ticks after which unused state is freed, and the patterns are narrowed.
+/// The interval in ticks at which unused state is freed and the node's subscription patterns are
+/// narrowed to the remaining filters.
 const SWEEP_TICKS: u64 = 300;
 /// Ticks between two checks of sessions of which other agents have copies.
 const CONTESTED_TICKS: u64 = 10;
 
-/// The fleet's rules for this agent, and the shared subscriptions that its node knows.
+/// The broker's view of its node: which topics the fleet's access rules allow, and which shared
+/// subscriptions are known.
 pub(super) trait Rules: Send {
     fn may_publish(&self, topic: &str) -> bool;
     fn may_subscribe(&self, topic: &str) -> bool;
-    /// The groups for which a message becomes a job; `None` if they are not known yet.
+    /// Returns the ids of the queue groups to which a message on this topic is dispatched, or
+    /// `None` if they are not known yet.
     fn queue_groups(&self, _topic: &str) -> Option<Vec<u32>> {
         None
     }
@@ -74,7 +77,8 @@ pub(super) trait Rules: Send {
 
 pub(super) struct State {
     pub(super) clock: Clock,
-    /// Counts the time in which this agent was running, and so could receive from others.
+    /// The number of ticks since the start. It counts only time in which this agent was running,
+    /// and so could receive from others.
     ticks: u64,
     agent: AgentId,
     run: Stamp,
@@ -85,13 +89,14 @@ pub(super) struct State {
     pub(super) region: u32,
     is_durable: bool,
     pub(super) is_stopping: bool,
-    /// Whether items are still arriving after the start, so that a missing one means nothing.
+    /// Whether the initial sync of replicated items is still running, so that a missing item may
+    /// just not have arrived yet.
     pub(super) is_fetching: bool,
     pub(super) stats: BrokerStats,
 
     sessions: BTreeMap<ClientKey, Box<Session>>,
     timers: BTreeSet<(u64, ClientKey)>,
-    /// The memory of all queues.
+    /// The total bytes used by the delivery queues of all sessions.
     account: Account,
     users: BTreeMap<Option<String>, Usage>,
     will_bytes: usize,
@@ -106,50 +111,58 @@ pub(super) struct State {
     /// The streams that may have a message to deliver.
     deliverable: BTreeSet<RunId>,
     pending_bytes: Account,
-    /// Since when sessions here have been subscribed, possibly at other agents or in earlier runs.
+    /// The monotonic time since which local sessions have been subscribed, and so need messages.
+    /// That may have begun at another agent or before a restart.
     owed_since_ms: i64,
     history: History,
-    /// The agents whose positions are to be listed.
+    /// The agents that still have to be asked for their stream positions with `Call::List`.
     wanted_lists: BTreeSet<AgentId>,
 
     saved: Saved,
-    /// The messages of the sessions that have arrived lately.
+    /// Weak references to the messages of recently loaded sessions, so that their queues share one
+    /// copy of each.
     loaded: BTreeMap<MessageId, Weak<Held>>,
     claims: BTreeMap<(ClientKey, AgentId), Claim>,
-    /// The sessions here of which another agent claims a copy.
+    /// The clients whose local session also has an announced copy at another agent.
     contested: BTreeSet<ClientKey>,
-    /// The clients with a session to merge or to take back, its agent, and its last connection.
+    /// Pending merges and take-backs of sessions: for each client, the agent that holds the other
+    /// copy and that copy's last connection timestamp.
     merges: BTreeMap<ClientKey, (AgentId, Stamp)>,
-    /// The latest connections that searches have found, before their items have arrived.
+    /// A lower bound for each client's next connection timestamp, learned from session searches
+    /// before the matching claims have arrived.
     stamp_floors: BTreeMap<ClientKey, Stamp>,
 
     retained: Retained,
-    /// Topics whose subscribers have not received the retained message last, and when they will.
+    /// Topics on which the last message delivered to subscribers is not the winning retained
+    /// message, each with the time to resend that message.
     corrections: BTreeMap<Arc<str>, u64>,
     orphans: Orphans,
     awaited_until_tick: u64,
     peers: BTreeMap<(Stamp, AgentId), Peer>,
     remotes: BTreeMap<(ClientKey, AgentId), Remote>,
 
-    /// Batches for the other agents.
+    /// Batches of local clients' messages that wait to be multicast to the other agents.
     pub(super) outbox: Outbox,
     pub(super) heartbeat: Option<Vec<u8>>,
-    /// Items to put for clients, with their TTLs in milliseconds.
+    /// Client connection records that wait to be published as replicated items, with their TTLs in
+    /// milliseconds.
     pub(super) presences: BTreeMap<ClientKey, (Presence, u64)>,
-    /// Claims to put or to delete, once their sessions are saved.
+    /// Session ownership claims to publish, or to delete if `None`, once their sessions are saved.
     pub(super) claim_writes: BTreeMap<ClientKey, Option<Claim>>,
-    /// Wills for native subscribers and queue groups.
+    /// Will messages that wait to be forwarded to non-MQTT subscribers and queue groups.
     pub(super) forwards: VecDeque<Envelope>,
     forward_bytes: usize,
-    /// The patterns by which the node has to subscribe.
+    /// The wildcard patterns that the node must subscribe to in order to cover all local clients'
+    /// topic filters.
     pub(super) patterns: Vec<Pattern>,
-    /// Problems since the host last looked, with a detail.
+    /// Problems that the host has yet to raise as alarms, each with a detail for the alarm's text.
     pub(super) problems: BTreeMap<Problem, String>,
     unsaved_wills: BTreeSet<ClientKey>,
 }
 
 impl State {
-    /// Starts with the records of the last run.
+    /// Creates the broker's state, restoring the retained messages and wills that were `saved`
+    /// before the restart.
     pub(super) fn new(
         agent: AgentId,
         rules: Box<dyn Rules>,
@@ -257,7 +270,8 @@ impl State {
         }
     }
 
-    /// The retained messages to put as items, or whose items to delete.
+    /// Takes the pending replication writes of retained messages: for each topic, the message to
+    /// publish as an item, or `None` to delete its item.
     pub(super) fn take_retained_writes(&mut self) -> Vec<(Arc<str>, Option<Envelope>)> {
         if self.is_fetching {
             return Vec::new();
@@ -267,7 +281,8 @@ impl State {
         writes
     }
 
-    /// The records that have changed since the last call, or all of them.
+    /// Returns the retained messages and wills to save to disk: those changed since the last call,
+    /// or all if `all` is set.
     pub(super) fn take_unsaved(&mut self, all: bool) -> Vec<Record> {
         let topics = std::mem::take(&mut self.retained.unsaved);
         let clients = std::mem::take(&mut self.unsaved_wills);

@@ -16,22 +16,26 @@ use crate::broker::records::Commit;
 use crate::broker::wire::{AgentId, ClientKey, MessageId, Positions, RunId, Stamp};
 use crate::broker::{Refusal, topic};
 
-/// The will of a connection that is closed for a move waits this many seconds for the new one.
+/// The minimum will delay in seconds for a connection closed because its session is moving, so that
+/// the client has time to connect at the new agent.
 const WILL_DELAY: u32 = 15;
 
-/// Another agent's answer, and the topics that the fleet's rules let that agent publish on.
+/// A response to a request for a session copy, and a check of the topics that the access rules let
+/// the responding agent publish on.
 pub(crate) struct Answer<'a> {
     pub(crate) copy: SessionCopy,
     pub(crate) may_publish: &'a dyn Fn(&str) -> bool,
 }
 
 impl Session {
-    /// The positions from which the session has been, or will be, offered all messages.
+    /// Returns, for each stream, the position from which the session has been or will be offered
+    /// every message.
     fn start_positions(&self) -> Positions {
         self.subscribed_at.as_ref().unwrap_or(&self.ahead).clone()
     }
 
-    /// Notes the first message that the session is offered of a stream which was new to its agent.
+    /// Records `first` as the session's starting sequence number in a stream that its agent has
+    /// just discovered.
     pub(super) fn on_stream_begun(&mut self, run: RunId, first: u64) {
         if let Some(positions) = self.subscribed_at.as_mut().filter(|_| first > 0) {
             positions.entry(run).or_insert(first);
@@ -51,13 +55,15 @@ impl State {
         (!is_here && !is_alone && !self.is_stopping).then(|| (agents, self.next_connection(client)))
     }
 
-    /// The call of a search. It asks for no copy that is older than this agent's own.
+    /// Builds the request for a client's session at other agents. It asks only for copies newer
+    /// than the local one and older than `before`.
     pub(crate) fn copy_call(&self, client: ClientKey, before: Stamp) -> Call {
         let own = self.sessions.get(&client).map_or(0, |it| it.connection.saturating_add(1));
         Call::Copy(client, own..before)
     }
 
-    /// The last connection of a copy that is worth waiting for.
+    /// Returns the newest connection timestamp among the copies of a client's session, here and at
+    /// agents presumed reachable; 0 if there are none.
     fn latest_copy(&self, client: ClientKey) -> Stamp {
         let others =
             self.other_copies(client).filter(|(agent, it)| self.is_expected(it.run, *agent));
@@ -65,7 +71,8 @@ impl State {
         others.map(|(_, it)| it.connection).chain(own).max().unwrap_or(0)
     }
 
-    /// Answers a request for a copy. Its connection ends, so the client cannot change it further.
+    /// Answers another agent's request for a client's session. If a copy is returned, the client is
+    /// disconnected so that it cannot change the session further.
     pub(crate) fn copy_session(&mut self, client: ClientKey, wanted: Range<Stamp>) -> SessionCopy {
         let (latest, ended) = (self.latest_copy(client), self.ended_before(client));
         let mut copy = SessionCopy { latest, ended, ..SessionCopy::default() };
@@ -95,8 +102,8 @@ impl State {
         }
     }
 
-    /// Takes the latest copy among the answers and this agent's own, under this stamp. Returns
-    /// `false` if the search has to be repeated, which the last attempt never does.
+    /// Adopts the latest session copy among `answers` and the local one, with timestamp `stamp`.
+    /// Returns `false` if the search must be repeated, but never on the last attempt.
     pub(crate) fn finish_search(
         &mut self,
         (client, stamp): (ClientKey, Stamp),
@@ -133,7 +140,8 @@ impl State {
         true
     }
 
-    /// Replaces this agent's copy, unless that is later. Returns whether it has one now.
+    /// Replaces the local copy of a client's session with the one in `answer`, unless the local one
+    /// is later. Returns whether an up-to-date copy is now here.
     pub(crate) fn import(
         &mut self,
         (client, stamp): (ClientKey, Stamp),
@@ -165,7 +173,8 @@ impl State {
         true
     }
 
-    /// Builds a session at this agent's positions. Also returns the agents whose messages it lacks.
+    /// Rebuilds a session from another agent's copy and catches it up to the local stream
+    /// positions. Also returns the agents whose messages it lacks.
     fn load_copy(
         &mut self,
         client: ClientKey,
@@ -191,8 +200,8 @@ impl State {
         Some((session, gaps))
     }
 
-    /// An agent must not publish through a queue what the fleet's rules deny it. So such a message
-    /// stays only if this agent has it too.
+    /// Drops imported queued messages that the sending agent may not publish, unless this agent has
+    /// them too, so that queues cannot bypass access rules. Returns the agents to report gaps for.
     fn verify_queue(
         &self,
         session: &mut Session,
@@ -281,8 +290,9 @@ impl State {
         }
     }
 
-    /// The agents in whose streams this one has not reached these positions. A merge waits for
-    /// them: the earlier session lacks the messages up to there, and the later one skips them.
+    /// Returns the agents whose streams this agent has not delivered up to `positions`. A session
+    /// merge waits for them: the earlier session lacks those messages, and the later one skips
+    /// them.
     fn lags_behind(&mut self, positions: Positions) -> BTreeSet<AgentId> {
         self.seal_batch();
         let is_behind = |(run, next): &(RunId, u64)| {
@@ -291,7 +301,8 @@ impl State {
         positions.into_iter().filter(is_behind).map(|(run, _)| run.0).collect()
     }
 
-    /// The next session to merge or to take back: its client and agent, and the stamp to ask with.
+    /// Pops the next session to merge or take back. Returns its client, the agent that holds the
+    /// copy, and the timestamp bound for requesting it.
     pub(crate) fn take_merge(&mut self) -> Option<(ClientKey, AgentId, Stamp)> {
         let (client, (agent, connection)) = self.merges.pop_first()?;
         Some((client, agent, connection.saturating_add(1)))
@@ -313,8 +324,8 @@ impl State {
         self.import((client, connection.saturating_add(1)), answer, accepts_gaps).then_some(())
     }
 
-    /// Adds a session that was out of reach to the one that its client has got in its place: a new
-    /// one, or an older copy.
+    /// Merges a previously unreachable session copy into the session that its client got instead,
+    /// which is a new one or an older copy.
     pub(crate) fn merge_session(
         &mut self,
         client: ClientKey,

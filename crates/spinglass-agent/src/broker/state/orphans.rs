@@ -17,36 +17,44 @@ use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
 use crate::broker::wire::{AgentId, Cause, ClientKey, Envelope, MessageId, Stamp, Version};
 
-/// The silence after which an agent's clients count as lost.
+/// How long an agent must be silent before its clients count as lost and their wills become due.
 const LOST_MS: u64 = 12_000;
-/// Two heartbeats, which show a will that is still on its way.
+/// The delay between successive agents' turns to publish a lost agent's will: two heartbeats, which
+/// reveal a will that is still in flight.
 const TURN_MS: u64 = 4_000;
-/// An agent that is still behind in some stream this long after its turn publishes anyway.
+/// How long an agent that is still catching up on messages waits beyond its turn before it
+/// publishes a lost agent's will anyway.
 const BACKLOG_WAIT_MS: u64 = 60_000;
 /// The longest delay of a will whose session is lost.
 const DELAY_MAX_MS: u64 = PRESENCE_TTL_MS / 2;
-/// The time in which a reachable agent undoes a will that others have published in its place.
+/// How long a reachable agent is given to undo a retained will that other agents published because
+/// they thought it lost.
 const DISPUTE_MS: u64 = 20_000;
-/// Other agents' messages add no entries beyond this number. Repeats are then delivered.
+/// The maximum number of other agents' wills remembered for deduplication. Beyond it, duplicates
+/// are delivered.
 const REMEMBERED_MAX: usize = 300_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Orphans {
-    /// Wills from the disk, until they are due or cancelled. Their `wall_ms` is their delay.
+    /// Wills restored from disk at startup, kept until they are due or cancelled. Their `wall_ms`
+    /// field holds the will delay.
     pub(super) inherited: BTreeMap<ClientKey, Envelope>,
     /// The tick at which the will of each connection was delivered here, and its cause.
     delivered: BTreeMap<(ClientKey, Stamp), (u64, Cause)>,
-    /// The wills in the history that no session gets, and the tick of their arrival.
+    /// The ids of duplicate or refuted wills in the message history, which no session must get,
+    /// each with its arrival tick.
     pub(super) skipped: BTreeMap<MessageId, u64>,
-    /// Wills that the client's agent is expected to undo, and when they apply if it does not.
+    /// Retained wills published for an agent that is in fact reachable, by topic, each with the
+    /// time at which it applies unless that agent undoes it.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
-    /// The items on the topics of disputed wills. The register has no place for them before it has
-    /// a message.
+    /// The version that each agent has replicated on the topics of disputed wills. Kept here
+    /// because `Retained` cannot track copies for a topic without a message.
     disputed_items: BTreeMap<Arc<str>, BTreeMap<AgentId, Option<Version>>>,
 }
 
 impl Orphans {
-    /// Notes the version of an agent's item for a retained message, if its topic is disputed.
+    /// Records which version of a retained message `agent` has replicated, if a will on that topic
+    /// is currently disputed.
     pub(super) fn note_item(&mut self, topic: &str, agent: AgentId, version: Option<Version>) {
         if let Some((topic, _)) = self.disputed.get_key_value(topic) {
             self.disputed_items.entry(Arc::clone(topic)).or_default().insert(agent, version);
@@ -55,7 +63,8 @@ impl Orphans {
 }
 
 impl State {
-    /// Every agent saves all pending wills, since it may be the only one to return.
+    /// Returns the client's pending will for saving to disk, wherever it is connected. Every agent
+    /// saves all pending wills, since it may be the only one to restart.
     pub(super) fn will_to_save(&self, client: ClientKey) -> Option<Envelope> {
         let own = self.sessions.get(&client).and_then(|it| {
             let wall_ms = u64::from(it.will_delay.min(it.expiry)) * 1000;
@@ -73,16 +82,17 @@ impl State {
         })
     }
 
-    /// Whether the next run has to fetch what it misses, to learn if a will was published
-    /// meanwhile. For a retained will, the topic's message shows that.
+    /// Whether any pending will lacks the retain flag. If so, the agent must fetch missed messages
+    /// after a restart to learn whether it was published; for a retained will, the topic's message
+    /// shows that.
     pub(super) fn has_unretained_wills(&self) -> bool {
         let own = self.sessions.values().flat_map(|it| &it.will);
         let remote = self.remotes.values().flat_map(|it| &it.presence.will);
         own.chain(remote).chain(self.orphans.inherited.values()).any(|it| !it.message.retain)
     }
 
-    /// Takes a will from the disk. One of this agent's own clients gets its stamp now, so that it
-    /// replaces only what the last run knew.
+    /// Restores a pending will from disk. A local client's will is timestamped now, so that it
+    /// replaces only retained messages known before the restart.
     pub(super) fn recover_will(&mut self, mut will: Envelope) {
         if will.version.cause == Cause::Will && will.version.stamp == 0 {
             let Some(stamped) = self.stamp_will(will.clone(), Stamp::MAX) else { return };
@@ -91,7 +101,8 @@ impl State {
         self.orphans.inherited.insert(will.version.client, will);
     }
 
-    /// Whether a will was delivered here, and its run has been silent since.
+    /// Whether this will was already delivered here and, if its agent was presumed lost, that agent
+    /// has been silent since.
     fn is_delivered(&self, Version { client, connection, agent, .. }: Version) -> bool {
         self.orphans.delivered.get(&(client, connection)).is_some_and(|(tick, cause)| {
             let Cause::AgentLost(run) = *cause else { return true };
@@ -108,7 +119,8 @@ impl State {
         self.unsaved_wills.insert(client);
     }
 
-    /// Decides whether sessions get a will from another agent's stream.
+    /// Decides whether to deliver a will received from another agent. Duplicates are skipped, as
+    /// are wills of agents wrongly presumed lost.
     pub(super) fn admit_will(&mut self, version: Version, origin: Origin) -> bool {
         let Some(id @ ((_, publisher_run), _)) = origin.id else { return true };
         let (is_orphan, is_refuted) = match version.cause {
@@ -130,7 +142,8 @@ impl State {
         is_admitted
     }
 
-    /// How long this agent leaves a will that is due to the agents before it.
+    /// Returns how long this agent waits before publishing a lost agent's due will, so that
+    /// longer-running agents can do it first.
     fn turn_ms(&self) -> u64 {
         match self.retained.turn() {
             turn if turn == 0 || self.reaches_released_agent() => 0,
@@ -224,14 +237,16 @@ impl State {
                 == (will.version.client, will.version.connection)
     }
 
-    /// Retains a will of which this agent cannot know whether subscribers have received it.
+    /// Stores a will as a retained message without publishing it live, because subscribers may
+    /// already have received it.
     fn retain_old_will(&mut self, will: Envelope) {
         if let Some(will) = self.stamp_will(will, 0) {
             self.merge(&will);
         }
     }
 
-    /// Publishes the will of another run, which was last alive at this stamp.
+    /// Publishes a will on behalf of a lost agent process, which was last seen at timestamp
+    /// `last_alive`.
     fn substitute_will(&mut self, will: Envelope, last_alive: Stamp) {
         if let Some(will) = self.stamp_will(will.clone(), last_alive) {
             return self.publish_orphan(will);
@@ -243,8 +258,9 @@ impl State {
         }
     }
 
-    /// Released agents deliver orphaned wills by themselves, and would not skip a repeat. So among
-    /// them, or without the right to publish, this agent delivers only to its own sessions.
+    /// Publishes a lost agent's will. It goes only to local sessions if this agent may not publish
+    /// it, or if agents of earlier releases are reachable, which deliver such wills themselves and
+    /// do not skip duplicates.
     fn publish_orphan(&mut self, will: Envelope) {
         self.mark_delivered(will.version);
         if self.rules.may_publish(&will.message.topic) && !self.reaches_released_agent() {
@@ -262,15 +278,16 @@ impl State {
         }
     }
 
-    /// Forgets the wills that are older than any item which could announce them.
+    /// Drops the deduplication entries of wills older than `PRESENCE_TTL_MS`, since no client
+    /// presence record can announce them any more.
     pub(super) fn forget_old_wills(&mut self) {
         let is_recent = |tick: u64| (self.ticks - tick) * TICK_MS < PRESENCE_TTL_MS;
         self.orphans.delivered.retain(|_, (tick, _)| is_recent(*tick));
         self.orphans.skipped.retain(|_, tick| is_recent(*tick));
     }
 
-    /// Takes a retained will whose agent was not lost after all. That agent restores its own
-    /// message, and the others wait for this. Returns `false` for any other message.
+    /// Intercepts a retained will published for an agent that was not lost after all: that agent
+    /// restores its own message, and the others wait for it. Returns `false` for any other message.
     pub(super) fn dispute_will(&mut self, will: &Envelope) -> bool {
         let (Version { cause, agent, stamp, .. }, topic) = (will.version, &will.message.topic);
         let Cause::AgentLost(run) = cause else { return false };
@@ -295,7 +312,8 @@ impl State {
     }
 }
 
-/// A client's will as others publish it after the loss of this run of its agent.
+/// Returns a copy of a client's will, marked as caused by the loss of incarnation `run` of the
+/// client's agent.
 fn orphaned(will: &Envelope, run: Stamp) -> Envelope {
     Envelope { version: Version { cause: Cause::AgentLost(run), ..will.version }, ..will.clone() }
 }

@@ -9,13 +9,13 @@ use super::history::Batch;
 use crate::broker::served::Served;
 use crate::broker::wire::{Envelope, Header, MessageId};
 
-/// A batch is sealed once it has this many bytes.
+/// The size at which an outgoing batch of messages is closed and a new one is started.
 const BATCH_BYTES: usize = 16 << 10;
-/// Without receivers the multicast is slow. So an isolated agent does not make publishers wait for
-/// it: messages beyond this backlog go to the history alone.
+/// The outbox backlog beyond which an isolated agent writes messages only to its history. Multicast
+/// is slow without receivers, and publishers should not wait for it.
 const ISOLATED_BYTES_MAX: u64 = 1 << 20;
 
-/// The batch that takes further messages.
+/// The outgoing batch to which messages are still being appended.
 #[derive(Debug)]
 struct Open {
     bytes: Vec<u8>,
@@ -30,7 +30,7 @@ pub(crate) struct Outbox {
     open: Option<Open>,
     sealed: VecDeque<Batch>,
     sequence: u64,
-    /// Bytes for the multicast that have been added, and taken, since the start.
+    /// The total bytes queued for multicast since the start. `taken` counts those dequeued.
     pub(crate) added: u64,
     pub(crate) taken: u64,
 }
@@ -40,7 +40,8 @@ impl Outbox {
         self.added - self.taken
     }
 
-    /// The number of messages before the first one that still waits here.
+    /// Returns how many messages have left the outbox, which is the sequence number of the first
+    /// one still waiting.
     pub(super) fn sent(&self) -> u64 {
         let waiting = self.sealed.front().map(|it| it.first);
         waiting.or_else(|| self.open.as_ref().map(|it| it.first)).unwrap_or(self.sequence)
@@ -48,8 +49,8 @@ impl Outbox {
 }
 
 impl State {
-    /// Adds a message to this agent's stream. Without one, a batch only shows released agents how
-    /// many they should have.
+    /// Appends a message to this agent's outgoing stream and returns its id. `None` only opens a
+    /// batch, whose header shows the stream's length to agents of earlier releases.
     pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) -> MessageId {
         let is_isolated = self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX;
         let is_multicast = !is_isolated && !self.peers.is_empty();

@@ -11,17 +11,20 @@ use crate::broker::topic::{self, NAME_BYTES_MAX};
 use crate::broker::wire::{Cause, ClientKey, Envelope, MessageId, Version};
 use crate::broker::{BrokerStats, Message, Refusal, Rights};
 
-/// Publishers wait long before the outbox has this many bytes.
+/// The outbox size above which publishing is refused. Backpressure normally stops publishers long
+/// before.
 pub(super) const OUTBOX_BYTES_MAX: u64 = 128 << 20;
-/// The time for a live message to arrive, before subscribers get the retained one in its place.
+/// How long to wait for the live copy of a changed retained message before sending subscribers the
+/// stored copy instead.
 const CORRECTION_DELAY_MS: u64 = 2_000;
-/// The additional delay of a correction during catch-up, which may still bring the live message.
+/// The extra delay before resending a retained message to subscribers while catch-up is running,
+/// since that may still bring the live copy.
 const CATCH_UP_DELAY_MS: u64 = 20_000;
-/// Released agents replicate no larger retained message.
+/// The largest retained payload that agents of earlier releases replicate.
 const RELEASED_BYTES_MAX: usize = 2 << 20;
-/// How long the sum of a user's retained messages is trusted.
+/// How long the cached total size of a user's retained messages is used before it is recomputed.
 const RECOUNT_MS: u64 = 1_000;
-/// Bytes of corrections per tick.
+/// The maximum bytes of retained messages resent per tick to subscribers that have a stale value.
 const CORRECTION_BYTES_MAX: usize = 512 << 10;
 
 pub(super) fn check(message: &Message, rights: &Rights, rules: &dyn Rules) -> Result<(), Refusal> {
@@ -35,7 +38,8 @@ pub(super) fn check(message: &Message, rights: &Rights, rules: &dyn Rules) -> Re
     }
 }
 
-/// Where a message comes from.
+/// The publisher, stream position and publication time of a message, which decide which sessions
+/// get it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Origin {
     /// The publishing client, for subscriptions that leave out a client's own messages.
@@ -45,7 +49,7 @@ pub(super) struct Origin {
 }
 
 impl Origin {
-    /// A message that this agent makes now.
+    /// Returns the origin for a message that this agent publishes right now.
     pub(super) const fn local(client: Option<ClientKey>, id: Option<MessageId>) -> Self {
         Self { client, id, published_ms: i64::MAX }
     }
@@ -60,7 +64,8 @@ impl Session {
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
     }
 
-    /// Queues a message that its subscriptions match, or counts it as dropped.
+    /// Queues a matching message for this session if its rights allow, or counts it as dropped if a
+    /// queue limit is reached.
     pub(super) fn offer(
         &mut self,
         queued: Queued,
@@ -90,7 +95,8 @@ impl Session {
 }
 
 impl State {
-    /// Publishes a client's message. Returns it unless it is a repeat.
+    /// Publishes a client's message and returns its envelope, or `None` if it is a `QoS` 2
+    /// duplicate.
     pub(crate) fn publish(
         &mut self,
         link: &Link,
@@ -229,7 +235,8 @@ impl State {
         self.route(envelope, origin);
     }
 
-    /// Retains a message that subscribers may have missed.
+    /// Stores a retained message that did not arrive live. If the value changes, it is scheduled
+    /// for delivery to subscribers, who may have missed it.
     pub(super) fn merge(&mut self, envelope: &Envelope) {
         let Message { topic, payload, .. } = &*envelope.message;
         let is_news = self.retained.get(topic).map_or(&[][..], |it| &it.message.payload) != payload;
@@ -242,7 +249,8 @@ impl State {
         }
     }
 
-    /// Returns whether the message is retained now, and was not before.
+    /// Stores a message as its topic's retained message, unless it is stale or exceeds the limits.
+    /// Returns whether it was stored.
     fn store(&mut self, envelope: &Envelope, is_news: bool) -> bool {
         let topic = &envelope.message.topic;
         if envelope.version <= self.retained.version(topic) {

@@ -13,30 +13,36 @@ use super::queue::Held;
 use crate::broker::wire::{AgentId, Envelope, Version};
 use crate::broker::{Message, Refusal, topic};
 
-/// Limits for this agent's clients. Others' writes may reach twice as much, as after a partition.
+/// The limit on retained topics for writes by local clients. Writes from other agents may reach
+/// twice the limits, as after a partition.
 const TOPICS_MAX: usize = 100_000;
 const BYTES_MAX: usize = 64 << 20;
-/// Deleted and expired messages are remembered for this long, and up to this number.
+/// How long tombstones of deleted and expired retained messages are kept. `TOMBSTONES_MAX` limits
+/// their number.
 pub(crate) const HORIZON_MS: u64 = spinglass::items::TTL_MAX.as_millis() as u64;
 const TOMBSTONES_MAX: usize = 100_000;
-/// The writer's item waits for further writes. Others wait for that item, and then for their turns.
+/// How long the writing agent delays replicating a retained message, to coalesce further writes.
+/// Other agents wait `ADOPT_DELAY_MS` for it, then step in by turns.
 const WRITE_DELAY_MS: u64 = 200;
 const ADOPT_DELAY_MS: u64 = 5_000;
 const TURN_MS: u64 = 2_000;
-/// A write that has not shown among the items is repeated after this time.
+/// The delay after which a retained message is written again if it has not appeared among the
+/// replicated items.
 const RETRY_MS: u64 = 15_000;
-/// Topics that one tick writes, expires or forgets.
+/// The maximum number of retained topics that one tick replicates, expires or forgets.
 const BATCH_MAX: usize = 1_000;
 
 #[derive(Debug)]
 pub(super) struct Entry {
-    /// A tombstone has no payload.
+    /// The topic's current retained message. An empty payload marks a tombstone.
     pub(super) envelope: Envelope,
-    /// The revision at which its content last changed.
+    /// The value of `Retained::revision` when this topic's message last changed.
     pub(super) revision: u64,
-    /// Lets the queues that replay the message count its memory once.
+    /// A weak reference to the queued form of this message, so that all queues that replay it share
+    /// it and count its memory once.
     pub(super) held: RefCell<Weak<Held>>,
-    /// The agents that have an item for this topic, and its version.
+    /// The agents that replicate this topic's retained message as an item, each with the version
+    /// that it holds.
     copies: Vec<(AgentId, Version)>,
 }
 
@@ -45,7 +51,8 @@ impl Entry {
         !self.envelope.message.payload.is_empty()
     }
 
-    /// The change that this agent's item needs: `true` to put it, and `false` to delete it.
+    /// Returns how this agent must change its replicated item for the topic: `Some(true)` to put
+    /// it, `Some(false)` to delete it, or `None`.
     fn needed_write(&self, own: AgentId) -> Option<bool> {
         let current = self.copies.iter().filter(|(_, version)| *version >= self.envelope.version);
         let Some(first) = current.map(|(agent, _)| *agent).min() else { return Some(true) };
@@ -56,16 +63,19 @@ impl Entry {
 #[derive(Debug, Default)]
 pub(super) struct Retained {
     own: AgentId,
-    /// The number of reachable agents that come before this one.
+    /// The number of reachable agents that started before this one. It decides this agent's turn to
+    /// act for a lost agent.
     pub(super) rank: usize,
     entries: BTreeMap<Arc<str>, Entry>,
     pub(super) revision: u64,
-    /// The size of the live messages.
+    /// The total size in bytes of the retained messages, excluding tombstones.
     pub(super) bytes: usize,
-    /// Live messages by their expiry, and tombstones by their time.
+    /// The topics of retained messages that expire, ordered by expiry time. `tombstones` is ordered
+    /// by deletion time.
     expiring: BTreeSet<(u64, Arc<str>)>,
     tombstones: BTreeSet<(u64, Arc<str>)>,
-    /// When this agent's items have to be written.
+    /// For each topic, the monotonic time at which this agent must put or delete its replicated
+    /// item.
     due: BTreeMap<Arc<str>, u64>,
     /// The topic written last. The next batch continues there, so that none starves.
     cursor: Arc<str>,
@@ -113,7 +123,8 @@ impl Retained {
         bytes.sum()
     }
 
-    /// Checks a write against a multiple of the limits.
+    /// Fails if retaining `message` would exceed `factor` times the limits on retained topics and
+    /// bytes.
     pub(super) fn check_room(&self, message: &Message, factor: usize) -> Result<(), Refusal> {
         let entry = self.entries.get(&message.topic);
         let old = entry.filter(|it| it.is_live()).map(|it| it.envelope.message.bytes());
@@ -130,7 +141,8 @@ impl Retained {
         Ok(())
     }
 
-    /// Stores a later version. `is_news` says that subscribers get it as a live message.
+    /// Replaces a topic's retained message with a later version, and schedules its replication.
+    /// `is_news` means that subscribers get it as a live message.
     pub(super) fn set(&mut self, mut envelope: Envelope, is_news: bool, clock: &Clock) {
         let topic = Arc::clone(&envelope.message.topic);
         let (mut revision, copies) =
@@ -165,7 +177,8 @@ impl Retained {
         Some(entry)
     }
 
-    /// Notes the version of an agent's item, or that the item is gone.
+    /// Records which version of a topic's retained message `agent` replicates, or `None` if its
+    /// item is gone.
     pub(super) fn set_copy(
         &mut self,
         topic: &str,
@@ -196,13 +209,14 @@ impl Retained {
         };
     }
 
-    /// The messages that no item has yet.
+    /// Returns the retained messages whose current version no agent has replicated as an item yet.
     pub(super) fn unreplicated(&self) -> impl Iterator<Item = &Envelope> {
         let due = self.due.keys().filter_map(|topic| self.entries.get(topic));
         due.filter(|it| it.needed_write(self.own) == Some(true)).map(|it| &it.envelope)
     }
 
-    /// The items to put, or to delete, by `until_ms`.
+    /// Takes the replication writes that are due by `until_ms`: for each topic, the retained
+    /// message to put, or `None` to delete its item.
     pub(super) fn take_writes(&mut self, until_ms: u64) -> Vec<(Arc<str>, Option<Envelope>)> {
         let cursor = Arc::clone(&self.cursor);
         let all = self.due.range(Arc::clone(&cursor)..).chain(self.due.range(..cursor));

@@ -20,10 +20,12 @@ use crate::broker::{ClientInfo, Connect, Refusal, Rights, SubscribeOptions};
 
 /// Seconds for which a session outlasts its connection: seven days.
 pub(super) const EXPIRY_MAX: u32 = 7 * 24 * 3600;
-/// The memory of all wills. Small ones are accepted beyond it.
+/// The memory limit for all local clients' wills. Wills up to `SMALL_WILL_BYTES` are accepted
+/// beyond it.
 const WILL_BYTES_MAX: usize = 16 << 20;
 const SMALL_WILL_BYTES: usize = 1024;
-/// The TTL of a client's item while it is connected or its will is pending, and afterwards.
+/// The TTL of a client's replicated presence record while it is connected or its will is pending.
+/// Afterwards `CLOSED_TTL_MS` applies.
 pub(super) const PRESENCE_TTL_MS: u64 = 3_600_000;
 const CLOSED_TTL_MS: u64 = 15_000;
 const REFRESH_MS: u64 = PRESENCE_TTL_MS / 3;
@@ -67,28 +69,33 @@ pub(super) struct Session {
     resumes: bool,
 
     pub(super) lineage: Lineage,
-    /// The agent and the stamp of the last connection that has added a subscription.
+    /// The agent and timestamp of the last connection in which the client added a subscription.
     pub(super) last_subscribed: (AgentId, Stamp),
-    /// The positions of the session's previous agent, where they are beyond those of this agent.
+    /// The stream positions that the session reached at its previous agent, where they are ahead of
+    /// this agent's. Earlier messages are skipped.
     pub(super) ahead: Positions,
-    /// The positions at its first subscription, if an unreachable agent may have an earlier session
-    /// of the client. That one's messages up to here are merged into this one.
+    /// The stream positions at the session's first subscription, kept if an unreachable agent may
+    /// have an earlier session of the client. That session's messages up to these positions are
+    /// merged in.
     pub(super) subscribed_at: Option<Positions>,
     /// Whether the session's client was last connected here, and no other agent has copied it
     /// since.
     pub(super) is_current: bool,
-    /// Whether another agent may have a later copy.
+    /// Whether the session was yielded to another agent, which may therefore have a later copy.
     pub(super) is_copied: bool,
-    /// Whether this copy was on this agent's disk at its start.
+    /// Whether this session copy was restored from disk at startup, and its client has not
+    /// connected here since.
     pub(super) is_from_disk: bool,
     pub(super) may_have_copies: bool,
-    /// Whether only this copy ends, and not the session.
+    /// Whether the session continues at another agent, so that removing this copy must not end it
+    /// there.
     pub(super) has_moved: bool,
     pub(super) claim: Option<Box<Claim>>,
     /// Whether the session has been read from a disk, and so may lack its last changes before a
     /// crash.
     pub(super) was_restored: bool,
-    /// Whether the file has the session, and whether it has changed since, apart from its queue.
+    /// Whether the session has been written to the sessions file. `is_changed` tracks later changes
+    /// other than to its queue.
     pub(super) is_saved: bool,
     pub(super) is_changed: bool,
 }
@@ -107,7 +114,7 @@ impl Session {
     }
 }
 
-/// The session of a connection that has not been ended.
+/// Looks up the session of `link`, or returns the reason why the broker ended that connection.
 pub(super) fn of<'a>(
     sessions: &'a mut BTreeMap<ClientKey, Box<Session>>,
     link: &Link,
@@ -231,7 +238,8 @@ impl State {
         self.sessions.insert(client, session);
     }
 
-    /// Returns the client's key and rights, unless it is refused.
+    /// Checks a connect request's client id, will and user limits, and returns the client's key and
+    /// rights.
     pub(crate) fn check_connect(
         &self,
         connect: &mut Connect,
@@ -285,7 +293,8 @@ impl State {
         }
     }
 
-    /// Ends all connections. Delayed wills are left to the other agents, and to the next run.
+    /// Closes all client connections for shutdown. Delayed wills are left to the other agents, or
+    /// to this one after its restart.
     pub(crate) fn stop(&mut self) {
         self.is_stopping = true;
         for client in self.sessions.keys().copied().collect::<Vec<_>>() {
@@ -314,7 +323,8 @@ impl State {
         self.review(client);
     }
 
-    /// Does what is due for a session, updates its items, and sets its timer.
+    /// Publishes a session's will or expires the session if due, updates its replicated presence
+    /// and claim, and sets its next timer.
     pub(super) fn review(&mut self, client: ClientKey) {
         let now = self.clock.ms;
         let Some(session) = self.sessions.get(&client) else { return };

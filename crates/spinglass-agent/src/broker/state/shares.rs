@@ -17,8 +17,8 @@ use crate::broker::wire::{ClientKey, Envelope};
 use crate::broker::{Refusal, SubscribeOptions, native, topic};
 
 const MEMBERS_MAX: usize = 256;
-/// The time in which all regions learn of a new group. Until then, it is owed no missed message:
-/// each of its agents would take a copy.
+/// The time for all regions to learn of a new shared subscription. Until then it gets no missed
+/// messages from streams, since each of its agents would take a copy.
 pub(super) const SPREAD_MS: i64 = 10_000;
 
 /// A session's membership in a shared subscription.
@@ -26,14 +26,17 @@ pub(super) const SPREAD_MS: i64 = 10_000;
 pub(super) struct Share {
     pub(super) filter: Arc<str>,
     pub(super) options: SubscribeOptions,
-    /// The time from which the subscription is owed the messages that have become no job.
+    /// The time from which this subscription gets, from the stream, those messages that their
+    /// publisher did not dispatch to its queue group.
     pub(super) owed_since_ms: i64,
-    /// `None` after a restart or a move, until the host has started it.
+    /// The queue-group worker that receives this subscription's messages. `None` after a restart or
+    /// a session move, until the host has started it.
     pub(super) worker: Option<Worker>,
 }
 
 impl Session {
-    /// Moves the jobs of its shared subscriptions to its queue. Returns whether there were any.
+    /// Moves waiting messages from the session's shared-subscription workers into its queue.
+    /// Returns whether there were any.
     pub(super) fn poll_shares(&mut self, waker: &Waker, memory: &Account, wall_ms: u64) -> bool {
         let mut has_jobs = false;
         for Share { filter, options, worker, .. } in &mut self.shares {
@@ -66,8 +69,8 @@ impl State {
         }
     }
 
-    /// Queues a message that has become no job for the member with the shortest queue, if possible
-    /// a connected one.
+    /// Queues a message that was not dispatched to shared subscription `filter` for one local
+    /// member: preferably a connected one, with the shortest queue.
     pub(super) fn offer_to_member(
         &mut self,
         filter: &str,
@@ -102,7 +105,8 @@ impl State {
         }
     }
 
-    /// The disconnected members whose jobs no other member has taken in this time.
+    /// Returns the disconnected members of shared subscriptions that have a message which has
+    /// waited at least `wait_min`.
     pub(crate) fn absent_members(&self, wait_min: Duration) -> Vec<ClientKey> {
         let is_absent = |it: &Session| {
             let mut workers = it.shares.iter().flat_map(|share| &share.worker);
@@ -111,8 +115,9 @@ impl State {
         self.sessions.iter().filter(|(_, it)| is_absent(it)).map(|(client, _)| *client).collect()
     }
 
-    /// Finishes a member's jobs, so that their messages are saved and moved with its session, and
-    /// no longer depend on their publishers' agents. Returns whether new ones have arrived.
+    /// Moves a client's shared-subscription messages into its queue and completes their jobs, so
+    /// that they are saved and moved with the session, independently of their publishers. Returns
+    /// whether new ones arrived.
     pub(crate) fn absorb_shared_messages(&mut self, client: ClientKey) -> bool {
         let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied) else {
             return false;
@@ -124,7 +129,8 @@ impl State {
         has_jobs
     }
 
-    /// Ends all workers. The jobs that they have not taken return to their senders.
+    /// Stops the workers of all shared subscriptions. Messages that they have not taken return to
+    /// their senders.
     pub(crate) fn stop_shares(&mut self) {
         for session in self.sessions.values_mut() {
             session.shares.iter_mut().for_each(|share| share.worker = None);

@@ -12,12 +12,13 @@ use crate::broker::calls::Position;
 use crate::broker::records::{Commit, Head, SessionRecord};
 use crate::broker::wire::{self, ClientKey, Envelope, MessageId};
 
-/// The content of the file of sessions, as far as the sessions themselves do not record it.
+/// Tracks what the sessions file already contains, beyond each session's own flags, so that a save
+/// writes only changes.
 #[derive(Debug, Default)]
 pub(super) struct Saved {
-    /// The numbers of the saved messages.
+    /// The range of numbers assigned to the messages already in the sessions file.
     numbers: Range<u64>,
-    /// The sum of the saved stream positions.
+    /// The sum of the stream positions at the last save, used to detect that any has advanced.
     positions: u64,
     /// The saved sessions that have ended since the last save.
     pub(super) ended: Vec<ClientKey>,
@@ -42,7 +43,8 @@ impl Session {
         }))
     }
 
-    /// Takes a head's fields. Until the session is installed, `filters` has its shared ones too.
+    /// Copies the fields of a saved `Head` record into the session. Until the session is installed,
+    /// `filters` also holds its shared subscriptions.
     fn apply(&mut self, head: Head, wall_ms: u64) {
         let closed_ms = head.closed_ms.unwrap_or(wall_ms);
         let elapsed = u32::try_from(wall_ms.saturating_sub(closed_ms) / 1000).unwrap_or(u32::MAX);
@@ -67,7 +69,8 @@ impl State {
         }
     }
 
-    /// The changes of persistent sessions and of the history since the last call, or all of both.
+    /// Returns the records to save for persistent sessions and the message history: the changes
+    /// since the last call, or a full snapshot if `all` is set.
     pub(crate) fn take_unsaved_sessions(&mut self, all: bool) -> Vec<SessionRecord> {
         let mut needs_positions = self.has_unretained_wills();
         let (commit, saved) = (self.commit(), &mut self.saved);
@@ -110,7 +113,7 @@ impl State {
         self.is_durable = is_durable;
     }
 
-    /// The records of one session, for another agent.
+    /// Serializes a client's session into records for transfer to another agent.
     pub(super) fn export(&mut self, client: ClientKey) -> Vec<SessionRecord> {
         let commit = self.commit();
         let Some(session) = self.sessions.get_mut(&client) else { return Vec::new() };
@@ -120,7 +123,8 @@ impl State {
         records
     }
 
-    /// Continues with the sessions, the positions and the history of the last run.
+    /// Restores the sessions, stream positions and message history that were saved before the
+    /// restart.
     pub(crate) fn restore_sessions(&mut self, mut records: Vec<SessionRecord>) {
         let Some(commit) = pop_commit(&mut records) else { return };
         // The fleet has not corrected this machine's clock yet, which may still be wrong or may
@@ -163,7 +167,8 @@ impl State {
         }
     }
 
-    /// Builds the sessions of some records, as they are at this time of their writer's clock.
+    /// Rebuilds sessions from saved or transferred records. Their expiry is computed as of
+    /// `wall_ms`, on the clock of the records' writer.
     pub(super) fn load(
         &mut self,
         records: Vec<SessionRecord>,
@@ -192,7 +197,8 @@ impl State {
         sessions
     }
 
-    /// Lets the sessions that arrive one by one share their messages, as they did before.
+    /// Returns a shared `Held` for a message, reusing one with the same id, so that sessions
+    /// imported one by one still share their messages.
     pub(super) fn hold_once(&mut self, envelope: &Envelope, id: Option<MessageId>) -> Arc<Held> {
         let known = id.and_then(|id| self.loaded.get(&id)).and_then(Weak::upgrade);
         known.filter(|it| it.message == envelope.message).unwrap_or_else(|| {
@@ -202,7 +208,8 @@ impl State {
         })
     }
 
-    /// Adds a loaded session, which has no connection.
+    /// Adds a session loaded from disk or another agent to the broker as disconnected, and restores
+    /// its subscriptions.
     pub(super) fn install(&mut self, client: ClientKey, mut session: Box<Session>) {
         session.ahead.retain(|run, next| self.position(*run) < *next);
         for (run, next) in &session.ahead {
@@ -220,7 +227,8 @@ impl State {
     }
 }
 
-/// Removes the last commit, and the records of an interrupted write behind it.
+/// Pops and returns the last `Commit` record, discarding any records of an interrupted write that
+/// follow it.
 pub(super) fn pop_commit(records: &mut Vec<SessionRecord>) -> Option<Commit> {
     std::iter::from_fn(|| records.pop()).find_map(|record| match record {
         SessionRecord::Commit(commit) => Some(commit),

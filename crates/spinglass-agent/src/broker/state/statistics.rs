@@ -36,7 +36,8 @@ impl State {
         all.map(message).collect()
     }
 
-    /// Gives a new subscription the present figures, like retained messages.
+    /// Queues the current `$SYS/broker/` statistics for a new subscription, as if they were
+    /// retained messages.
     pub(super) fn replay_statistics(
         &mut self,
         client: ClientKey,
@@ -58,7 +59,8 @@ impl State {
         }
     }
 
-    /// Sends subscribers the figures that have changed, once in each interval.
+    /// Publishes the `$SYS/broker/` statistics that have changed to local subscribers, once every
+    /// `INTERVAL_TICKS`.
     pub(super) fn update_statistics(&mut self) {
         if self.ticks % INTERVAL_TICKS == 1 {
             let present = self.statistics();

@@ -19,9 +19,11 @@ use crate::broker::alarms::Problem;
 use crate::broker::calls::Position;
 use crate::broker::wire::{AgentId, Envelope, Header, RunId};
 
-/// The memory of batches that wait for earlier ones. Further ones are fetched in their turn.
+/// The memory limit for buffered out-of-order batches. Batches beyond it are dropped and fetched
+/// later.
 const PENDING_BYTES_MAX: usize = 32 << 20;
-/// The stream of an unreachable run is remembered for the maximum session expiry.
+/// How long the stream of an unreachable broker process is remembered after its last message: the
+/// maximum session expiry.
 const IDLE_MAX_MS: u64 = 7 * 24 * 3_600_000;
 const IDLE_STREAMS_MAX: usize = 1024;
 pub(super) const STREAMS_MAX: usize = 16_384;
@@ -40,13 +42,15 @@ pub(super) struct Pending {
 
 #[derive(Debug, Default)]
 pub(super) struct Stream {
-    /// The position. `None` until it is known where this agent has to begin.
+    /// The sequence number of the next message to deliver. `None` until it is known where this
+    /// agent has to start in the stream.
     pub(super) next: Option<u64>,
-    /// The latest beginning that sessions from other agents allow.
+    /// The lowest position in this stream among the sessions imported from other agents. Delivery
+    /// must start no later.
     pub(super) owed_from: Option<u64>,
-    /// The number of messages that are known to exist.
+    /// The number of messages that the stream is known to contain, whether received or not.
     pub(super) end: u64,
-    /// When the message before the position was published.
+    /// When the last delivered message was published, on this agent's monotonic clock.
     pub(super) published_ms: i64,
     pub(super) pending: BTreeMap<u64, Pending>,
     pub(super) attempts: Attempts,
@@ -67,7 +71,8 @@ impl Stream {
 }
 
 impl State {
-    /// Notes that a stream has at least `end` messages. `None` if it cannot be followed.
+    /// Records that stream `run` has at least `end` messages, and returns it. `None` if it is this
+    /// broker's own or too many streams are tracked.
     pub(super) fn extend_stream(&mut self, run: RunId, end: u64) -> Option<&mut Stream> {
         let has_room = self.streams.len() < STREAMS_MAX || self.streams.contains_key(&run);
         (has_room && run != (self.agent, self.run)).then_some(())?;
@@ -136,12 +141,14 @@ impl State {
         }
     }
 
-    /// Whether a stream waits for an earlier run of its agent.
+    /// Whether this stream must wait, because messages that its agent published before restarting
+    /// are still missing.
     pub(super) fn is_blocked(&self, run: RunId) -> bool {
         self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind()) && !self.is_released(run)
     }
 
-    /// Delivers one message, if any is due. Returns its size.
+    /// Delivers the next in-order message from another agent's stream, if one is ready. Returns its
+    /// size in bytes.
     pub(crate) fn deliver_next(&mut self) -> Option<usize> {
         while let Some(&run) = self.deliverable.first() {
             if let Some(bytes) = self.deliver_from(run) {
@@ -191,7 +198,8 @@ impl State {
         )
     }
 
-    /// Gives up the messages before `next`, and reports those that are known to be owed.
+    /// Skips stream `run` forward to sequence number `next`, and reports a gap if local sessions
+    /// are known to need the skipped messages.
     pub(super) fn skip_to(&mut self, run: RunId, next: u64) {
         let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(next)) else {
             return;
@@ -215,7 +223,8 @@ impl State {
         self.receive_native(Message { topic, payload, qos: 1, ..Message::default() });
     }
 
-    /// The positions in all streams of which a message has been delivered.
+    /// Returns this agent's delivery position in each stream that has delivered a message, after
+    /// closing its own open batch.
     pub(crate) fn positions(&mut self) -> Vec<Position> {
         self.seal_batch();
         let position = |(run, it): (&RunId, &Stream)| {

@@ -15,7 +15,8 @@ use crate::broker::topic::{self, NAME_BYTES_MAX};
 use crate::broker::wire::ClientKey;
 use crate::broker::{Delivery, Refusal, RetainHandling, Rights, SubscribeOptions};
 
-/// The memory of all subscriptions. Beyond it, a session still gets a few.
+/// The memory limit for the subscription index. Beyond it, each session may still have
+/// `SUBSCRIPTIONS_MIN` subscriptions.
 const INDEX_BYTES_MAX: usize = 256 << 20;
 const SUBSCRIPTIONS_MIN: usize = 8;
 
@@ -220,7 +221,8 @@ impl State {
         self.has_unsubscribed = true;
     }
 
-    /// Handles PUBREC. Returns whether the packet id is in use.
+    /// Marks the `QoS` 2 delivery with this packet id as received by the client (PUBREC). Returns
+    /// whether there is such a delivery.
     pub(crate) fn mark_received(&mut self, link: &Link, packet_id: u16) -> Result<bool, Refusal> {
         Ok(sessions::of(&mut self.sessions, link)?.queue.mark_received(packet_id))
     }

@@ -63,7 +63,7 @@ pub(super) fn drain(state: &mut State, link: &Link) -> Vec<(String, String)> {
     all
 }
 
-/// A broker and a publisher.
+/// Creates a broker with default limits and one connected client for publishing.
 fn start() -> (State, Arc<Link>) {
     let mut state = State::new(1, Box::new(AllowAll), Limits::DEFAULT, EPOCH_MS, Vec::new());
     let link = state.connect(connect("publisher")).unwrap();
@@ -213,7 +213,7 @@ pub(super) fn persistent(id: &str) -> Connect {
     Connect { session_expiry: 86_400, ..connect(id) }
 }
 
-/// Leaves a session without a connection.
+/// Connects, subscribes to `filter` and disconnects, leaving an offline session.
 fn sleeper(state: &mut State, login: Connect, filter: &str, qos: u8) {
     let link = state.connect(login).unwrap();
     state.subscribe(&link, filter, SubscribeOptions { qos, ..Default::default() }, None).unwrap();

@@ -11,7 +11,7 @@ use super::publish::{OUTBOX_BYTES_MAX, Origin};
 use crate::broker::alarms::Problem;
 use crate::broker::wire::{Cause, ClientKey, Envelope, Stamp, Version};
 
-/// Bytes of wills that wait for native subscribers.
+/// The maximum bytes of wills waiting to be forwarded to non-MQTT subscribers.
 const FORWARD_BYTES_MAX: usize = 64 << 20;
 
 impl State {
@@ -48,7 +48,8 @@ impl State {
         self.forward_will(will);
     }
 
-    /// `None` if the retained message shows that the client is back, or is this will already.
+    /// Timestamps a will for publication. Returns `None` if the topic's retained message shows that
+    /// the client has reconnected, or already is this will.
     pub(super) fn stamp_will(&self, mut will: Envelope, last_alive: Stamp) -> Option<Envelope> {
         let Version { client, connection, .. } = will.version;
         let mut after = connection;
@@ -75,7 +76,7 @@ impl State {
         }
     }
 
-    /// The next will for native subscribers and queue groups.
+    /// Pops the next will to forward to non-MQTT subscribers and queue groups.
     pub(crate) fn take_forward(&mut self) -> Option<Envelope> {
         self.forwards.pop_front().inspect(|will| self.forward_bytes -= will.message.bytes())
     }

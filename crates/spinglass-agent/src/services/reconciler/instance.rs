@@ -10,14 +10,15 @@ use crate::services::registry::Origin;
 
 const REASON_CHARS_MAX: usize = 4096;
 
-/// State that operators and the service itself set. It outlasts changes of the declaration.
+/// An instance's drain flag and latest TTL report, set by operators and by the service itself. They
+/// survive changes of the declaration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Marks {
     pub(crate) is_drained: bool,
     pub(crate) report: Option<Report>,
 }
 
-/// A report for a TTL check.
+/// A health status that a service has reported about itself for its TTL check, and when.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Report {
     pub(crate) at: Duration,
@@ -31,7 +32,7 @@ impl Report {
     }
 }
 
-/// An instance as other agents should see it.
+/// The desired published state of a service instance: its declaration and current health.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Target {
     pub(crate) declaration: Declaration,
@@ -55,9 +56,10 @@ pub(crate) struct Instance {
     pub(crate) origin: Origin,
     pub(super) marks: Marks,
     verdict: Finding,
-    /// Whether the verdict is that of the current check. If not, its first result replaces it.
+    /// Whether `verdict` comes from the currently configured health check. If not, that check's
+    /// first result replaces it at once.
     pub(crate) is_checked: bool,
-    /// Results in a row that differ from the verdict.
+    /// The number of consecutive probe results that disagree with the current health `verdict`.
     streak: u8,
     /// The id of the check that is under way.
     running: Option<u64>,
@@ -107,7 +109,8 @@ impl Instance {
         self.due.filter(|_| self.running.is_none())
     }
 
-    /// Returns whether a check must be started, which then has this id.
+    /// Evaluates a due TTL or empty check directly. For any other check, returns `true`: the caller
+    /// must start a probe with this `id`.
     pub(super) fn on_deadline(&mut self, id: u64, now: Duration) -> bool {
         let check = self.declaration.effective_check();
         self.due = None;
@@ -147,7 +150,8 @@ impl Instance {
         (self.verdict, self.is_checked, self.streak) = (verdict, true, 0);
     }
 
-    /// A drained instance shows as such for as long as it works.
+    /// Returns the state to publish for this instance. A drained instance is reported as `Draining`
+    /// unless its check fails.
     pub(crate) fn target(&self) -> Target {
         let (health, reason) = match self.marks.is_drained && self.verdict.health.is_usable() {
             true => (Health::Draining, String::new()),

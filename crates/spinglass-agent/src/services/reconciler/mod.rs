@@ -22,24 +22,25 @@ use super::check::{Finding, Kind};
 use super::definition::Declaration;
 use super::registry::{Origin, RegistryError};
 
-/// A service's name and port.
+/// Identifies a local service instance by service name and port.
 pub(super) type Key = (String, u16);
-/// The declarations of a file.
+/// The service declarations in one file, each with its service name.
 pub(super) type Declarations = Vec<(String, Declaration)>;
 /// Each file's declarations or error, or the reason why the folder cannot be read.
 pub(super) type Scan = Result<BTreeMap<PathBuf, Result<Declarations, String>>, String>;
 
-/// Work for the driver.
+/// A side effect that the reconciler asks its driver to perform for one service instance.
 #[derive(Debug)]
 pub(super) enum Action {
-    /// Start a check, in place of one that is under way. Its result goes to
+    /// Start a health probe, replacing any that is running. Its result goes to
     /// [`Reconciler::on_result`], with this id.
     Check(u64, Declaration),
     Publish(Target),
     Withdraw,
 }
 
-/// The state that outlasts a restart.
+/// The service registry's persistent state: declarations, drain flags and TTL reports, which
+/// survive an agent restart.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Snapshot {
     pub(super) commands: BTreeMap<Key, Declaration>,
@@ -48,22 +49,25 @@ pub(super) struct Snapshot {
     pub(super) files: BTreeMap<PathBuf, Declarations>,
 }
 
-/// All times count from an origin that lies at least a TTL in the past.
+/// A state machine without I/O that moves local services towards their declared state. Its times
+/// count from an origin at least one TTL in the past.
 #[derive(Debug, Default)]
 pub(super) struct Reconciler {
     /// Whether other machines can reach the agent, so that loopback addresses are of no use.
     is_networked: bool,
     instances: BTreeMap<Key, Instance>,
-    /// The last valid content of each file.
+    /// The last successfully parsed declarations of each service file.
     files: BTreeMap<PathBuf, Declarations>,
     /// The error of each file that was invalid at the last scan.
     invalid_files: BTreeMap<PathBuf, String>,
     scan_faults: Vec<String>,
-    /// Declarations of files that are not in force, with the reasons.
+    /// An error message for each declaration in a service file that was rejected.
     refusals: Vec<String>,
-    /// Restored marks of instances that no file has declared yet.
+    /// Drain flags and TTL reports restored from disk, for instances that no file has declared yet
+    /// since the restart.
     restored: BTreeMap<Key, Marks>,
-    /// Restored files, until the first scan. Without a folder they declare nothing.
+    /// The saved contents of service files, held until the first folder scan. Without a services
+    /// folder they never take effect.
     restored_files: BTreeMap<PathBuf, Declarations>,
     withdrawn: Vec<Key>,
     checks_started: u64,
@@ -103,7 +107,8 @@ impl Reconciler {
         self.scan_faults.iter().chain(&self.refusals)
     }
 
-    /// Adds an instance, or changes the one with this name and port. A file overrides a command.
+    /// Adds a service instance, or updates the one with this name and port. A declaration from a
+    /// file overrides one from a command.
     pub(super) fn declare(
         &mut self,
         name: &str,
@@ -199,7 +204,8 @@ impl Reconciler {
         }
     }
 
-    /// Takes the current content of the folder.
+    /// Applies a scan of the services folder by adding, updating and withdrawing instances. An
+    /// invalid file keeps its last valid declarations.
     pub(super) fn on_scan(&mut self, scan: Scan) {
         self.scan_faults.clear();
         self.files.append(&mut self.restored_files);

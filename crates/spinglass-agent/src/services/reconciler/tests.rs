@@ -11,24 +11,28 @@ use crate::services::saved;
 const SECOND: Duration = Duration::from_secs(1);
 const TTL: Duration = Duration::from_secs(30);
 const CHECKS: [&str; 6] = ["none", "ttl:30s", "run:quick", "run:slow", "run:hang", "run:broken"];
-/// After this time, enough results of even the slow check have come.
+/// The time after which even the slow health check has produced enough results for every instance's
+/// health to be settled.
 const CONVERGENCE: Duration = Duration::from_secs(46);
 
-/// The agent's surroundings, and what its users have asked for.
+/// A reconciler under test, with its simulated clock, files and probes, and a model of the state
+/// that users have requested.
 #[derive(Default)]
 struct World {
     reconciler: Reconciler,
     now: Duration,
     folder: BTreeMap<PathBuf, Result<Declarations, String>>,
-    /// The last valid content of each file.
+    /// The model's record of the last valid declarations in each service file.
     loaded: BTreeMap<PathBuf, Declarations>,
     commands: BTreeMap<Key, Declaration>,
     drained: BTreeSet<Key>,
     reports: BTreeMap<Key, Duration>,
-    /// Why servers fail, and all that have ever failed.
+    /// The failure reason of each simulated server that is currently down. `has_failed` holds all
+    /// that ever were.
     outages: BTreeMap<Key, String>,
     has_failed: BTreeSet<Key>,
-    /// Results on their way. Those of replaced checks arrive, too.
+    /// Pending probe results, keyed by arrival time and check id. Results of superseded checks are
+    /// delivered too.
     results: BTreeMap<(Duration, u64), (Key, Finding)>,
     published: BTreeMap<Key, Target>,
 }

@@ -12,11 +12,12 @@ use spinglass_crypto::certificates::{Authority, Lifetime, Verifier, chain_of, lo
 
 use crate::scratch::Scratch;
 
-/// The members' trust domain.
+/// The SPIFFE trust domain of the certificates issued to the lab's member processes.
 const DOMAIN: &str = "lab.example";
 /// Lifetime of the certificates: longer than any run.
 const LIFETIME_S: u64 = 86_400;
-/// The rules. There are several, so that the search for the right one has a cost.
+/// The access policy of the lab's member processes. It has several rules, so that benchmarks
+/// include the cost of rule lookup.
 const POLICY: &str = r#"
 [[rule]]
 who = "spiffe://lab.example/usa/**"
@@ -27,7 +28,8 @@ who = "spiffe://lab.example/*"
 allow = ["join /", "write * in /", "publish measured", "subscribe **", "install * in /**"]
 "#;
 
-/// The directory with the authority's files; removed on drop.
+/// A temporary directory with a CA certificate, an access policy, and each member's key and
+/// certificate; removed on drop.
 #[derive(Debug)]
 pub(crate) struct Credentials {
     folder: Scratch,
@@ -62,7 +64,7 @@ impl Credentials {
         Ok(())
     }
 
-    /// The directory.
+    /// Returns the temporary directory that holds the keys, certificates and access policy.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
     }
@@ -77,19 +79,20 @@ pub(crate) fn member(builder: Builder, folder: &Path, index: usize) -> Builder {
         .policy_file(policy_path(folder))
 }
 
-/// The certificates and rules of a member whose core does not run in the library.
+/// Loads the certificate chain and access policy of member `index`, for a process that drives the
+/// protocol core directly.
 pub(crate) fn security(folder: &Path, index: usize) -> Result<Security> {
     let chain = load_chain(&certificate_path(folder, index))?;
     let policy = PolicyFile::load(&policy_path(folder))?.policy().clone();
     Ok(Security { chain: chain_of(&chain)?, policy: Some(policy) })
 }
 
-/// The member's private key.
+/// Loads the private signing key of member `index` from the credentials folder.
 pub(crate) fn signing_key(folder: &Path, index: usize) -> Result<SigningKey> {
     Ok(SigningKey::load(&key_path(folder, index))?)
 }
 
-/// Verifies other members' certificates.
+/// Builds a verifier for members' certificates that trusts the root certificate in `folder`.
 pub(crate) fn verifier(folder: &Path) -> Result<Verifier> {
     Ok(Verifier::new(TrustDomain::parse(DOMAIN)?, load_chain(&root_path(folder))?)?)
 }

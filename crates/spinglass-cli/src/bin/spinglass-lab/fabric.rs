@@ -9,15 +9,15 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::tool::output;
 
-/// The members' network, from the private addresses of RFC 1918.
+/// The first two octets of the members' /16 subnet, from the private addresses of RFC 1918.
 const NETWORK: [u8; 2] = [10, 77];
 /// The port at which each member receives.
 const PORT: u16 = 7000;
 /// The members' multicast group, from the addresses for an organisation's own use (RFC 2365).
 const MULTICAST: ([u8; 4], u16) = ([239, 192, 77, 1], 7001);
-/// Maximum number of members: the bridge's ports.
+/// The maximum number of members, each of which takes one port of the bridge.
 pub(crate) const MEMBERS_MAX: usize = 256;
-/// The links' MTU: Ethernet's.
+/// The MTU of the virtual links in bytes, the same as standard Ethernet.
 const MTU: usize = 1500;
 /// The largest UDP payload of a frame: the MTU less the headers of IPv4 and UDP.
 pub(crate) const DATAGRAM_BYTES_MAX: usize = MTU - 28;
@@ -25,7 +25,7 @@ pub(crate) const DATAGRAM_BYTES_MAX: usize = MTU - 28;
 /// processor time. This script switches that off in the namespace in which it runs.
 const PLAIN_SWITCH: &str =
     "f=/proc/sys/net/bridge/bridge-nf-call-iptables; if [ -w $f ]; then echo 0 > $f; fi";
-/// A link's loss is set in thousandths.
+/// The factor that converts a loss fraction to the thousandths that the nftables rule uses.
 const THOUSAND: f64 = 1000.0;
 
 /// A bridged network with one namespace per member.

@@ -94,7 +94,8 @@ async fn run(command: &Command, format: Format) -> Result<Verdict> {
     }
 }
 
-/// The command line of `spinglass`, with the options of this program's commands.
+/// Returns the CLI definition of `spinglass` with this program's full subcommands merged in, for
+/// completions and man pages.
 fn command_line() -> clap::Command {
     let ours = Cli::command();
     spinglass_cli::command_line().mut_subcommands(|theirs| {
@@ -107,7 +108,8 @@ fn command_line() -> clap::Command {
     })
 }
 
-/// Finds the agent's program, for experiments that start it.
+/// Locates the `spinglass` executable next to this program or in `PATH`, for experiments that start
+/// agents.
 ///
 /// # Errors
 /// The program cannot be found.

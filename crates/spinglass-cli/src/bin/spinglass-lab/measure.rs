@@ -12,47 +12,53 @@ use crate::member::protocol::{Order, Tally};
 use crate::processes::Processes;
 use crate::statistics::Histogram;
 
-/// The messages that the sender publishes.
+/// The workload of one benchmark step: how many messages the sender publishes, how large and how
+/// fast.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Load {
-    /// Number of messages.
+    /// The number of messages to publish. It is 0 for an eager (full-speed) sender until the step
+    /// has run.
     pub(crate) count: u64,
-    /// Bytes of each message.
+    /// The size of each published message, in bytes.
     pub(crate) bytes: usize,
     /// Messages per second. 0 is an eager sender, which publishes as fast as the group takes them.
     pub(crate) rate: f64,
     /// Time between the sender's batches; zero sends each message at its own time.
     pub(crate) tick: Duration,
-    /// How long an eager sender publishes. Its run determines the number of messages.
+    /// How long an eager (full-speed) sender publishes. The number of messages is then a result of
+    /// the run.
     pub(crate) time: Duration,
     /// Whether every member publishes these messages, and not only the first.
     pub(crate) all_send: bool,
 }
 
 impl Load {
-    /// `count` messages of `bytes` at `rate`, each at its own time.
+    /// Creates a workload of `count` messages of `bytes` bytes, evenly spaced at `rate` per second
+    /// without batching.
     pub(crate) const fn steady(count: u64, bytes: usize, rate: f64) -> Self {
         Self { count, bytes, rate, tick: Duration::ZERO, time: Duration::ZERO, all_send: false }
     }
 
-    /// Messages of `bytes` at `rate` for this many seconds.
+    /// Creates a steady workload that publishes messages of `bytes` bytes at `rate` per second for
+    /// `seconds`.
     pub(crate) fn for_seconds(seconds: f64, bytes: usize, rate: f64) -> Self {
         // In range: a rate times a short time.
         Self::steady((seconds * rate).round().max(1.0) as u64, bytes, rate)
     }
 
-    /// As many messages of `bytes` as an eager sender publishes within this many seconds.
+    /// Creates a workload that publishes messages of `bytes` bytes as fast as possible for
+    /// `seconds`.
     pub(crate) fn eager(seconds: f64, bytes: usize) -> Self {
         let time = Duration::from_secs_f64(seconds);
         Self { count: 0, bytes, rate: 0.0, tick: Duration::ZERO, time, all_send: false }
     }
 
-    /// Whether an eager sender publishes the messages.
+    /// Whether the sender publishes as fast as possible, rather than at a fixed rate.
     pub(crate) const fn is_eager(&self) -> bool {
         self.rate == 0.0
     }
 
-    /// How long publishing takes by plan.
+    /// Returns the planned duration of publishing, in seconds.
     pub(crate) fn seconds(&self) -> f64 {
         if self.is_eager() { self.time.as_secs_f64() } else { self.count as f64 / self.rate }
     }
@@ -74,27 +80,28 @@ pub(crate) fn positive(text: &str) -> Result<f64, String> {
     if ok { Ok(value) } else { Err("it must lie between 0.001 and 1000000000".into()) }
 }
 
-/// How long messages took, from the call that published each until its delivery, and how much of it
-/// was waiting for the sender's pace.
+/// Latency percentiles from the publish call to delivery, and the part spent waiting for the
+/// sender's flow control.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 pub(crate) struct Times {
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
     pub(crate) slowest_ms: f64,
-    /// The part for which a message waited in its sender's queue, by a sample; 0 if unknown.
+    /// The median time that sampled messages waited in the sender's queue; 0 if unknown.
     pub(crate) queued_p50_ms: f64,
     pub(crate) queued_p99_ms: f64,
-    /// The longest time that the sender was held back by one message: by the call, and before it
-    /// because of earlier ones.
+    /// The longest that backpressure delayed one message at the sender: in its own publish call,
+    /// plus the delay from earlier ones.
     pub(crate) held_ms: f64,
 }
 
-/// The result of a step.
+/// The raw measurements of one benchmark step: timings, CPU and network use, and each receiver's
+/// counts.
 #[derive(Debug)]
 pub(crate) struct Measured {
-    /// The published messages; their number is that of all senders.
+    /// The workload that was published, with `count` set to the actual total of all senders.
     pub(crate) load: Load,
-    /// How long the sender took, in seconds.
+    /// How long the slowest sender took to publish its messages, in seconds.
     pub(crate) published_seconds: f64,
     /// How long messages were held back before the sender's node accepted them.
     pub(crate) held: Histogram,
@@ -107,7 +114,7 @@ pub(crate) struct Measured {
     pub(crate) processor_seconds: f64,
     /// Bytes that all members handed to the network.
     pub(crate) wire_bytes: u64,
-    /// The receivers' counts.
+    /// Each receiver's message counts and latencies for this benchmark step.
     pub(crate) receivers: Vec<Tally>,
     /// The number of messages that each receiver published itself, and so does not receive.
     own: Vec<u64>,
@@ -137,8 +144,8 @@ impl Measured {
         self.least_messages() as f64 / self.load.count.max(1) as f64
     }
 
-    /// Whether the rate counts: every receiver has every message within [`LAG_MAX`] of its
-    /// publication, and the sender kept to its plan.
+    /// Whether the group sustained the rate: every receiver got every message within [`LAG_MAX`] of
+    /// its publication, and the sender kept to its schedule.
     pub(crate) fn is_sustained(&self) -> bool {
         let is_on_time = self.published_seconds <= self.load.seconds() + LAG_MAX;
         self.is_whole() && self.ages().quantile_ms(1.0) <= LAG_MAX * 1e3 && is_on_time
@@ -149,7 +156,8 @@ impl Measured {
         self.least_messages() as f64 / self.delivered_seconds.max(1e-9)
     }
 
-    /// Messages per second at the slowest of these receivers, which must all have been watched.
+    /// Returns the messages per second at the slowest of `receivers`, all of which must be among
+    /// those that the step waited for.
     pub(crate) fn rate_of(&self, receivers: &[Tally]) -> f64 {
         let slowest = receivers.iter().map(|tally| tally.messages).min().unwrap_or(0);
         slowest as f64 / self.delivered_seconds.max(1e-9)
@@ -178,7 +186,7 @@ impl Measured {
         }
     }
 
-    /// Ages of all messages at all receivers.
+    /// Returns the histogram of delivery latencies, merged over all receivers.
     pub(crate) fn ages(&self) -> Histogram {
         let mut ages = Histogram::default();
         for tally in &self.receivers {
@@ -188,8 +196,8 @@ impl Measured {
     }
 }
 
-/// Maximum age of a message on arrival, in seconds, and maximum delay of the sender, for a rate to
-/// count.
+/// The maximum delivery latency, and the maximum sender lag behind schedule, in seconds, for a rate
+/// to count as sustained.
 const LAG_MAX: f64 = 0.25;
 /// How much longer than planned the sender may take before the step fails.
 const SENDER_GRACE: Duration = Duration::from_secs(30);

@@ -25,7 +25,8 @@ pub(crate) struct Replay {
     file: PathBuf,
 }
 
-/// Replays a recording.
+/// Runs `spinglass replay`: feeds a member's recorded inputs to the protocol core, and compares the
+/// outputs with the recording.
 ///
 /// # Errors
 /// The recording can't be read or is damaged, or the core behaves differently now.
@@ -37,7 +38,8 @@ pub(crate) fn run(options: &Replay, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// The report for people: a line of figures, and one for each limit of the comparison.
+/// Formats the replay report as text: a line of counts, plus a note if outputs were not compared or
+/// the recording is truncated.
 fn describe(report: &Report) -> String {
     let outcome = if report.is_compared { "every output the same" } else { "nothing compared" };
     let mut text = format!(

@@ -27,27 +27,30 @@ pub(crate) enum Sender {
 pub(crate) struct Search<'a> {
     /// The member processes under test.
     pub(crate) processes: &'a mut Processes,
-    /// Bytes of each message.
+    /// The size of each published message, in bytes.
     pub(crate) size: usize,
-    /// Seconds of a step; the confirming run takes twice as long.
+    /// The duration in seconds of each trial in the rate search. The final, confirming run takes
+    /// twice as long.
     pub(crate) seconds: f64,
-    /// Time between batches.
+    /// The interval at which a `Sender::Batches` sender publishes a batch of messages.
     pub(crate) tick: Duration,
-    /// The number of steps so far.
+    /// The number of trial runs that the rate search has made so far.
     pub(crate) steps: usize,
-    /// The format of the output, which says whether a person follows the progress.
+    /// The output format, which decides whether progress messages are printed.
     pub(crate) format: Format,
 }
 
-/// The first rate of the search.
+/// The rate at which the search for the highest sustained rate starts, in messages per second.
 const FIRST_RATE: f64 = 8000.0;
-/// Most steps that double or halve the rate, until one rate is sustained and its double is not.
+/// The maximum number of trials that double or halve the rate, to find one that is sustained while
+/// its double is not.
 const OCTAVES_MAX: usize = 10;
-/// Steps that then halve the interval: the result is exact to 2^(1/16), 4 %.
+/// The number of bisections between a sustained rate and its unsustained double. The result is
+/// accurate to a factor of 2^(1/16), or 4 %.
 const BISECTIONS: usize = 4;
 /// Maximum number of tries to confirm a rate, each 5 % lower than the one before.
 const CONFIRMATIONS_MAX: usize = 6;
-/// The ratio of each try's rate to the one before.
+/// The factor by which the rate is lowered after a confirming run fails to sustain it.
 const CONFIRMATION_STEP: f64 = 0.95;
 /// How long members may take after a step to catch up with the sender.
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(2);
@@ -55,11 +58,13 @@ pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(2);
 pub(crate) const REST_TIME: Duration = Duration::from_millis(300);
 /// The pause after a step that overloaded the group, so that it can recover.
 const RECOVERY_TIME: Duration = Duration::from_secs(2);
-/// The width of the bins, which nothing here reads.
+/// The sampling interval for receive rates. The measurement requires one, but the rate search
+/// ignores the samples.
 pub(crate) const BIN: Duration = Duration::from_secs(1);
 
 impl<'a> Search<'a> {
-    /// A search for a sender that has no batches.
+    /// Creates a search for the highest sustained rate, with a sender that does not batch its
+    /// messages.
     pub(crate) const fn new(
         processes: &'a mut Processes,
         size: usize,
@@ -84,7 +89,8 @@ impl Search<'_> {
         }
     }
 
-    /// Lets the sender find its own rate. A first run teaches it the group's, and does not count.
+    /// Measures a sender that publishes as fast as possible, after a discarded warm-up run in which
+    /// flow control learns the group's rate.
     async fn eager(&mut self) -> Result<Measured> {
         self.step(Load::eager(self.seconds, self.size)).await?;
         self.step(Load::eager(self.seconds * 2.0, self.size)).await
@@ -130,8 +136,8 @@ impl Search<'_> {
         Load { tick, ..Load::for_seconds(seconds, self.size, rate) }
     }
 
-    /// Whether the group sustains a rate. Another program may cause one failure, so it has two
-    /// tries.
+    /// Returns whether the group sustains `rate` in either of two trials, since unrelated load on
+    /// the machine may spoil one.
     async fn try_twice(&mut self, rate: f64, tick: Duration) -> Result<bool> {
         let load = self.load(rate, self.seconds, tick);
         Ok(self.step(load).await?.is_sustained() || self.step(load).await?.is_sustained())

@@ -22,7 +22,7 @@ pub(crate) enum Network {
 }
 
 impl Network {
-    /// Chooses how packets spread.
+    /// Chooses between IP multicast and unicast trees for this network, according to `mode`.
     ///
     /// # Errors
     /// IP multicast was asked for and does not work.
@@ -34,7 +34,7 @@ impl Network {
         }
     }
 
-    /// Where members are, for reports.
+    /// Returns a phrase for reports that names the network on which members run.
     pub(crate) const fn description(self) -> &'static str {
         match self {
             Self::Loopback => "on loopback",
@@ -43,7 +43,8 @@ impl Network {
     }
 }
 
-/// A network for a group of one size. Its namespaces are deleted on drop.
+/// The network for a benchmark with a fixed number of members: loopback, or bridged namespaces that
+/// are deleted on drop.
 #[derive(Debug)]
 pub(crate) struct Testbed {
     members: usize,
@@ -51,7 +52,8 @@ pub(crate) struct Testbed {
 }
 
 impl Testbed {
-    /// Creates the network.
+    /// Sets up the benchmark network for `members` processes, creating a namespace for each if
+    /// `network` is the bridge.
     ///
     /// # Errors
     /// The namespaces can't be created.
@@ -64,12 +66,12 @@ impl Testbed {
         self.members
     }
 
-    /// The way to start this program's members in the network.
+    /// Returns a launcher that starts members from `program` in this testbed's network.
     pub(crate) fn launcher(&self, program: Program) -> Launcher {
         Launcher { program, places: self.fabric.as_ref().map(Fabric::places).unwrap_or_default() }
     }
 
-    /// All addresses that members have.
+    /// Returns the members' IP addresses: one per namespace, or only the loopback address.
     pub(crate) fn addresses(&self) -> Vec<IpAddr> {
         match &self.fabric {
             Some(fabric) => fabric.places().iter().map(|(_, address)| address.ip()).collect(),

@@ -44,7 +44,8 @@ pub(super) fn start(
     Ok(())
 }
 
-/// Passes on a subscription's messages, but for those that `earlier` patterns match.
+/// Forwards an ad hoc subscription's messages to the fleet's agent, except those that match an
+/// `earlier` pattern and so are already forwarded.
 async fn to_fleet(mut delivery: Subscription, earlier: Vec<Pattern>, agent: Client) {
     let begun = Instant::now();
     while let Some(event) = delivery.next().await {
@@ -110,7 +111,7 @@ async fn from_fleet(node: AdHoc, choice: SubscribeOptions, agent: Client) {
     }
 }
 
-/// Passes on the fleet's messages until the agent is gone.
+/// Republishes the fleet's messages on the ad hoc network until the connection to the agent ends.
 async fn listen(node: &AdHoc, choice: &SubscribeOptions, agent: &Client) -> Result<()> {
     let Connected::Agent(mut agent) = agent.subscribe(choice).await? else {
         bail!("no agent of this version runs here: start `spinglass agent`");

@@ -152,7 +152,7 @@ pub struct Demo {
 }
 
 impl Demo {
-    /// How new messages spread.
+    /// Returns the dissemination strategy chosen by `--spread`: flooding, relays or a tree.
     #[must_use]
     pub fn spread(&self) -> Spread {
         self.spread.into()
@@ -197,7 +197,8 @@ impl Adhoc {
     }
 }
 
-/// Runs `adhoc`.
+/// Runs `spinglass adhoc`: starts this machine's ad hoc network node, or sends a subcommand to the
+/// running one.
 ///
 /// # Errors
 /// The node does not start, or a command finds none.

@@ -8,7 +8,8 @@ use anyhow::{Context as _, Result, bail, ensure};
 use spinglass_crypto::certificates::{Authority, Revocations, load_chain, load_revocations};
 use spinglass_crypto::{Former, SigningKey, write_file};
 
-/// A directory with `ca.crt`, `ca.key` and, once something is revoked, `revoked.crl`.
+/// A certificate authority's directory, with `ca.crt`, `ca.key` and, once a certificate is revoked,
+/// `revoked.crl`.
 #[derive(Debug)]
 pub(super) struct Folder(PathBuf);
 
@@ -50,7 +51,7 @@ impl Folder {
         if path.exists() { Ok(Some(load_revocations(&path)?)) } else { Ok(None) }
     }
 
-    /// Creates the directory, for its owner alone.
+    /// Creates the certificate authority's directory, accessible only to its owner.
     pub(super) fn create(&self) -> Result<()> {
         use std::os::unix::fs::DirBuilderExt as _;
         let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.0);
@@ -58,8 +59,8 @@ impl Folder {
     }
 }
 
-/// Fails if one of these files exists and must not be overwritten. Called before anything is
-/// written, so that no half of a pair is left.
+/// Fails if any of `paths` exists, unless `force` is set. Called before writing, so that a key is
+/// never left without its certificate.
 pub(crate) fn check_new(paths: &[&Path], force: bool) -> Result<()> {
     for path in paths {
         ensure!(

@@ -57,7 +57,7 @@ pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     hex::decode(&digits).with_context(advice)
 }
 
-/// A certificate as it is shown.
+/// The details of a certificate that `ca show` prints.
 #[derive(Debug, Serialize)]
 struct Shown {
     kind: &'static str,
@@ -71,7 +71,7 @@ struct Shown {
     state: String,
 }
 
-/// A revocation list as it is shown.
+/// The details of a certificate revocation list that `ca show` prints.
 #[derive(Debug, Serialize)]
 struct ShownList {
     issuer: String,
@@ -168,7 +168,7 @@ fn show_file(path: &Path) -> Result<ShownFile> {
     Ok(ShownFile { file, certificates, revocations: None })
 }
 
-/// Runs `ca show`.
+/// Runs `ca show`: prints the certificates and revocation lists in the given PEM files.
 pub(super) fn show(options: &Show, format: Format) -> Result<Verdict> {
     let files: Result<Vec<ShownFile>> = options.files.iter().map(|path| show_file(path)).collect();
     format.print(&files?, |files| {
@@ -179,7 +179,8 @@ pub(super) fn show(options: &Show, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// The result of the verification.
+/// The output of `ca verify`: whether the certificate is valid, and its details or the reason for
+/// rejection.
 #[derive(Debug, Default, Serialize)]
 struct Verified {
     holds: bool,
@@ -191,7 +192,8 @@ struct Verified {
     not_after: Option<u64>,
 }
 
-/// Verifies a member's chain.
+/// Runs `ca verify`: checks a member's certificate chain against the trusted roots and revocation
+/// lists.
 pub(super) fn verify(options: &Verify, format: Format) -> Result<Verdict> {
     let mut roots = Vec::new();
     for path in &options.roots {

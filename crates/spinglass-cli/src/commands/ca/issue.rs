@@ -18,7 +18,8 @@ use super::inspect::parse_serial;
 use super::{From, Validity, now_s};
 use crate::output::{Format, Verdict};
 
-/// Default lifetime of a root, in days: people replace roots by hand.
+/// The default lifetime of a root CA certificate, in days. It is long because roots are replaced
+/// manually.
 const ROOT_DAYS: u64 = 3650;
 /// Default lifetime of a zone's intermediate CA, in days.
 const CERTIFIER_DAYS: u64 = 365;
@@ -96,7 +97,8 @@ pub(crate) struct Revoke {
     from: From,
 }
 
-/// The output: names and paths, never a key's bytes.
+/// The details printed about a newly issued certificate: its name, file paths, serial and expiry,
+/// but never key material.
 #[derive(Debug, Serialize)]
 struct Created {
     name: String,
@@ -130,7 +132,7 @@ impl Created {
     }
 }
 
-/// Creates a root CA.
+/// Runs `ca init`: generates a root CA's key and certificate, and writes them to its directory.
 pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let domain = TrustDomain::parse(&options.domain)?;
     let folder = Folder::new(&options.dir);
@@ -163,8 +165,8 @@ fn domain(authority: &Authority) -> Result<TrustDomain> {
     Ok(scope.domain)
 }
 
-/// Completes a name that may lack its trust domain. `form` is the expected form of the rest, for
-/// the error.
+/// Expands a path such as `/usa/n1` to a full SPIFFE ID in the authority's trust domain. `form` is
+/// the expected syntax, for the error message.
 fn whole(text: &str, form: &str, authority: &Authority) -> Result<String> {
     match text {
         text if text.starts_with("spiffe://") => Ok(text.to_owned()),
@@ -218,7 +220,7 @@ fn store_key(key: Option<&SigningKey>, path: Option<&Path>, force: bool) -> Resu
     Ok(())
 }
 
-/// Appends an ending to a path's file name.
+/// Returns `path` with a suffix such as `.crt` appended to its file name.
 fn with(path: &Path, ending: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(ending);
@@ -260,7 +262,7 @@ struct Revoked {
     all: usize,
 }
 
-/// Adds to the authority's revocation list.
+/// Runs `ca revoke`: adds the given certificates and serial numbers to the CA's revocation list.
 pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
     let folder = Folder::new(&options.from.ca);
     let authority = folder.load()?;

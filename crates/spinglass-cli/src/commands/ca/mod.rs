@@ -80,7 +80,7 @@ fn now_s() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO).as_secs()
 }
 
-/// Runs a command of `ca`.
+/// Runs a `spinglass ca` subcommand, which creates, revokes, shows or verifies certificates.
 ///
 /// # Errors
 /// An option is invalid, or a file can't be read or written.

@@ -116,7 +116,7 @@ fn line(item: &ItemInfo) -> String {
     [&item.topic, &item.key, &item.publisher, &fields].map(|cell| plain(cell)).join("\t") + "\n"
 }
 
-/// The time since which the agent has been gone.
+/// Tracks since when the connection to the agent has been lost, to limit reconnection attempts.
 #[derive(Default)]
 struct Outage(Option<Instant>);
 

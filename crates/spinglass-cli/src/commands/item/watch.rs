@@ -45,7 +45,8 @@ fn text(update: &ItemUpdate) -> String {
 /// Items by topic, key and publisher.
 type Items = BTreeMap<[String; 3], ItemInfo>;
 
-/// Joins the updates of successive connections.
+/// Tracks a watch's matching items across reconnections to the agent, so that only real changes are
+/// printed after one.
 #[derive(Default)]
 struct Matches {
     current: Items,
@@ -56,7 +57,8 @@ struct Matches {
 }
 
 impl Matches {
-    /// The lines to print for an update from the agent.
+    /// Applies an item update from the agent, and returns the updates to print. After a
+    /// reconnection, only the differences are returned, once the agent has synced.
     fn apply(&mut self, update: ItemUpdate) -> Vec<ItemUpdate> {
         let id = |it: &ItemInfo| [&it.topic, &it.key, &it.publisher_id].map(String::clone);
         let mut lines = Vec::new();

@@ -16,7 +16,8 @@ use crate::output::{Format, unwritten};
 use crate::socket::client::Client;
 use crate::socket::protocol::{Hex, KeyValue, StoreRequest};
 
-/// The largest input: a full store in which every byte is escaped, with room for indentation.
+/// The maximum input size of `kv import`: a full store in which every byte is escaped, with room
+/// for indentation.
 const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
 
 /// Exports the keys under `prefix`. Writes nothing unless the whole snapshot has arrived.

@@ -22,7 +22,8 @@ pub(super) fn older_agent() -> Error {
     )
 }
 
-/// Sends one request, and waits for its answer.
+/// Sends one store request to the local agent and waits for its answer. An unanswered write is
+/// reported as having an unknown outcome.
 pub(super) async fn call(client: &Client, request: StoreRequest) -> Result<Answer> {
     let is_write = request.is_write();
     client.call(&Request::Store(request)).await.map_err(|error| {
@@ -63,7 +64,8 @@ pub(super) async fn snapshot(
     }
 }
 
-/// An older agent's listing is consistent, too, so that its store can be saved before an upgrade.
+/// Lists the keys with `prefix` from an older agent that has no snapshot request. That listing is
+/// also consistent, so the store can be exported before an upgrade.
 async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<EntryInfo>)> {
     let mut agent =
         client.open_stream(&Request::Store(StoreRequest::List { prefix: prefix.into() })).await?;

@@ -9,7 +9,8 @@ use spinglass_agent::types::{EntryInfo, ValueInfo};
 use crate::output::{Format, unwritten, width, write};
 use crate::socket::protocol::Hex;
 
-/// Longer cells overflow their column. Otherwise one large value would pad every row to its size.
+/// The longest cell that counts towards a column's width. Longer cells overflow, so that one large
+/// value does not pad every row.
 const COLUMN_BYTES_MAX: usize = 80;
 
 /// A number with its noun, such as `1 key` or `2 keys`.
@@ -17,7 +18,8 @@ pub(super) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
-/// Key, revision and value, each free of tabs and line breaks.
+/// Formats a store entry's key, revision and value as table cells, with tabs and line breaks
+/// escaped.
 pub(super) fn cells(entry: &EntryInfo) -> [String; 3] {
     let value = match &entry.value {
         ValueInfo::Text(text) => plain(&text.replace('\\', "\\\\")).into_owned(),
@@ -42,7 +44,7 @@ pub(super) fn value(entry: &EntryInfo, format: Format) -> Result<()> {
     write(format!("{text}{}", if text.ends_with('\n') { "" } else { "\n" }).as_bytes())
 }
 
-/// Prints a listing.
+/// Prints store entries as a table of key, revision and value, or as JSON.
 pub(super) fn list(entries: &[EntryInfo], format: Format) -> Result<()> {
     if format == Format::Json {
         return format.print(&entries, |_| String::new());

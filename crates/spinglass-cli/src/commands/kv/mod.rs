@@ -146,7 +146,7 @@ pub(crate) enum KvCommand {
     },
 }
 
-/// Runs `kv`.
+/// Runs a `spinglass kv` subcommand against the fleet's key-value store, through the local agent.
 ///
 /// # Errors
 /// No agent runs, or the store refuses or is unavailable.
@@ -205,7 +205,8 @@ async fn get(key: &str, client: &Client, format: Format) -> Result<()> {
     display::value(entry, format)
 }
 
-/// Sets a key to the value, or else to standard input.
+/// Sets `key` to `value`, or to the content of standard input if none is given, and prints the new
+/// revision.
 async fn set(
     key: &str,
     value: Option<&str>,

@@ -20,7 +20,8 @@ pub(super) async fn recover(yes: bool, client: &Client, format: Format) -> Resul
     format.print(&survivors, |survivors| describe(survivors, own_copy, yes))
 }
 
-/// `own_copy` is the revision of this agent's last copy, if the agent is outside the store.
+/// Describes what recovering the store may lose, and the result or next step. `own_copy` is the
+/// revision of this agent's last copy, if it is not a member of the store.
 fn describe(survivors: &SurvivorsInfo, own_copy: Option<u64>, is_done: bool) -> String {
     let (left, members) = (survivors.left.len(), survivors.members);
     let (situation, result) = match own_copy {

@@ -24,7 +24,8 @@ impl StoreStatus {
         Ok(*status)
     }
 
-    /// Where the keepers hold the store.
+    /// Describes how many of the voting replicas (keepers) hold the store on disk, and how many
+    /// only in memory.
     pub(crate) fn storage(&self) -> String {
         let keepers = count(self.keepers, "keeper");
         match self.durable_keepers {
@@ -46,7 +47,7 @@ impl StoreStatus {
         }
     }
 
-    /// This agent's role, and where its own copy is.
+    /// Describes this agent's role in the store, and whether its replica is on disk or in memory.
     pub(crate) fn own_part(&self) -> String {
         let location = self.file.as_ref().map(|file| format!("on disk in {file}"));
         let location = location.as_deref().unwrap_or("in memory only");

@@ -55,7 +55,7 @@ pub(super) async fn watch(
 struct JsonLine<'a> {
     #[serde(flatten)]
     event: Event<'a>,
-    /// The revision to resume from.
+    /// The store revision to pass to `--from` in order to resume the watch after this line.
     #[serde(skip_serializing_if = "Option::is_none")]
     revision: Option<u64>,
 }
@@ -69,7 +69,8 @@ enum Event<'a> {
 }
 
 struct Watcher<'a> {
-    /// The request that continues after what has been printed.
+    /// The watch request for the next connection, updated to resume after the last printed
+    /// revision.
     request: WatchRequest,
     client: &'a Client,
     format: Format,
@@ -123,8 +124,8 @@ impl Watcher<'_> {
         Ok(has_answered)
     }
 
-    /// Older agents report no revisions to resume from, so each connection after the first is a
-    /// reset.
+    /// Prints key changes from an agent of an older release. It reports no revisions to resume
+    /// from, so each reconnection starts with a reset.
     async fn follow_older_agent(&mut self) -> Result<()> {
         if self.request.after.is_some() {
             return Err(older_agent()).context("cannot resume from a revision");

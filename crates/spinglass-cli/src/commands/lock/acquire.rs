@@ -13,7 +13,8 @@ use crate::error::Code;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, LockOptions, Request};
 
-/// How much longer than the agent the command waits, so that the agent can say why it failed.
+/// The extra time that the CLI waits beyond the agent's lock timeout, so that the agent can report
+/// why it failed.
 const MARGIN: Duration = Duration::from_secs(1);
 
 /// The outcome of a request for a lock.

@@ -7,20 +7,21 @@ use std::time::Duration;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The longest line: it may contain a whole command line.
+/// The maximum length of one JSON message. It is large because a message may contain a whole
+/// command line.
 const LINE_BYTES_MAX: usize = 32 << 20;
 
 /// The result of waiting for a message.
 #[derive(Debug)]
 pub(super) enum Received<T> {
     Message(T),
-    /// The time has passed, or a signal interrupted the wait.
+    /// No complete message arrived before the timeout, or a signal interrupted the wait.
     Nothing,
     /// The peer is gone, or sent an invalid line.
     Closed,
 }
 
-/// One end of the socket.
+/// The receiving side of a blocking Unix socket that carries one JSON message per line.
 #[derive(Debug)]
 pub(super) struct Channel {
     reader: BufReader<UnixStream>,
@@ -72,7 +73,7 @@ impl Channel {
     }
 }
 
-/// Sends a message.
+/// Writes `message` to the socket as one line of JSON.
 pub(super) fn send(mut socket: &UnixStream, message: &impl Serialize) -> io::Result<()> {
     socket.write_all((serde_json::to_string(message)? + "\n").as_bytes())
 }

@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 
 /// The interval between queries for the lease's remaining time.
 const QUERY_INTERVAL: Duration = Duration::from_millis(250);
-/// How long the agent may take to answer the first query. Nothing runs before that.
+/// How long the agent may take to answer the first lease query. The user's command does not start
+/// before that answer.
 const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(6);
 
 #[derive(Debug)]
 pub(super) struct Lease {
-    /// When the latest query was sent.
+    /// When the agent was last asked for the lease's remaining time.
     queried: Instant,
     is_answered: bool,
     is_confirmed: bool,
@@ -20,13 +21,14 @@ pub(super) struct Lease {
 }
 
 impl Lease {
-    /// A lease whose first query is sent after `now`.
+    /// Creates an unconfirmed lease that expires after `FIRST_ANSWER_TIMEOUT`. The caller must send
+    /// the first query to the agent after `now`.
     pub(super) fn new(now: Instant) -> Self {
         let deadline = now + FIRST_ANSWER_TIMEOUT;
         Self { queried: now, is_answered: false, is_confirmed: false, deadline }
     }
 
-    /// Whether the agent has answered at least once.
+    /// Whether the agent has reported the lease's remaining time at least once.
     pub(super) const fn is_confirmed(&self) -> bool {
         self.is_confirmed
     }
@@ -42,7 +44,8 @@ impl Lease {
         query.map_or(self.deadline, |query| query.min(self.deadline))
     }
 
-    /// Whether the caller must send a query now. At most one is unanswered.
+    /// Returns whether the caller must now ask the agent for the lease's remaining time, and if so
+    /// records the query as sent. At most one is outstanding.
     pub(super) fn poll_query(&mut self, now: Instant) -> bool {
         let is_due = self.is_answered && now >= self.queried + QUERY_INTERVAL;
         if is_due {

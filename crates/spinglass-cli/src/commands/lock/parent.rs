@@ -21,7 +21,8 @@ use super::tree;
 use crate::error::Code;
 use crate::output::Format;
 
-/// The longest delay of a signal that arrives just before a wait begins. Others end the wait.
+/// The interval for polling pending signals. It bounds the delay of a signal that arrives just
+/// before a blocking read; later ones interrupt the read.
 const SIGNAL_POLL: Duration = Duration::from_millis(250);
 /// The time between two attempts to kill descendants.
 const KILL_INTERVAL: Duration = Duration::from_millis(20);

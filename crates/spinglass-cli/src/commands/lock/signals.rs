@@ -9,20 +9,21 @@ use signal_hook::iterator::exfiltrator::WithRawSiginfo;
 
 use super::tree::Process;
 
-/// Added to a signal's number in the exit code of a shell.
+/// The offset that shells add to a signal's number to form the exit code of a process killed by it.
 const SIGNALLED: i32 = 128;
 /// The `si_code` of a signal that the kernel sent, as it does for a terminal.
 const SI_KERNEL: i32 = 0x80;
 const STOP_SIGNALS: [Signal; 4] = [Signal::HUP, Signal::INT, Signal::QUIT, Signal::TERM];
 
-/// Received signals, with their origins.
+/// A source of received signals whose raw `siginfo` shows who sent each one.
 pub(super) type Signals = SignalsInfo<WithRawSiginfo>;
 
-/// A signal that was received.
+/// A stop signal that `spinglass lock` has received and that must reach the locked command.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) struct Interrupt {
     pub(super) number: i32,
-    /// Whether it was typed at the terminal, so that the whole process group has received it.
+    /// Whether the signal came from a terminal key such as Ctrl-C, so that the whole process group
+    /// has already received it.
     pub(super) is_typed: bool,
 }
 
@@ -37,8 +38,8 @@ impl Interrupt {
     }
 }
 
-/// Handles the stop signals. Those that are ignored, as under `nohup`, stay ignored, so that the
-/// command inherits that.
+/// Registers handlers for `STOP_SIGNALS`. Signals that are ignored, as under `nohup`, stay ignored,
+/// so that the locked command inherits that.
 pub(super) fn listen() -> io::Result<Signals> {
     let own = Process::read(getpid());
     let is_handled = |signal: &Signal| !own.as_ref().is_some_and(|own| own.ignores(*signal));

@@ -42,12 +42,13 @@ const KILL_INTERVAL: Duration = Duration::from_millis(20);
 /// The interval between rounds of SIGKILL after [`LOCK_GRACE`], when the remaining processes
 /// evidently cannot be killed.
 const SLOW_KILL_INTERVAL: Duration = Duration::from_secs(1);
-/// Events that may wait for the main thread.
+/// The capacity of the channel that carries signals and messages to the supervisor's main thread.
 const EVENTS_MAX: usize = 64;
 /// The exit code if the command cannot be run: `EX_UNAVAILABLE`, as with flock(1).
 const CANNOT_RUN: u8 = 69;
 
-/// The parent's first message.
+/// The first message from `spinglass lock` to its supervisor process: the lock's name, its fencing
+/// token and the command to run.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Job {
     pub(super) name: String,
@@ -56,7 +57,7 @@ pub(super) struct Job {
     pub(super) has_lease: bool,
 }
 
-/// The parent's later messages.
+/// A message from `spinglass lock` to its supervisor process, after the initial `Job`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum FromParent {
     Interrupt(Interrupt),
@@ -64,24 +65,27 @@ pub(super) enum FromParent {
     Synced,
 }
 
-/// Messages to the parent.
+/// A message from the supervisor process to its parent, `spinglass lock`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum ToParent {
-    /// A message for a person.
+    /// An informational message for the parent to print on standard error.
     Notice(String),
     /// The lock is lost, and the command is being stopped.
     Lost(String),
     Error(String),
-    /// The command has exited. A signal to the process group may have reached it first.
+    /// Asks the parent to forward its pending signals, because the command has exited and a signal
+    /// to the process group may have been the cause.
     Sync,
-    /// The last message. `signal` is the one that killed the command.
+    /// The supervisor's final message: the exit code to return, and the signal that killed the
+    /// command, if any.
     Exit {
         code: u8,
         signal: Option<i32>,
     },
 }
 
-/// An input of the main thread. `None`: that peer is gone.
+/// An input to the supervisor's main thread: a message from the agent or the parent, or a signal.
+/// `None` means that the peer has disconnected.
 #[derive(Debug)]
 enum Event {
     Agent(Option<Box<Answer>>),
@@ -172,7 +176,8 @@ impl Supervisor {
         self.report(&ToParent::Exit { code, signal });
     }
 
-    /// Returns the exit code and the fatal signal, once the lock may be released.
+    /// Runs the user's command and waits until the lock can safely be released. Returns the exit
+    /// code, and the signal that killed the command, if any.
     fn run_command(&mut self) -> (u8, Option<i32>) {
         // The grant may be old: this process or its parent may have been stopped since.
         if self.lease.is_some() {
@@ -380,7 +385,8 @@ impl Supervisor {
         self.report(&ToParent::Notice(text));
     }
 
-    /// The few messages of a run fit into the socket's buffer, even if the parent is stopped.
+    /// Sends a message to the parent process. This does not block even if the parent is stopped,
+    /// since a run's few messages fit into the socket's buffer.
     fn report(&self, message: &ToParent) {
         let _ = send(&self.parent, message);
     }
@@ -399,7 +405,8 @@ fn inherited_socket(number: &OsString) -> Result<UnixStream> {
     Ok(socket.into())
 }
 
-/// Starts a thread that turns a peer's messages, and at last its end, into events.
+/// Spawns a thread that forwards each message from `peer` to `events`, followed by a `None` event
+/// when it disconnects.
 fn forward<T: DeserializeOwned + 'static>(
     mut peer: Channel,
     event: fn(Option<T>) -> Event,

@@ -11,18 +11,21 @@ use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
 /// Maximum number of remembered streams. When full, the first one by name is forgotten.
 const STREAMS_MAX: usize = 1 << 16;
 
-/// A sender's stream: the topic, whether it is the stream for all, the sender, and its incarnation.
+/// Identifies a sender's message stream: the topic, whether it was sent with `--for-all`, the
+/// sender's id, and its incarnation.
 type Stream = (SharedText, bool, SharedText, u64);
-/// A packet, and how many messages have started in it so far.
+/// A position in a stream: a packet's sequence number, and how many messages have started in that
+/// packet so far.
 type Position = (u64, u64);
 
-/// The positions that one source has reached in each stream.
+/// How far one event source (the agent or the command's embedded node) has read each sender's
+/// stream.
 #[derive(Debug, Default)]
 pub(super) struct Positions(BTreeMap<Stream, Position>);
 
 impl Positions {
-    /// Notes the next event of a source. Returns its stream and position, or `None` if it has no
-    /// position.
+    /// Advances the position in the stream that `delivery` belongs to. Returns that stream and the
+    /// new position, or `None` for an event without one.
     fn next(&mut self, delivery: &Delivery) -> Option<(Stream, Position)> {
         let (stream, first, is_message) = match &delivery.what {
             DeliveryKind::Message { topic, from, first, for_all, .. } => {
@@ -51,7 +54,8 @@ impl Positions {
         Some((stream, position))
     }
 
-    /// Whether the source has brought anything of this event's stream.
+    /// Whether this source has already delivered any event of the stream that `delivery` belongs
+    /// to.
     pub(super) fn has_stream_of(&self, delivery: &Delivery) -> bool {
         Self::default().next(delivery).is_some_and(|(stream, _)| self.0.contains_key(&stream))
     }
@@ -64,14 +68,16 @@ impl Positions {
     }
 }
 
-/// The positions that the events of all sources together have reached.
+/// Filters out duplicates when events arrive from both the agent and the embedded node, by tracking
+/// the furthest position delivered in each stream.
 #[derive(Debug, Default)]
 pub(super) struct Dedup {
     passed: Positions,
 }
 
 impl Dedup {
-    /// Whether an event is new. `source` holds the positions that its source has reached.
+    /// Records `delivery`, and returns whether no source has delivered it before. `source` holds
+    /// the stream positions of the source that it came from.
     pub(super) fn is_new(&mut self, delivery: &Delivery, source: &mut Positions) -> bool {
         let Some((stream, position)) = source.next(delivery) else { return true };
         match self.passed.0.get_mut(&stream) {

@@ -20,51 +20,58 @@ use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
 use crate::socket::subscription::SubscribeOptions;
 
-/// The interval between two searches for an agent.
+/// How often `recv` checks whether a local agent has started or come back.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long the command's member goes on beside an agent. Senders switch after half of this time.
+/// How long the command's embedded node keeps receiving after an agent has started. Senders switch
+/// to the agent after half of this time.
 pub(super) const OVERLAP: Duration = Duration::from_secs(4);
 /// How long to wait for an agent to come back.
 pub(super) const RECONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the command's member may be alone before the command looks for a reason.
+/// How long the command's embedded node may find no peers before the command checks for a region
+/// conflict.
 const ALONE: Duration = Duration::from_secs(3);
 /// Maximum number of an agent's batches that wait to be printed.
 const BATCHES_MAX: usize = 4;
 /// Maximum number of events in a batch: more wait in the socket, and then at the agent.
 const BATCH_EVENTS_MAX: usize = 256;
-/// Maximum number of events that are held back while the command's member goes on.
+/// The maximum number of the agent's events that are buffered while the command's embedded node is
+/// still delivering the same streams.
 const HELD_MAX: usize = 1 << 14;
 
-/// The events of some topics.
+/// The deduplicated events that `recv` prints, read from the local agent or, if none runs, from a
+/// node embedded in the command.
 pub(super) struct Feed<'a> {
     options: SubscribeOptions,
     join: &'a Join,
     client: &'a Client,
-    /// Whether to look for an agent; false if options configure the command's member.
+    /// Whether to use a local agent when one is available. False if command-line options configure
+    /// an embedded node.
     seeks_agent: bool,
     own: Option<Own>,
     agent: Option<Source>,
     held: Vec<Delivery>,
     dedup: Dedup,
     poll_at: Instant,
-    /// When the agent was lost.
+    /// When the connection to the agent was lost; `None` if it never was, or the agent is back.
     gone: Option<Instant>,
-    /// False after an agent with a key: a member with the development key would take that agent's
-    /// port, and accept messages from any local user.
+    /// Whether an embedded node may replace a lost agent. False if that agent had a real group key:
+    /// a node with the development key would take its port, and accept messages from any local
+    /// user.
     may_fall_back: bool,
 }
 
-/// A source of events, and how far it has come in each stream.
+/// A channel of event batches from the agent or the embedded node, and the position that it has
+/// reached in each stream.
 struct Source {
     batches: Receiver<Vec<Delivery>>,
     positions: Positions,
 }
 
-/// The command's own member.
+/// The node that `recv` runs in its own process when it uses no agent, with that node's events.
 struct Own {
     node: Arc<Node>,
     source: Source,
-    /// When to stop this member.
+    /// When to stop the embedded node. Set once an agent is available to take over.
     until: Option<Instant>,
     /// When to check why this member has not found any others.
     checks_at: Option<Instant>,
@@ -99,7 +106,7 @@ impl Source {
 }
 
 impl<'a> Feed<'a> {
-    /// Subscribes through the agent, or else starts the command's member.
+    /// Subscribes through the local agent or, failing that, through a node started in this process.
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened; or the member does not start.
@@ -131,7 +138,8 @@ impl<'a> Feed<'a> {
         Ok(feed)
     }
 
-    /// The next events, each only once.
+    /// Waits for the next non-empty batch of deduplicated events, switching between the agent and
+    /// the embedded node as needed.
     pub(super) async fn next(&mut self) -> Result<Vec<Delivery>> {
         loop {
             let ends_at = self.own.as_ref().and_then(|own| own.until);
@@ -174,7 +182,7 @@ impl<'a> Feed<'a> {
         }
     }
 
-    /// Closes the command's member, if it has one.
+    /// Shuts down the feed's embedded node, if it has one.
     pub(super) async fn close(mut self) {
         self.end_own().await;
     }
@@ -205,7 +213,7 @@ impl<'a> Feed<'a> {
         Ok(())
     }
 
-    /// Starts the command's member.
+    /// Starts a node embedded in this process and subscribes through it, for use without an agent.
     async fn start_own(&mut self) -> Result<()> {
         if let Some(socket) = self.client.stale_socket().filter(|_| self.seeks_agent) {
             let socket = socket.display();
@@ -223,8 +231,8 @@ impl<'a> Feed<'a> {
         batch.into_iter().filter(|delivery| dedup.is_new(delivery, &mut source.positions)).collect()
     }
 
-    /// Filters the agent's events. Holds back those of senders that the command's member has
-    /// already received from.
+    /// Removes duplicates from a batch of the agent's events, and holds back those of streams that
+    /// the embedded node is still delivering.
     fn of_agent(&mut self, mut batch: Vec<Delivery>) -> Vec<Delivery> {
         let Self { own, agent: Some(agent), dedup, held, .. } = self else { return batch };
         let is_from_own_member = |delivery: &Delivery| {
@@ -235,7 +243,8 @@ impl<'a> Feed<'a> {
         batch
     }
 
-    /// Waits for an agent that is gone to come back.
+    /// Records that the connection to the agent was lost, and schedules polling for its return.
+    /// Returns no events.
     fn lose_agent(&mut self) -> Vec<Delivery> {
         self.agent = None;
         self.poll_at = Instant::now() + POLL_INTERVAL;
@@ -252,7 +261,8 @@ impl<'a> Feed<'a> {
         self.may_fall_back && self.gone.is_none_or(|gone| gone.elapsed() >= RECONNECT_TIMEOUT)
     }
 
-    /// Ends the command's member. Returns its last events, and those that were held back.
+    /// Stops the embedded node. Returns its remaining events, followed by the agent's events that
+    /// were held back meanwhile.
     async fn end_own(&mut self) -> Vec<Delivery> {
         let Some(Own { node, mut source, .. }) = self.own.take() else { return Vec::new() };
         // A receiver has nothing that waits to be sent.
@@ -271,7 +281,8 @@ impl<'a> Feed<'a> {
         last
     }
 
-    /// Checks whether something keeps the command's member from meeting others.
+    /// Checks whether a region conflict keeps the embedded node from finding other members, and
+    /// reports it.
     async fn check_alone(&mut self) -> Result<()> {
         let Some(own) = &mut self.own else { return Ok(()) };
         own.checks_at = None;

@@ -11,13 +11,14 @@ use tokio::sync::mpsc;
 
 use crate::error::Code;
 
-/// Maximum bytes of one read, and the number of batches that are read ahead.
+/// The maximum bytes per read of standard input. `READ_AHEAD` is the number of batches buffered
+/// ahead.
 const READ_BYTES: usize = 128 << 10;
 const READ_AHEAD: usize = 2;
 
 type Batch = VecDeque<Bytes>;
 
-/// Messages to send.
+/// A source of messages to send, read ahead from standard input by a background thread.
 #[derive(Debug)]
 pub(crate) struct Input {
     read: mpsc::Receiver<Result<Batch>>,
@@ -33,7 +34,7 @@ impl Input {
         Self { read, ready: VecDeque::new() }
     }
 
-    /// One message, instead of standard input.
+    /// Creates an input that yields only `message`, without reading standard input.
     pub(crate) fn single(message: Bytes) -> Self {
         let (_, read) = mpsc::channel(1);
         Self { read, ready: [message].into() }
@@ -50,7 +51,7 @@ impl Input {
         Ok(self.try_next())
     }
 
-    /// The next message, if it was read together with the last one.
+    /// Returns the next message if one is already buffered, without waiting for input.
     pub(crate) fn try_next(&mut self) -> Option<Bytes> {
         self.ready.pop_front()
     }
@@ -74,7 +75,8 @@ fn read_all(input: impl io::Read, whole: bool, sender: &mpsc::Sender<Result<Batc
     }
 }
 
-/// Adds the complete lines that need no further read, which might block.
+/// Returns a batch of `first` and all complete lines already in the buffer, without a further read
+/// that might block.
 fn with_buffered_lines(first: Bytes, input: &mut BufReader<impl io::Read>) -> Batch {
     let end = input.buffer().iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
     let (mut lines, mut batch) =
@@ -88,7 +90,8 @@ fn with_buffered_lines(first: Bytes, input: &mut BufReader<impl io::Read>) -> Ba
     batch
 }
 
-/// Reads the line with this number or, without a number, all the input.
+/// Reads one line as a message, or all the input if `line` is `None`. `line` is the line number for
+/// error messages.
 fn read_message(input: &mut impl BufRead, line: Option<u64>) -> Result<Option<Bytes>> {
     // The extra byte is the newline, or shows that the message is too large.
     let (mut input, mut message) = (input.take(MESSAGE_BYTES_MAX as u64 + 1), Vec::new());

@@ -7,7 +7,8 @@ use crate::socket::client::{Client, next};
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::requests::Jobs;
 
-/// The agent's counts for a topic; with `waits`, once its open jobs have ended.
+/// Asks the agent how many queue-group jobs for its messages on `topic` are done, failed or lost.
+/// With `waits`, it answers once none is pending.
 pub(super) async fn count(client: &Client, topic: &str, waits: bool) -> Result<Jobs> {
     let mut answers = client.open_stream(&Request::Jobs { topic: topic.into(), waits }).await?;
     match next(&mut answers).await? {
@@ -24,7 +25,8 @@ impl Jobs {
         self.lost += after.lost.saturating_sub(before.lost);
     }
 
-    /// Fails unless the jobs of all `messages` are done.
+    /// Fails if any queue-group job has failed or was lost, or if fewer jobs are done than
+    /// `messages` were sent.
     pub(super) fn check(self, messages: u64) -> Result<()> {
         let Self { done, failed, lost } = self;
         ensure!(

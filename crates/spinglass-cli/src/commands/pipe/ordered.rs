@@ -17,11 +17,12 @@ use crate::socket::ordered_client::{read_ordered, write_ordered};
 #[derive(Debug, Serialize)]
 struct Sent {
     messages: u64,
-    /// The position of the last message sent.
+    /// The position of the last sent message in the topic's total order.
     position: u64,
 }
 
-/// Sends standard input in order.
+/// Runs `send --ordered`: publishes each input message on a totally ordered topic through the local
+/// agent.
 ///
 /// # Errors
 /// No agent runs, or it refuses.

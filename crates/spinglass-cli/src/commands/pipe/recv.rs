@@ -92,7 +92,8 @@ impl Recv {
         self.queue.is_some()
     }
 
-    /// Prints this worker's share of a queue group's messages.
+    /// Runs `recv --queue`: joins a queue group as a worker, and prints the messages assigned to
+    /// it.
     async fn work(&self, form: Form, format: Format) -> Result<Verdict> {
         let Self { topics, count, queue, client, join, .. } = self;
         let [topic] = topics.as_slice() else {
@@ -112,13 +113,14 @@ impl Recv {
 /// The size of the output buffer: that of a pipe.
 const WRITE_BYTES: usize = 64 << 10;
 
-/// Checks a condition on headers, and returns its text.
+/// Validates the SQL header filter given to `--where`, and returns it unchanged.
 fn condition(text: &str) -> Result<String> {
     Filter::parse(text)?;
     Ok(text.into())
 }
 
-/// Prints messages until it has enough of them, or is interrupted.
+/// Runs `spinglass recv`: prints the messages of the given topics until `--count` is reached or the
+/// command is interrupted.
 ///
 /// # Errors
 /// The agent refuses, or its socket can't be opened; the node does not start; or standard output is

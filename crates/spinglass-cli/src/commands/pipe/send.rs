@@ -90,7 +90,8 @@ pub(crate) struct Send {
     join: Join,
 }
 
-/// The output with `--json`.
+/// The output of `send --json`: how many messages and bytes were sent, and how many members were
+/// known.
 #[derive(Debug, Default, Serialize)]
 struct Sent {
     messages: u64,
@@ -98,24 +99,26 @@ struct Sent {
     members: usize,
 }
 
-/// The reason why sending through the agent, or by the command's member, ended.
+/// Why `send` stopped publishing through its current route, which is the agent or an embedded node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// Everything is sent.
+    /// The input is exhausted, and all of its messages have been sent.
     InputEnded,
     /// An agent has started, or the one in use is gone: try again.
     AgentChanged,
 }
 
-/// The interval between two searches for an agent.
+/// How often `send` polls for a local agent, and for the number of members that the agent knows.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The time in which a member must have learned its region.
+/// How long the command's embedded node may take to learn the members of its region before sending.
 const LEARN_TIMEOUT: Duration = Duration::from_secs(15);
-/// The time for which the last messages may wait for a slow link that makes progress.
+/// How long the embedded node waits at exit to flush its last messages over a slow link that is
+/// still making progress.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Sends standard input to the group.
+/// Runs `spinglass send`: publishes the given message or standard input on a topic, through the
+/// local agent or an embedded node.
 ///
 /// # Errors
 /// The agent refuses, or its socket can't be opened; the node does not start; or a message is too
@@ -190,7 +193,8 @@ impl Send {
         Ok(draft.headers)
     }
 
-    /// The request to an agent to publish the messages.
+    /// Builds the request that opens the topic for publishing at the agent, with these headers and
+    /// the retention options.
     fn publication(&self, headers: &Row) -> Publication {
         let last = (self.keep > 0).then_some(Kept::Last(self.keep));
         let keep = self.keep_latest.map(Kept::Latest).or(last);
@@ -198,7 +202,8 @@ impl Send {
     }
 }
 
-/// Checks that a member which has met others knows all subscribers.
+/// Waits until a node that has found peers has learned its region's full membership, and fails
+/// otherwise, since it could miss subscribers.
 async fn check_members_known(node: &spinglass::Node) -> Result<()> {
     if node.member_count() > 1 {
         // The member gives up before this.
@@ -215,24 +220,26 @@ async fn check_members_known(node: &spinglass::Node) -> Result<()> {
     Ok(())
 }
 
-/// The state of the command: its input, and what was sent.
+/// The state of a running `spinglass send`: its remaining input, its counters, and the agent in
+/// use.
 struct Sending<'a> {
     options: &'a Send,
     format: Format,
     sent: Sent,
-    /// With `--wait`, how the messages have ended in queue groups.
+    /// With `--wait`, the numbers of sent messages that queue groups have finished, failed or lost.
     jobs: Jobs,
     input: Input,
     /// The agent through which the command last sent.
     agent: Option<AgentInfo>,
     /// Whether an agent ended with accepted messages that it may not have sent.
     has_unconfirmed: bool,
-    /// The messages that the command's own member sent before an agent started.
+    /// The index range of the messages that the embedded node sent before an agent started.
     sent_without_agent: Range<u64>,
 }
 
 impl Sending<'_> {
-    /// Sends through the agent and, with `--wait`, waits for the jobs.
+    /// Sends the input through the agent and, with `--wait`, waits until queue groups have
+    /// processed the messages.
     async fn via_agent_and_wait(&mut self, agent: Publisher) -> Result<End> {
         let Send { client, topic, wait, .. } = self.options;
         if !wait {
@@ -352,7 +359,8 @@ impl Sending<'_> {
         }
     }
 
-    /// Sends as a member, until the input ends or, with `seeks_agent`, until there is an agent.
+    /// Sends the input through a node started in this process, until the input ends or, with
+    /// `seeks_agent`, a local agent appears.
     async fn via_own_member(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
         let Send { topic, for_all, keep, keep_latest, members, patience, client, join, .. } =
             self.options;

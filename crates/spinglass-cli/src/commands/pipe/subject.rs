@@ -1,6 +1,7 @@
 //! A hint for users who write a NATS subject, which is a valid topic but has no wildcards here.
 
-/// Prints the hint on standard error, if the topic needs one.
+/// Prints the equivalent Spinglass pattern on standard error if `topic` uses the NATS wildcards `*`
+/// or `>`.
 pub(super) fn hint_if_nats_subject(topic: &str) {
     if let Some(pattern) = equivalent_pattern(topic) {
         eprintln!(

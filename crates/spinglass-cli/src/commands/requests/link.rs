@@ -15,12 +15,14 @@ use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::server::serve_in_process;
 
-/// How long the command's own member waits for others, and how long it may take to leave.
+/// How long a command's embedded node waits to find other members, and how long it may take to
+/// leave.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) type Link = BufReader<UnixStream>;
 
-/// Sends a request to the agent. `None` if there is none, or the options ask for an own member.
+/// Sends a request to the local agent and returns the connection. `None` if no agent runs, or the
+/// options configure an embedded node.
 pub(super) async fn to_agent(
     client: &Client,
     join: &Join,
@@ -35,7 +37,8 @@ pub(super) async fn to_agent(
     }
 }
 
-/// The first answer, unless it is a refusal. `None` if the agent is gone.
+/// Reads the agent's first answer, turning a refusal into an error. Returns `None` if the agent has
+/// disconnected.
 pub(super) async fn first_answer(link: &mut Link) -> Result<Option<Answer>> {
     match next(link).await? {
         Some(Answer::Failure(failure)) => bail!(failure),
@@ -49,7 +52,7 @@ pub(super) async fn first_answer(link: &mut Link) -> Result<Option<Answer>> {
     }
 }
 
-/// The member of a command that has no agent.
+/// A node that a CLI command runs in its own process when it uses no local agent.
 pub(super) struct OwnMember(Arc<Node>);
 
 impl OwnMember {
@@ -57,7 +60,7 @@ impl OwnMember {
         Ok(Self(Arc::new(join.start().await?)))
     }
 
-    /// Waits a limited time for the other members and their rows.
+    /// Waits a limited time to find other members and to receive their membership table rows.
     pub(super) async fn meet(&self) -> Result<()> {
         if !meet(&self.0, 2, MEMBER_TIMEOUT).await {
             return check_region_conflict(&self.0).await;
@@ -70,7 +73,7 @@ impl OwnMember {
         serve_in_process(&Agent::new(Arc::downgrade(&self.0)), request)
     }
 
-    /// Sends the last replies, and leaves the group.
+    /// Flushes the embedded node's pending replies and leaves the fleet, within `MEMBER_TIMEOUT`.
     pub(super) async fn leave(self) {
         // The error is about published messages, and this member has none.
         let _ = self.0.leave(MEMBER_TIMEOUT).await;

@@ -10,7 +10,7 @@ use crate::socket::delivery::Form;
 use crate::socket::protocol::Hex;
 use crate::socket::requests::{JobInfo, Outcome};
 
-/// Prints a queue group's message, which finishes it.
+/// Prints a message received through a queue group, and returns the outcome that marks it as done.
 pub(crate) fn print_job(job: JobInfo, form: Form, format: Format) -> Result<Outcome> {
     let payload = job.payload.bytes()?;
     if format == Format::Json {

@@ -63,7 +63,8 @@ fn parse_timeout(text: &str) -> Result<Duration> {
     timeout.context("give a duration from 1ms to 24h, with its unit")
 }
 
-/// Sends the request, and prints the result.
+/// Runs `spinglass request`: sends a request to one worker of a topic, or to all members that serve
+/// it, and prints the replies.
 pub(crate) async fn request(options: &RequestCommand, format: Format) -> Result<Verdict> {
     let RequestCommand { topic, message, all, timeout, retry, header, client, join } = options;
     let payload = match message {
@@ -135,7 +136,7 @@ fn payload(reply: &ReplyInfo) -> Vec<u8> {
     }
 }
 
-/// A reply as at least one line, each with this prefix.
+/// Formats a reply's payload as one or more lines of text, each starting with `prefix`.
 fn lines(prefix: &str, reply: &ReplyInfo) -> String {
     let payload = payload(reply);
     let text = String::from_utf8_lossy(payload.strip_suffix(b"\n").unwrap_or(&payload));

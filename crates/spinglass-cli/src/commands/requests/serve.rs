@@ -24,9 +24,11 @@ use crate::socket::client::Client;
 use crate::socket::protocol::Hex;
 use crate::socket::requests::{JobInfo, Offer, Outcome};
 
-/// The end of standard error that a failure carries. With the exit status, it fits into 1 KiB.
+/// How many trailing bytes of a failed command's standard error go into its failure report. With
+/// the exit status, they fit into 1 KiB.
 const STDERR_BYTES: usize = 900;
-/// A command outlives its request by this time, so that the sender sees its own timeout first.
+/// How long a job's command may run past the request's deadline, so that the requester sees its own
+/// timeout first.
 const GRACE: Duration = Duration::from_millis(100);
 
 /// Options of `serve`.
@@ -67,7 +69,8 @@ pub(crate) struct Serve {
     join: Join,
 }
 
-/// Serves until it is interrupted.
+/// Runs `spinglass serve`: executes the user's command for each request or queue-group message,
+/// until interrupted.
 pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
     let Serve { topic, command, queue, repeats, concurrency, client, join } = options;
     let (program, arguments) = command.split_first().context("the command is missing")?;

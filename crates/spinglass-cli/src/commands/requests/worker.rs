@@ -19,13 +19,14 @@ use crate::socket::endpoint::write_line;
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::requests::{JobInfo, Offer, Outcome, Report};
 
-/// The interval between two searches for an agent.
+/// How often a worker command checks whether a local agent has started or come back.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A worker, whose `start` begins each job.
+/// A CLI worker for requests or queue-group messages. `start` is called for each job, and returns
+/// the future that processes it.
 pub(crate) struct Work<'a, S> {
     pub(crate) offer: Offer,
-    /// The number of jobs after which the worker withdraws.
+    /// How many more jobs the worker accepts before it deregisters.
     pub(crate) jobs_left: u64,
     pub(crate) client: &'a Client,
     pub(crate) join: &'a Join,
@@ -38,7 +39,8 @@ where
     S: FnMut(JobInfo) -> Result<F>,
     F: Future<Output = Outcome> + Send + 'static,
 {
-    /// Takes jobs. After a signal it withdraws and finishes them; a second signal abandons them.
+    /// Processes jobs until `jobs_left` is used up or a signal arrives, then deregisters and
+    /// finishes the running ones. A second signal abandons them.
     pub(crate) async fn run(mut self) -> Result<Verdict> {
         let (stop, stopping) = watch::channel(false);
         let signals = async {
@@ -148,7 +150,7 @@ where
     }
 }
 
-/// Returns when an agent has started that should replace the command's own member.
+/// Waits until a local agent has started that should replace the command's embedded node.
 async fn agent_start(member: &OwnMember, client: &Client, join: &Join) -> Result<()> {
     member.meet().await?;
     if join.configures_member() {

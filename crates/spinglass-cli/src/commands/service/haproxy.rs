@@ -24,7 +24,7 @@ use super::proxy::Problems;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 
-/// The time between two polls of the services.
+/// The interval at which each `HAProxy` backend is synchronized with its service's instances.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time in which HAProxy must answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -68,7 +68,8 @@ struct Updated {
     changes: usize,
 }
 
-/// Runs `haproxy`.
+/// Runs `service haproxy`: synchronizes the servers of `HAProxy` backends with services' instances,
+/// once or continuously.
 ///
 /// # Errors
 /// A backend's name is invalid; or, with `--once`, not every change could be made.
@@ -98,7 +99,8 @@ struct Backend<'a> {
     name: &'a str,
     service: &'a str,
     socket: &'a Path,
-    /// HAProxy's socket takes few connections at a time.
+    /// Serializes the backends' use of the `HAProxy` runtime socket, which accepts few connections
+    /// at a time.
     turn: &'a Semaphore,
     client: &'a Client,
 }
@@ -110,7 +112,8 @@ struct Outcome {
 }
 
 impl Backend<'_> {
-    /// HAProxy's state is read each time, so its reloads and restarts need no special care.
+    /// Keeps this backend's servers in sync with the service, forever. The state of `HAProxy` is
+    /// reread each time, so its reloads and restarts need no special care.
     async fn follow(&self, format: Format) {
         let (mut problems, mut last) = (Problems::default(), None);
         loop {
@@ -121,8 +124,8 @@ impl Backend<'_> {
         }
     }
 
-    /// `last` holds the agent's latest answer. It applies while the agent has none, since a reload
-    /// of HAProxy empties the backend.
+    /// Fetches the service's instances and applies them to the backend once. `last` caches them for
+    /// when the agent has no answer, since a reload of `HAProxy` empties the backend.
     async fn update(&self, last: &mut Option<Vec<InstanceInfo>>) -> Outcome {
         let mut outcome = Outcome::default();
         let fetched = self.fetch().await.map(|fresh| *last = fresh.or_else(|| last.take()));
@@ -185,7 +188,7 @@ fn confirms_address(answer: &str) -> bool {
     is_change && !answer.contains("can't")
 }
 
-/// Sends a command, and returns the answer.
+/// Sends one command to the `HAProxy` runtime socket, and returns the response.
 async fn execute(socket: &Path, command: &str) -> Result<String> {
     let shown = || format!("HAProxy's socket {}", socket.display());
     let asked = async {

@@ -213,13 +213,13 @@ pub(crate) enum Reported {
     Fail,
 }
 
-/// The output of a change, in JSON.
+/// The JSON output of a subcommand that changes a service and has nothing to report but success.
 #[derive(Debug, Serialize)]
 pub(super) struct Done {
     pub(super) done: bool,
 }
 
-/// Runs `service`.
+/// Runs a `spinglass service` subcommand and prints its result.
 ///
 /// # Errors
 /// No agent runs, or it refuses.
@@ -307,14 +307,14 @@ impl Client {
         }
     }
 
-    /// The services of all regions.
+    /// Fetches the list of services in all regions from the local agent.
     pub(super) async fn all_services(&self) -> Result<Vec<ServiceInfo>> {
         let answer = self.call_services_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
         if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
 }
 
-/// Splits `NAME:PORT`.
+/// Splits a `NAME` or `NAME:PORT` argument into the service name and the optional port.
 fn named(text: &str) -> Result<(String, Option<u16>)> {
     let Some((name, port)) = text.split_once(':') else { return Ok((text.into(), None)) };
     let port =
@@ -430,7 +430,7 @@ async fn drained(name: &str, is_drained: bool, client: &Client) -> Result<Durati
     Ok(Duration::from_millis(ms))
 }
 
-/// The result of a check of a file.
+/// The result of validating one file of service definitions with `service check`.
 #[derive(Debug, Serialize)]
 struct Checked {
     file: String,

@@ -14,12 +14,14 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, ServiceRequest};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// The wait for an owner: a new service gets its partitions in this time, and one changes hands.
+/// How long `service route` waits for a partition to get an owner; enough for a new service's first
+/// assignment or for a handover.
 const OWNER_TIMEOUT: Duration = Duration::from_secs(10);
-/// The time without a move after which `drain` stops waiting.
+/// How long `service drain` waits without any partition being handed over before it gives up.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Prints the owner of a key.
+/// Prints the address of the instance that owns the partition of `key`, waiting up to
+/// `OWNER_TIMEOUT` for an owner.
 pub(super) async fn route(name: &str, key: &str, client: &Client, format: Format) -> Result<()> {
     let end = Instant::now() + OWNER_TIMEOUT;
     loop {
@@ -38,7 +40,8 @@ pub(super) async fn route(name: &str, key: &str, client: &Client, format: Format
     }
 }
 
-/// Prints the servers of a service. The verdict is bad if a partition has no owner.
+/// Prints how many partitions each server of a service holds. Returns a failure verdict if any
+/// partition has no owner.
 pub(super) async fn show(name: &str, client: &Client, format: Format) -> Result<Verdict> {
     let answer = client.call_services(ServiceRequest::Partitions { name: name.into() }).await?;
     let Answer::Assignment(plan) = answer else { return Err(unexpected()) };

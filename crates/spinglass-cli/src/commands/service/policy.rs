@@ -119,7 +119,8 @@ fn listed(all: &[PolicyInfo]) -> String {
     table(&["service", "holds in", "lapses", "policy"], &all.iter().map(row).collect::<Vec<_>>())
 }
 
-/// Each instance's share of this machine's clients.
+/// Formats, for each service instance, the percentage of this machine's clients that its weight
+/// attracts.
 fn shares(all: &[InstanceInfo]) -> impl Iterator<Item = String> {
     let weights = all.iter().map(|it| if it.used { f64::from(it.weight) } else { 0.0 });
     let sum = weights.clone().sum::<f64>().max(1.0);

@@ -11,7 +11,8 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
 impl Client {
-    /// A service's instances. `None` while the agent is starting: the proxy keeps what it has.
+    /// Fetches a service's instances for a proxy. Returns `None` while the agent is starting, so
+    /// that the proxy keeps its current server list.
     pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceInfo>>> {
         let older = ServiceRequest::Show { name: name.into(), zone: None };
         match self
@@ -39,7 +40,8 @@ impl Client {
 #[derive(Debug, Default)]
 pub(super) struct Problems {
     current: Vec<String>,
-    /// The connection that holds the alarm.
+    /// The open control connection to the agent, which keeps the `proxy` alarm raised until it
+    /// closes.
     alarm: Option<UnixStream>,
 }
 

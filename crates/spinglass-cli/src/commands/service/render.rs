@@ -26,9 +26,9 @@ use crate::socket::client::Client;
 
 /// The time between two polls of the services.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// The least time between two new files: a proxy that loads its settings needs some.
+/// The minimum time between two rewrites of the output file, so that a proxy has time to reload it.
 const WRITE_INTERVAL: Duration = Duration::from_secs(2);
-/// The pause after a failed command doubles up to this.
+/// The upper limit of the exponential backoff between retries of a failed `--then` command.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const NEW_FILE_MODE: u32 = 0o666;
 
@@ -75,7 +75,8 @@ struct Written {
     changed: bool,
 }
 
-/// Runs `render`.
+/// Runs `service render`: writes a file from a template, once or whenever the services or keys that
+/// it uses change.
 ///
 /// # Errors
 /// The template is invalid; or, with `--once`, anything fails, the command included.
@@ -128,13 +129,15 @@ impl Render {
         }
     }
 
-    /// An empty file that exists until the command has succeeded, so that a later run repeats it.
+    /// Returns the path of an empty marker file that exists until the `--then` command has
+    /// succeeded, so that a later run retries the command.
     fn reload_marker(&self) -> PathBuf {
         let name = self.file.file_name().unwrap_or_default().to_string_lossy();
         self.file.with_file_name(format!(".{name}.reload"))
     }
 
-    /// Replaces the file if its content is new.
+    /// Atomically replaces the output file with `text` if the content differs, and returns whether
+    /// it did.
     fn replace(&self, text: &str, format: Format) -> Result<bool> {
         let context = || format!("cannot write {}", self.file.display());
         match fs::read(&self.file) {
@@ -158,7 +161,8 @@ impl Render {
         Ok(true)
     }
 
-    /// Runs the command, unless it has succeeded since the last change.
+    /// Runs the `--then` shell command, unless it has already succeeded since the output file last
+    /// changed.
     async fn reload(&self) -> Result<()> {
         let (marker, limit) = (self.reload_marker(), self.then_timeout);
         let Some(command) = self.then.as_ref().filter(|_| marker.exists()) else { return Ok(()) };

@@ -85,7 +85,8 @@ pub(crate) enum SummaryCommand {
     },
 }
 
-/// Runs `summary`.
+/// Runs `spinglass summary`, which installs, lists, removes or explains summary (aggregation)
+/// functions.
 ///
 /// # Errors
 /// No agent runs, or it refuses.

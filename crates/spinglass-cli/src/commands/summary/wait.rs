@@ -12,12 +12,13 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
-/// The interval between checks.
+/// The interval between checks of whether a newly installed summary function has taken effect.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How long all zones may take to show the function's outputs: some rounds for each level.
+/// How long to wait for all zones to show a new summary function's outputs, which takes a few
+/// gossip rounds per level of the zone tree.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// How long to wait for the other zones once the top zone shows the outputs: perhaps no agent there
-/// has the attributes that the function reads.
+/// How long to wait for lower zones once the top zone shows a summary function's outputs. They may
+/// never show them if no agent there has the input attributes.
 const OTHERS_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Waits until the function's outputs have reached `zone`. If they have not, returns a message that

@@ -106,7 +106,8 @@ agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attr
     },
 }
 
-/// Runs `table`.
+/// Runs `spinglass table`, which shows or watches the fleet-wide table, or gets or sets an
+/// attribute.
 ///
 /// # Errors
 /// No agent runs, or it refuses.
@@ -136,7 +137,8 @@ pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verd
     Ok(Verdict::Good)
 }
 
-/// The zones of the agent's path, root first, or one zone.
+/// Fetches `zone` from the agent or, if it is `None`, every zone from the root down to the agent's
+/// region.
 pub(crate) async fn zones(client: &Client, zone: Option<&str>) -> Result<Vec<ZoneInfo>> {
     match client.call(&Request::Zones { zone: zone.map(Into::into) }).await? {
         Answer::Zones(zones) => Ok(zones),

@@ -16,7 +16,7 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Hex, Request};
 use crate::values::object_name;
 
-/// The interval between polls of a fetch; each is a local call.
+/// The interval between polls of the local agent for the progress of an object download.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The output of `table set --file` and `table get --to`.
@@ -27,7 +27,7 @@ struct Moved {
     file: String,
 }
 
-/// Puts a file under an attribute.
+/// Uploads `file` to the agent as an object, and sets the attribute `name` to refer to it.
 pub(super) async fn put(client: &Client, name: &str, file: &Path, format: Format) -> Result<()> {
     let unreadable = || format!("cannot read {}", file.display());
     let size = fs::metadata(file).with_context(unreadable)?.len();

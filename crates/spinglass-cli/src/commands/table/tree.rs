@@ -9,21 +9,21 @@ use spinglass_agent::types::{RowInfo, ZoneInfo};
 use crate::output::{cut, padded, width};
 use crate::values::shown;
 
-/// Attributes without a column: the row begins with the name instead of the id, and only agents use
-/// the others. Attributes that begin with `&` have none either: agents exchange them.
+/// Attributes hidden by default: the row's name replaces `id`, and the rest are internal to agents.
+/// Attributes that begin with `&` are internal and hidden too.
 const LEFT_OUT: [&str; 3] = ["id", "contacts", "depth"];
 /// Attributes that stay the same while a machine runs. They come last, so that a narrow terminal
 /// drops them first.
 const LAST: [&str; 6] = ["agent", "arch", "booted", "hostname", "kernel", "os"];
-/// The beginning of names that the default summary gives its outputs. These come last, too, behind
-/// those of the user's own summaries.
+/// The name prefix of the default summary function's outputs. Their columns are shown last, after
+/// those of user-defined summaries.
 const FLEET: &str = "fleet_";
 /// Maximum width of a value, in terminal columns.
 const CELL_MAX: usize = 24;
 /// The space between two columns.
 const GAP: &str = "  ";
 
-/// How much of the tree is shown.
+/// Display options for the zone tree: which attributes to show, and at what width.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct View {
     /// Whether to show attributes that only agents use, too.
@@ -32,7 +32,7 @@ pub(super) struct View {
     pub(super) columns: Option<usize>,
 }
 
-/// The tree of all zones that an agent holds, root first.
+/// Formats the zones that an agent holds as a text tree, root first.
 pub(super) fn tree(zones: &[ZoneInfo], view: View) -> String {
     let mut lines = vec![Line { left: "/".into(), zone: 0, cells: Vec::new() }];
     if let Some(root) = zones.first() {
@@ -46,16 +46,16 @@ pub(super) fn tree(zones: &[ZoneInfo], view: View) -> String {
     text
 }
 
-/// A row of the tree.
+/// One output line of the zone tree, showing a zone or an agent with its attributes.
 struct Line {
-    /// Branches and name.
+    /// The start of the line: the tree-drawing characters and the name of the zone or agent.
     left: String,
     /// The depth of the zone that holds the row. Rows of one zone share their columns.
     zone: usize,
     cells: Vec<Cell>,
 }
 
-/// An attribute as it is shown.
+/// One attribute of a table row, formatted for display.
 struct Cell {
     name: String,
     text: String,
@@ -132,7 +132,8 @@ fn aligned(lines: &[Line], view: View) -> String {
     }
 }
 
-/// The columns of a zone's rows that fit into `room`, and their widths.
+/// Selects the attribute columns of a zone's rows that fit into `room` terminal columns, and
+/// returns their names and widths.
 fn fitting<'a>(lines: impl Iterator<Item = &'a Line>, room: usize) -> Vec<(&'a str, usize)> {
     let mut widths: BTreeMap<&str, usize> = BTreeMap::new();
     for cell in lines.flat_map(|line| &line.cells) {

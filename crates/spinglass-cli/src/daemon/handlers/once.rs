@@ -16,15 +16,19 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::{HandlerEvent, LOGGED_BYTES_MAX, Machine, finish, spawn};
 
-/// The longest wait for the lock: for other machines' runs, or for a quorum.
+/// How long a `once` handler waits for its lock, which another machine's run or a missing quorum
+/// may delay.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
 const RETRY_INTERVAL: Duration = Duration::from_secs(3);
-/// The number of times that this machine starts the command for one event.
+/// The maximum number of times that this machine starts a `once` handler for one event when runs
+/// are interrupted.
 const STARTS_MAX: usize = 3;
-/// The exit code for a command that has ended by itself and failed. `spinglass lock` never uses it.
+/// The exit code that means the handler's command failed, as opposed to being interrupted.
+/// `spinglass lock` itself never uses it.
 const FAILED: i32 = 200;
 
-/// Runs the command, unless another machine has. Returns its status, and the start of its output.
+/// Runs a handler's command under a fleet-wide lock, unless another machine has run it for this
+/// event. Returns the exit status and the start of the output.
 pub(super) async fn run(
     command: &str,
     batch: &[HandlerEvent],
@@ -52,7 +56,8 @@ pub(super) async fn run(
     }
 }
 
-/// The `spinglass lock` for a command. It prints an empty line when the command starts.
+/// Builds the `spinglass lock --once` invocation that wraps `command`. It prints an empty line when
+/// `command` starts.
 fn locked(command: &str, event: &str) -> Command {
     let name = format!("on/{}", blake3::hash(command.as_bytes()).to_hex());
     let script = format!(

@@ -12,16 +12,17 @@ use super::protocol::{Counters, Order, Report, Step};
 use super::tally::Counting;
 use crate::clock::monotonic_ns;
 
-/// The largest message, which is only displayed.
+/// The nominal maximum message size that a client member reports to the controller. It is
+/// displayed, not enforced.
 const MESSAGE_BYTES: usize = 1 << 20;
 
-/// A system's client.
+/// A client of a messaging system under benchmark: a Spinglass agent or another product.
 pub trait Client {
     /// The client's publishing handle.
     type Publisher: Publisher + Clone + 'static;
 
-    /// Connects to others. Returns once this many members are connected, this one included, and
-    /// messages reach it.
+    /// Connects to the other benchmark members. Returns a publisher once `members` are connected,
+    /// this one included, and it can receive messages.
     ///
     /// # Errors
     /// It can't connect.
@@ -31,14 +32,16 @@ pub trait Client {
         peers: &[SocketAddr],
     ) -> impl Future<Output = Result<Self::Publisher>>;
 
-    /// Waits for messages of other members, and passes on all that have arrived. Cancel-safe.
+    /// Waits for messages from other members, and calls `take` with each one that has arrived.
+    /// Cancel-safe.
     ///
     /// # Errors
     /// The member has stopped.
     fn hear(&mut self, take: impl FnMut(&[u8])) -> impl Future<Output = Result<()>>;
 }
 
-/// Carries out the commands for the member with this index and address, until they end.
+/// Runs `client` as a benchmark member: executes the controller's commands and counts received
+/// messages until the commands end.
 ///
 /// # Errors
 /// A command can't be carried out.

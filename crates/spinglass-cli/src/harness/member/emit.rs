@@ -18,7 +18,8 @@ impl Publisher for Group {
     }
 }
 
-/// Publishes this many numbered messages on each topic, in turn.
+/// Publishes the numbered messages that `emission` describes on each of `topics`, round-robin, then
+/// flushes the topics.
 ///
 /// # Errors
 /// The node is gone.
@@ -26,7 +27,7 @@ pub async fn numbered(topics: Vec<Group>, emission: Emission) -> Result<Publishe
     numbered_from(0, topics, emission).await
 }
 
-/// Like [`numbered`], for the member with the index `sender`.
+/// Like [`numbered`], but encodes the member index `sender` in each message's number.
 pub(super) async fn numbered_from(
     sender: usize,
     topics: Vec<Group>,

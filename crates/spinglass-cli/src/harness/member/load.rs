@@ -18,12 +18,12 @@ use super::send_report;
 use crate::clock::monotonic_ns;
 use crate::statistics::Histogram;
 
-/// A run of numbered messages.
+/// The parameters of a run of numbered benchmark messages: count, size, rate and time limit.
 #[derive(Debug, Clone, Copy)]
 pub struct Emission {
     /// The measurement step that the messages belong to.
     pub step: u32,
-    /// Number of messages; an eager sender may publish fewer.
+    /// The number of messages to publish; fewer are sent if `time` elapses first.
     pub count: u64,
     /// Bytes of each message, header included.
     pub bytes: usize,
@@ -36,14 +36,15 @@ pub struct Emission {
 }
 
 impl Emission {
-    /// The messages of an eager sender.
+    /// Describes a run that publishes messages of `bytes` bytes as fast as possible for `seconds`.
     pub fn eager(step: u32, bytes: usize, seconds: f64) -> Self {
         let time = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
         Self { step, count: u64::MAX, bytes, rate: 0.0, tick: Duration::ZERO, time }
     }
 }
 
-/// The numbered messages that a command asks for, if it does.
+/// Converts an `Emit` or `Eager` command into the parameters of a publishing run. Returns `None`
+/// for other commands.
 pub(super) fn emission(order: &Order, step: u32) -> Option<Emission> {
     match *order {
         Order::Emit { count, bytes, rate, tick_us } => {
@@ -55,13 +56,13 @@ pub(super) fn emission(order: &Order, step: u32) -> Option<Emission> {
     }
 }
 
-/// A system that publishes messages.
+/// The publishing interface of a messaging system under benchmark.
 pub trait Publisher: Send + Sync {
     /// Publishes a message. Returns when the system has taken it.
     fn offer(&self, message: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
 }
 
-/// The messages that a sender has published.
+/// The result of a publishing run: the message count and the backpressure delays.
 #[derive(Debug, Default)]
 pub struct Published {
     /// The number of messages published.
@@ -77,7 +78,7 @@ impl From<u64> for Published {
     }
 }
 
-/// Publishes in a task of its own, and reports when it is done.
+/// Spawns `publishing` as a task, and reports its result or error to the benchmark controller.
 pub fn in_background<P: Into<Published>>(
     publishing: impl Future<Output = Result<P>> + Send + 'static,
 ) {
@@ -96,7 +97,8 @@ pub fn in_background<P: Into<Published>>(
     });
 }
 
-/// Publishes this many numbered messages by each publisher, in turn.
+/// Publishes the numbered messages that `emission` describes through each publisher in `by`,
+/// round-robin.
 ///
 /// # Errors
 /// The system does not take a message.
@@ -104,7 +106,7 @@ pub async fn numbered<P: Publisher>(by: &[P], emission: Emission) -> Result<Publ
     numbered_from(0, by, emission).await
 }
 
-/// Like [`numbered`], for the member with the index `sender`.
+/// Like [`numbered`], but encodes the member index `sender` in each message's number.
 pub(super) async fn numbered_from<P: Publisher>(
     sender: usize,
     by: &[P],
@@ -139,21 +141,24 @@ fn nanoseconds(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// The schedule of messages. A late message goes at once, so the rate holds on average.
+/// Paces a sender by giving each message a due time. A late message is sent at once, so the rate
+/// holds on average.
 #[derive(Debug)]
 pub struct Schedule {
     began_ns: u64,
-    /// Time between two messages, in nanoseconds; `None` for an eager sender.
+    /// The time between two messages, in nanoseconds; `None` to send as fast as possible.
     interval_ns: Option<f64>,
     tick_ns: f64,
     alarm: Alarm,
 }
 
-/// Number of messages after which a sender that does not wait yields to the node.
+/// The number of messages after which a sender that never sleeps yields to the runtime, so that the
+/// node's task can run.
 const YIELD_AFTER: u64 = 1024;
 
 impl Schedule {
-    /// Starts a schedule; `rate` and `tick` are those of an [`Emission`].
+    /// Starts a schedule of `rate` messages per second, released in batches every `tick`, as
+    /// described at [`Emission`].
     ///
     /// # Errors
     /// The process has no room for one more file.
@@ -170,7 +175,8 @@ impl Schedule {
         self.interval_ns.is_some() || number.is_multiple_of(YIELD_AFTER)
     }
 
-    /// Waits until a message is due. Returns the time when it was.
+    /// Waits until message `number` is due, and returns its due time in nanoseconds on the
+    /// monotonic clock.
     ///
     /// # Errors
     /// The timer can't be used.
@@ -235,7 +241,7 @@ mod tests {
 
     use super::*;
 
-    /// Takes messages, each after a pause, and keeps their headers.
+    /// A mock publisher that accepts each message after a delay and records its header.
     #[derive(Default)]
     struct Taking {
         pause: Duration,
@@ -262,7 +268,8 @@ mod tests {
         time: Duration::MAX,
     };
 
-    /// Publishes. Returns the headers, and the time before the first message was due.
+    /// Publishes `emission` to the mock publisher. Returns the result, the recorded headers, and
+    /// the monotonic time just before the run.
     fn run(taking: Taking, emission: Emission) -> (Published, Vec<Header>, u64) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let (taking, before_ns) = ([taking], monotonic_ns());

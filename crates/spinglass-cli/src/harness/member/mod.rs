@@ -25,7 +25,8 @@ pub use node::{builder, reach};
 pub use orders::{Orders, report_failure, send_report};
 pub use payload::HEADER_BYTES;
 
-/// Runs the member of `spinglass` until its standard input ends.
+/// Runs this process as a demo or benchmark member, driven by commands on standard input, until
+/// that closes.
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.

@@ -24,18 +24,20 @@ use crate::clock::monotonic_ns;
 
 /// The topic of all measured messages.
 const TOPIC: &str = "measured";
-/// The highest pace of a measured sender, in bytes per second and per burst. It is far above what a
-/// current machine can do, so the commands set the rate, or the receivers.
+/// A benchmark sender's rate limit, as bytes per second and burst bytes. It far exceeds what a
+/// machine can send, so the commands or the receivers set the actual rate.
 const PACE: (u64, usize) = (2 << 30, 4 << 20);
-/// A usual sender follows one in this many of its packets.
+/// A sender with default settings (`Setup::usual`) traces one in this many of its packets to
+/// measure pacing delay.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("16 is non-zero");
 /// Maximum number of events that wait while the process is stopped or not scheduled: seconds of the
 /// fastest streams, so that the benchmark measures the network and not this queue.
 const WAITING_EVENTS_MAX: usize = 1 << 20;
-/// Maximum total size of the waiting events, in bytes.
+/// The maximum total size of the events queued in a benchmark member's subscription, in bytes.
 const WAITING_BYTES_MAX: usize = 512 << 20;
 
-/// Runs the node until the commands end.
+/// Starts a node, then executes the controller's commands and counts received messages until the
+/// commands end.
 ///
 /// # Errors
 /// The node does not start, or a command can't be carried out.
@@ -117,8 +119,8 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
     Ok(())
 }
 
-/// Waits until the node sends a followed packet. Returns how long its first message waited for the
-/// pace. Cancel-safe.
+/// Waits until the node sends a traced packet, and returns how long rate limiting delayed the
+/// packet's first message. Cancel-safe.
 async fn next_sent(sightings: Option<&mut Sightings>) -> Duration {
     let Some(sightings) = sightings else { return std::future::pending().await };
     loop {
@@ -170,7 +172,7 @@ pub async fn start(setup: &Setup, builder: Builder) -> Result<Node> {
     Ok(node)
 }
 
-/// A builder for a member's node, without certificates.
+/// Returns a node builder configured from a benchmark member's `setup`, without certificates.
 pub fn builder(setup: &Setup) -> Builder {
     let mut builder = Node::builder().seeds(setup.seeds.iter().copied());
     if !setup.usual {
@@ -272,7 +274,7 @@ async fn obey(order: Order, node: &Node, group: &Group, counting: &mut Counting)
     Ok(())
 }
 
-/// The rows of the table's root.
+/// Reads the name, member count and load of each top-level zone from the table.
 async fn root_zones(table: &Table) -> Result<Vec<RootZone>> {
     let zone = table.zone(&ZonePath::root()).await?;
     let rows = zone.rows.iter().map(|row| {
@@ -304,7 +306,7 @@ fn count_events(counting: &mut Counting, events: &mut Vec<Event>) {
     }
 }
 
-/// The node's counters.
+/// Collects the node's traffic, repair and loss counters for a benchmark report.
 pub async fn counters(node: &Node) -> Counters {
     let spinglass::Stats { protocol: stats, runtime, .. } = node.stats().await;
     Counters {

@@ -7,7 +7,7 @@ use super::load::Publisher;
 use super::tally::Counting;
 use crate::clock::monotonic_ns;
 
-/// A member's part in the group.
+/// A benchmark member's handle and subscription for a totally ordered group.
 pub(super) struct Part {
     pub(super) group: Ordered,
     heard: OrderedEvents,
@@ -15,7 +15,8 @@ pub(super) struct Part {
 }
 
 impl Part {
-    /// Joins the group, or founds it, and waits until it has so many members.
+    /// Joins the ordered group of `topic`, or creates it if `founds` is set, and waits until it has
+    /// `members` members.
     pub(super) async fn join(topic: &Group, founds: bool, members: usize) -> Result<Self> {
         let founders = if founds { Founders::of(1) } else { Founders::none() };
         let group = topic.ordered(founders).join().await?;
@@ -26,7 +27,8 @@ impl Part {
         Ok(Self { group, heard, events: Vec::new() })
     }
 
-    /// Counts the next messages. Cancel-safe.
+    /// Waits for the ordered group's next batch of events and records it in `counting`. Never
+    /// completes if `part` is `None`. Cancel-safe.
     pub(super) async fn count(part: Option<&mut Self>, counting: &mut Counting) {
         let Some(Self { heard, events, .. }) = part else { return std::future::pending().await };
         if heard.next_batch(events).await == 0 {

@@ -28,14 +28,16 @@ pub async fn report_failure(member: impl Future<Output = Result<()>>) -> Result<
     outcome
 }
 
-/// Commands. A thread of its own reads them, since reading standard input can't be cancelled.
+/// The stream of controller commands from standard input. A dedicated thread reads them, since such
+/// a read cannot be cancelled.
 #[derive(Debug)]
 pub struct Orders {
     lines: mpsc::Receiver<String>,
 }
 
 impl Orders {
-    /// Reads a member's settings, and then its commands.
+    /// Reads the member's settings from the first line of standard input, and returns them with the
+    /// stream of commands that follows.
     ///
     /// # Errors
     /// There are no settings on standard input.
@@ -64,7 +66,7 @@ impl Orders {
     }
 }
 
-/// Reports to the controller.
+/// Writes `report` to standard output as a JSON line, for the controlling process.
 ///
 /// # Errors
 /// The controller is gone.

@@ -4,7 +4,7 @@
 /// Bytes of the header, and so the minimum size of a measured message.
 pub const HEADER_BYTES: usize = 21;
 
-/// A message's number holds its sender's index above this many bits.
+/// The bit position at which the sender's index is stored in a benchmark message's number.
 const SENDER_SHIFT: u32 = 48;
 
 /// The number of the first message of the member with this index.
@@ -12,23 +12,23 @@ pub const fn first_number(sender: usize) -> u64 {
     (sender as u64) << SENDER_SHIFT
 }
 
-/// The kind of a message.
+/// The type of content that a demo or benchmark message carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// Content that is only counted.
+    /// Filler content, which receivers count but do not inspect.
     Counted,
     /// A piece of the streamed file.
     Piece,
     /// The file's BLAKE3 hash, after the last piece. The message's number is the count of pieces.
     End,
-    /// A line of live text.
+    /// A line of text that the demo forwards from its standard input.
     Line,
 }
 
-/// A message's first 21 bytes.
+/// The 21-byte header of a benchmark message, from which receivers detect loss and compute latency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
-    /// The message's kind.
+    /// The type of content that follows the header.
     pub kind: Kind,
     /// The measurement step that the message belongs to.
     pub step: u32,
@@ -44,7 +44,7 @@ impl Header {
         (self.number >> SENDER_SHIFT) as usize
     }
 
-    /// The message with this header and `content`.
+    /// Encodes a message as this header followed by `content`.
     pub fn with(self, content: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(HEADER_BYTES + content.len());
         bytes.push(match self.kind {

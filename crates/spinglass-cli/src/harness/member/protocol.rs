@@ -30,19 +30,21 @@ use serde::{Deserialize, Serialize};
 /// Settings of a member's node. The first line on its standard input.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Setup {
-    /// Members to join by; empty for the first member.
+    /// The addresses of existing members through which to join; empty for the first member.
     pub seeds: Vec<SocketAddr>,
     /// The group's key. It must never be in a command line, which others can read.
     pub group_key: [u8; 32],
-    /// The largest datagram to make; `None` is the path's largest.
+    /// The maximum datagram size in bytes; `None` uses the default for the network path.
     pub datagram_bytes: Option<usize>,
     /// The group's IP multicast address, if packets go by it.
     pub multicast: Option<SocketAddr>,
-    /// The share of datagrams' packets to drop on arrival, 0 to 1.
+    /// The probability, from 0 to 1, of dropping each incoming packet to simulate loss.
     pub drop_probability: f64,
-    /// Nines of reliability; `None` is the default.
+    /// The delivery reliability target as a number of nines, such as 6 for a miss probability of
+    /// 10^-6; `None` uses the default.
     pub nines: Option<u8>,
-    /// Run no node, but count what arrives on a socket, or flood.
+    /// Whether to use a plain socket instead of a node, only counting incoming datagrams or sending
+    /// a flood.
     pub raw: bool,
     /// The interval between reports of progress, in milliseconds; 0 for no reports.
     pub progress_ms: u64,
@@ -52,79 +54,86 @@ pub struct Setup {
     pub regions: Vec<String>,
     /// The member's number, which selects its region, its share of messages and its certificate.
     pub index: usize,
-    /// The table's round, in milliseconds; 0 for the default.
+    /// The gossip interval of the fleet-wide table, in milliseconds; 0 for the default.
     pub table_round_ms: u64,
-    /// The multicast's round, in milliseconds; 0 for the default.
+    /// The multicast gossip interval, in milliseconds; 0 for the default.
     #[serde(default)]
     pub round_ms: u64,
-    /// Publish at the pace that most receivers can take, instead of as fast as ordered.
+    /// Whether flow control adapts the send rate to what most receivers can handle, instead of
+    /// using the commanded rate.
     #[serde(default)]
     pub finds_pace: bool,
     /// The address to receive on; `None` is any port on loopback.
     pub bind: Option<SocketAddr>,
     /// The file that keeps the member's state and the members it knew.
     pub state: Option<PathBuf>,
-    /// Receive answers at the usual port, also under a flood.
+    /// Whether to always receive replies on the main port, instead of opening extra reply ports
+    /// during a flood.
     pub fixed_port: bool,
     /// The directory with all members' certificates.
     pub credentials: Option<PathBuf>,
-    /// Start without the group's key, and get it by the certificate.
+    /// Whether to start without the group key, and obtain it from another member by presenting a
+    /// certificate.
     pub keyless: bool,
-    /// Turn hostile at the first step.
+    /// Whether the member starts to act maliciously when the first measurement step begins.
     pub hostile: bool,
-    /// Shares of the messages that members take, in turn; if empty, all take everything.
+    /// The fraction of the topic's messages that each member subscribes to, assigned round-robin;
+    /// if empty, all receive everything.
     #[serde(default)]
     pub ratings: Vec<f64>,
-    /// Subscribe to many topics and send on some of them, instead of the one that is measured.
+    /// If set, the member subscribes to many topics and publishes on some, instead of using the
+    /// single benchmark topic.
     #[serde(default)]
     pub topics: Option<Topics>,
-    /// Leave the node's pace and queues at their defaults, as most programs do, and report how long
-    /// messages wait for the pace.
+    /// Whether to keep the node's default rate and queue limits, as most programs do, and report
+    /// how long rate limiting delays messages.
     #[serde(default)]
     pub usual: bool,
     /// Use total order: the members are an ordered group.
     #[serde(default)]
     pub ordered: bool,
-    /// The number of the member that founds the ordered group, and is its first sequencer.
+    /// The index of the member that creates the ordered group and is its first leader (sequencer).
     #[serde(default)]
     pub founder: usize,
 }
 
 impl Setup {
-    /// Whether the member only runs a node under the group's key, as the program `spinglass` can.
+    /// Whether the `spinglass` binary can run this member: it needs no raw socket, hostile mode,
+    /// certificates or multi-topic workload.
     pub const fn is_plain(&self) -> bool {
         !self.raw && !self.hostile && self.credentials.is_none() && self.topics.is_none()
     }
 }
 
-/// Many topics, to each of which one member sends, in turn.
+/// The parameters of a benchmark with many topics. Each topic has one sender, assigned round-robin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topics {
-    /// The number of topics.
+    /// The total number of topics in the benchmark.
     pub count: usize,
     /// The number of topics to which each member subscribes.
     pub each: usize,
-    /// The number of members.
+    /// The number of members among which the topics are distributed.
     pub members: usize,
 }
 
-/// A run of messages that is counted on its own.
+/// One phase of a measurement, whose messages are counted separately in fixed-width time bins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Step {
     /// The step's number; messages of other steps are not counted.
     pub number: u32,
-    /// When the first bin begins, on the machine's monotonic clock.
+    /// When the first time bin for counting messages begins, in nanoseconds on the machine's
+    /// monotonic clock.
     pub begin_ns: u64,
-    /// The width of the bins.
+    /// The width of each time bin for counting messages, in nanoseconds.
     pub bin_ns: u64,
 }
 
-/// A command to a member.
+/// A command from the demo or benchmark controller to a member process.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Order {
-    /// Report when enough members are known.
+    /// Wait until `members` members are known, then report `Ready`.
     Await {
-        /// The number of members, this one included.
+        /// The number of members to wait for, this one included.
         members: usize,
         /// The members' addresses, for systems whose members don't find one another.
         #[serde(default)]
@@ -134,7 +143,7 @@ pub enum Order {
     Step(Step),
     /// Publish numbered messages.
     Emit {
-        /// The number of messages.
+        /// The number of messages to publish.
         count: u64,
         /// Bytes of each message, header included.
         bytes: usize,
@@ -152,11 +161,11 @@ pub enum Order {
     },
     /// Publish a file in pieces, then its length and hash.
     Stream {
-        /// The file's path.
+        /// The path of the file to publish.
         file: PathBuf,
-        /// Bytes of each piece.
+        /// The number of bytes of the file in each message.
         piece_bytes: usize,
-        /// Pieces per second.
+        /// The publishing rate, in file pieces per second.
         rate: f64,
     },
     /// Publish one line of text.
@@ -164,27 +173,28 @@ pub enum Order {
         /// The text to publish.
         text: String,
     },
-    /// Send as fast as possible. Only for members without a node.
+    /// Send raw datagrams as fast as possible. Only for members that use a plain socket instead of
+    /// a node.
     Flood {
         /// The destinations, each of which gets every datagram.
         to: Vec<SocketAddr>,
         /// Bytes per datagram.
         segment_bytes: usize,
-        /// How long to send.
+        /// How long to flood the destinations, in seconds.
         seconds: f64,
     },
-    /// Send a [`Tally`].
+    /// Report the counts of the current measurement step as a [`Tally`].
     Tell,
     /// Set the load in the member's row of the table.
     Load {
-        /// The new load.
+        /// The new value of the member's `load` attribute.
         load: f64,
     },
-    /// Install a summary at the table's root.
+    /// Install a summary (aggregation) function in the table's root zone.
     Install {
-        /// The summary's name.
+        /// The name under which to install the summary function.
         name: String,
-        /// The summary's SQL.
+        /// The SQL query that defines the summary function.
         sql: String,
     },
     /// Drop this share of the packets that arrive, from now on.
@@ -192,13 +202,13 @@ pub enum Order {
         /// The drop probability, from 0 to 1.
         share: f64,
     },
-    /// Report the table's root whenever it changes.
+    /// Report the rows of the table's root zone whenever they change.
     WatchRoot,
-    /// Report when the root's summary has a value.
+    /// Report `Reached` once an attribute in the root zone's summary has the given value.
     Watch(Watch),
 }
 
-/// The value that a root's summary is to have.
+/// A condition to wait for: an attribute in the root zone's summary reaching a given value.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Watch {
     /// The name of the watched attribute.
@@ -207,7 +217,7 @@ pub struct Watch {
     pub number: f64,
 }
 
-/// Another system, as its member describes it.
+/// A description of a third-party system under benchmark, reported by its member process.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct About {
@@ -219,23 +229,23 @@ pub struct About {
     pub processes: Vec<i32>,
 }
 
-/// A report of a member.
+/// A message from a member process to the demo or benchmark controller.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Report {
-    /// The member belongs to another system.
+    /// Identifies the third-party system that this member runs instead of Spinglass.
     About(About),
-    /// The node is up.
+    /// The member has started and bound its socket.
     Bound {
-        /// The member's address.
+        /// The address at which the member receives traffic.
         address: SocketAddr,
         /// The largest datagram that the member makes, in bytes.
         datagram_bytes: usize,
     },
-    /// Enough members are known.
+    /// The member knows as many members as the `Await` command asked for.
     Ready,
-    /// The node has accepted all messages that were ordered.
+    /// The node has accepted all messages that the controller asked it to publish.
     Published {
-        /// The number of messages.
+        /// The number of messages published.
         count: u64,
         /// How long publishing took, in seconds.
         seconds: f64,
@@ -244,108 +254,111 @@ pub enum Report {
         #[serde(default)]
         held: Vec<(u32, u64)>,
     },
-    /// The member's progress.
+    /// A periodic update of the member's message, gap and repair counts.
     Progress(Progress),
-    /// All counts of this step.
+    /// The member's full counts for the current measurement step, sent on request.
     Tally(Box<Tally>),
-    /// The load was set.
+    /// The member has set its `load` attribute, in response to a `Load` command.
     Changed {
-        /// The time, on the machine's monotonic clock.
+        /// The time just before the attribute was set, in nanoseconds on the machine's monotonic
+        /// clock.
         at_ns: u64,
     },
-    /// The table's root changed.
+    /// The rows of the table's root zone have changed; sent after a `WatchRoot` command.
     Root(Root),
-    /// The root's summary has the watched value.
+    /// The root zone's summary has reached the value given in the `Watch` command.
     Reached {
-        /// The time, on the machine's monotonic clock.
+        /// When the member saw the watched value, in nanoseconds on the machine's monotonic clock.
         at_ns: u64,
     },
-    /// Something failed; the member ends.
+    /// The member has failed, with this error message.
     Trouble(String),
 }
 
-/// The table's root, as a member holds it.
+/// A timestamped snapshot of the table's root zone, as one member sees it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Root {
-    /// The time, on the machine's monotonic clock.
+    /// When the snapshot was taken, in nanoseconds on the machine's monotonic clock.
     pub at_ns: u64,
     /// A row for each child zone.
     pub zones: Vec<RootZone>,
 }
 
-/// A zone in the root's table.
+/// The member count and load of one top-level zone.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct RootZone {
-    /// The zone's name.
+    /// The name of the top-level zone, such as `paris`.
     pub name: String,
     /// The number of agents in the zone.
     pub members: i64,
-    /// The load by the demo's summary, once that is installed.
+    /// The zone's aggregated load; `None` until the demo's summary function is installed.
     pub load: Option<f64>,
 }
 
-/// Figures for a display.
+/// The running message, gap and repair counts that a member reports for a live display.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Progress {
-    /// Messages received in this step.
+    /// The number of messages received in the current measurement step.
     pub messages: u64,
-    /// Gaps reported in this step.
+    /// The number of gaps (notices of lost messages) in the current measurement step.
     pub gaps: u64,
-    /// Repairs sent since the start.
+    /// The number of packets retransmitted to other members since the node started.
     pub repairs_sent: u64,
-    /// Repairs received since the start.
+    /// The number of missing packets recovered by retransmission since the node started.
     pub repairs_received: u64,
 }
 
-/// All counts of a receiver in a step. Counts that another system's member does not have are zero.
+/// A receiver's delivery statistics for one measurement step. Counts that a third-party system does
+/// not provide are zero.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Tally {
     /// The number of the measurement step.
     pub step: u32,
-    /// Messages received.
+    /// The number of messages received in order during the measurement step.
     pub messages: u64,
     /// Total size of the received messages, in bytes.
     pub bytes: u64,
-    /// Live lines received.
+    /// The number of text lines received that the demo forwarded from its standard input.
     pub lines: u64,
-    /// The number of the next message in order; with several senders, the sum of these numbers.
+    /// The next expected message number; with several senders, the sum over all of them.
     pub next: u64,
-    /// Messages missing below `next`.
+    /// The number of messages numbered below `next` that were skipped.
     pub missing: u64,
-    /// Missing messages that no gap announced.
+    /// The number of messages that were lost silently, without a gap notice.
     pub missing_untold: u64,
     /// Messages that came twice or out of order.
     pub disordered: u64,
-    /// The number of gaps.
+    /// The number of gaps (notices of lost messages) that the subscriber received.
     pub gaps: u64,
     /// The number of packets in all reported gaps.
     pub packets_lost: u64,
     /// Whether a gap came after the last message.
     pub gap_at_end: bool,
-    /// The number of messages by the sender's last message, once that has come.
+    /// The total number of file pieces, as stated in the sender's final message; `None` until that
+    /// arrives.
     pub announced: Option<u64>,
     /// Whether the content has the hash that the sender announced.
     pub hash_matches: Option<bool>,
-    /// With many topics: the largest difference between the received and the requested share of
-    /// messages.
+    /// In a multi-topic benchmark, the largest difference between the fraction of a topic's
+    /// messages received and the fraction requested.
     pub worst_off: f64,
-    /// When the first message arrived.
+    /// When the first message arrived, in nanoseconds on the machine's monotonic clock.
     pub first_ns: u64,
-    /// When the last message arrived.
+    /// When the last message arrived, in nanoseconds on the machine's monotonic clock.
     pub last_ns: u64,
-    /// Messages per bin.
+    /// The number of messages received in each time bin of the measurement step.
     pub bins: Vec<u32>,
     /// Ages of messages on arrival, as a histogram's buckets.
     pub ages: Vec<(u32, u64)>,
-    /// How long a sample of this member's own messages waited for the pace after the node had
-    /// accepted them, as a histogram's buckets.
+    /// Histogram buckets of how long rate limiting delayed a sample of this member's own messages
+    /// after the node had accepted them.
     pub queued: Vec<(u32, u64)>,
     /// The node's counters since its start.
     pub stats: Counters,
 }
 
-/// The node's counters that reports use.
+/// The subset of a node's protocol statistics that benchmark reports use.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counters {
     /// Bytes handed to the network, once per destination.
@@ -354,15 +367,15 @@ pub struct Counters {
     pub datagrams_sent: u64,
     /// Packets sent as repairs.
     pub repairs_sent: u64,
-    /// Repairs received that filled a hole.
+    /// The number of retransmitted packets received that were still missing.
     pub repairs_received: u64,
     /// Packets received more than once.
     pub surplus: u64,
-    /// Signatures checked.
+    /// The number of digital signatures that the node has verified.
     pub signatures_checked: u64,
     /// Datagrams that were rejected.
     pub refused: u64,
-    /// Datagrams that came to the extra ports for answers.
+    /// The number of datagrams received on the extra reply ports that defend against floods.
     pub reply_datagrams: u64,
     /// Members that this one has declared dead.
     pub removed: u64,

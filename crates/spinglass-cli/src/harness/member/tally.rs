@@ -7,16 +7,16 @@ use super::payload::{Header, Kind, first_number};
 use super::protocol::{Counters, Progress, Step, Tally};
 use crate::statistics::Histogram;
 
-/// Maximum number of bins, so that a forgotten step can't use up memory. Nine hours of 500 ms are
-/// longer than any experiment.
+/// The maximum number of time bins, which bounds the memory of a measurement step that never ends.
+/// At 500 ms each they cover nine hours, more than any experiment.
 const BINS_MAX: usize = 1 << 16;
 
-/// Counts one step.
+/// Accumulates a receiver's delivery, loss and latency statistics during one measurement step.
 #[derive(Debug)]
 pub(crate) struct Counting {
     step: Step,
     tally: Tally,
-    /// The number of the next message in order, by sender.
+    /// The next expected message number of each sender.
     next: Vec<u64>,
     ages: Histogram,
     queued: Histogram,
@@ -24,14 +24,15 @@ pub(crate) struct Counting {
 }
 
 impl Counting {
-    /// An empty count.
+    /// Creates zeroed statistics for the measurement step `step`.
     pub(crate) fn new(step: Step) -> Self {
         let tally = Tally { step: step.number, ..Tally::default() };
         let (ages, queued) = (Histogram::default(), Histogram::default());
         Self { step, tally, next: Vec::new(), ages, queued, content: blake3::Hasher::new() }
     }
 
-    /// Counts a message that arrived at `now_ns`. Ignores messages of other steps, or of none.
+    /// Records a message that arrived at `now_ns`. Ignores it if it has no valid header or belongs
+    /// to another measurement step.
     pub(crate) fn on_message(&mut self, message: &[u8], now_ns: u64) {
         let Some((header, content)) = Header::split(message) else { return };
         if header.step != self.step.number {
@@ -66,25 +67,26 @@ impl Counting {
         self.count_in_bin(now_ns);
     }
 
-    /// Counts a gap.
+    /// Records a gap notice that reports `packets` lost packets.
     pub(crate) const fn on_gap(&mut self, packets: u64) {
         self.tally.gaps += 1;
         self.tally.packets_lost += packets;
         self.tally.gap_at_end = true;
     }
 
-    /// Counts how long an own message waited for the pace.
+    /// Records how long rate limiting delayed one of this member's own messages.
     pub(crate) fn on_sent(&mut self, waited: Duration) {
         self.queued.add(u64::try_from(waited.as_nanos()).unwrap_or(u64::MAX));
     }
 
-    /// The counts so far.
+    /// Returns a snapshot of the measurement step's statistics, combined with the node's counters
+    /// `stats`.
     pub(crate) fn tally(&self, stats: Counters) -> Tally {
         let (ages, queued) = (self.ages.buckets(), self.queued.buckets());
         Tally { next: self.next.iter().sum(), ages, queued, stats, ..self.tally.clone() }
     }
 
-    /// The figures for a display.
+    /// Returns the current message, gap and repair counts for a live display.
     pub(crate) const fn progress(&self, stats: &Counters) -> Progress {
         Progress {
             messages: self.tally.messages,
@@ -94,13 +96,13 @@ impl Counting {
         }
     }
 
-    /// The step that is being counted.
+    /// Returns the measurement step whose messages are being counted.
     pub(crate) const fn step(&self) -> Step {
         self.step
     }
 
-    /// Counts the messages between the last one and this one as missing. A gap must have announced
-    /// them.
+    /// Advances `sender`'s expected message number to `number`. Skipped messages count as missing,
+    /// and as silently lost unless a gap notice came first.
     fn skip_to(&mut self, sender: usize, number: u64) {
         if self.next.len() <= sender {
             self.next.resize(sender + 1, 0);

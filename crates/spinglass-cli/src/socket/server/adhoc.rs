@@ -18,7 +18,7 @@ use crate::socket::protocol::{Answer, Request};
 
 const REQUEST_BYTES_MAX: u64 = 4096;
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
-/// The pause while no connection can be accepted.
+/// The delay before accepting again after `accept` failed or the connection limit was reached.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
@@ -62,7 +62,8 @@ async fn serve(
     }
 }
 
-/// Answers a request. Returns the subscription whose events follow, if it asks for one.
+/// Reads and answers one request on an ad hoc node's socket. For a subscribe request, returns the
+/// subscription to stream from.
 async fn answer(
     node: &AdHoc,
     connection: &mut BufReader<UnixStream>,

@@ -10,7 +10,7 @@ use spinglass_crypto::certificates::{Revocations, date};
 use crate::socket::protocol::{DirectiveInfo, DirectiveRequest};
 use crate::values::pattern;
 
-/// Issues a directive.
+/// Decodes a client's request, and issues it as a directive (a signed command to the whole fleet).
 pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
     let directive = match given {
         DirectiveRequest::Rekey => NewDirective::Rotate,
@@ -33,7 +33,7 @@ pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
     Ok(node.directives().give(directive).await?)
 }
 
-/// The directives in force.
+/// Lists the active directives (signed commands to the whole fleet), formatted for display.
 pub(super) async fn list(node: &Node) -> Result<Vec<DirectiveInfo>> {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
     let describe = |active: StandingDirective| DirectiveInfo {

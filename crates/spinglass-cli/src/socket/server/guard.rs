@@ -21,7 +21,8 @@ const ALARM: &str = "guard";
 const ALARM_CHARS_MAX: usize = 1000;
 const PROBE_TTL: Duration = Duration::from_secs(10);
 
-/// Serves a guard until it is gone. There is at most one, so it needs no stream permit.
+/// Processes the login guard's reports until it disconnects. An agent has at most one guard, so it
+/// does not count against the stream limit.
 pub(super) async fn serve(agent: Agent, mut guard: BufReader<UnixStream>) {
     let result = async {
         let handle = agent.attach_guard(&Caller::owner())?;
@@ -64,8 +65,8 @@ async fn take_reports(
     }
 }
 
-/// Puts a short-lived item and reads it back. This checks that the rules admit the guard, and gives
-/// the name under which other machines count its evidence.
+/// Writes a short-lived item and reads it back, to check that the access rules let the guard
+/// publish and to learn the name under which other machines see its reports.
 async fn probe(agent: &Agent) -> Result<Reporter> {
     agent.put_item(&Caller::owner(), EVIDENCE_TOPIC, "probe", "".into(), PROBE_TTL).await?;
     let listing = agent.query_items(EVIDENCE_TOPIC, None, Duration::ZERO).await?;

@@ -38,7 +38,7 @@ async fn apply(agent: &Agent, write: ItemWrite) -> Result<bool, Error> {
     }
 }
 
-/// Sends each match as `Entered`, then `Synced`.
+/// Answers an item query: sends each matching item to `client` as `Entered`, followed by `Synced`.
 pub(super) async fn query(
     agent: &Agent,
     Selection { topics, condition }: Selection,
@@ -55,7 +55,7 @@ pub(super) async fn query(
     send(&mut client, ItemUpdate::Synced { complete: listing.complete }).await
 }
 
-/// Sends updates until the client is gone.
+/// Streams updates of the items that match `selection` until the client disconnects.
 pub(super) async fn watch(agent: &Agent, selection: Selection, mut client: Client) -> Result<()> {
     let mut feed = match agent.watch_items(&selection.topics, selection.condition.as_deref()).await
     {
@@ -78,7 +78,8 @@ async fn send(client: &mut Client, update: ItemUpdate) -> Result<()> {
     reply(client, &Answer::Item(Box::new(update))).await
 }
 
-/// Reports an error. A stopping agent only closes the connection, so that a watcher reconnects.
+/// Sends `error` to the client. If the agent is stopping, only closes the connection, so that a
+/// watcher reconnects.
 async fn fail(mut client: Client, error: Error) -> Result<()> {
     if error.kind() == ErrorKind::Closed {
         return Ok(());

@@ -12,10 +12,11 @@ use super::streams::reply;
 use crate::error::Failure;
 use crate::socket::protocol::{Answer, Finished, LEASE_QUERY, LockOptions};
 
-/// The longest line from a client that holds a lock.
+/// The maximum length in bytes of a request line from a client that holds a lock.
 const LINE_BYTES_MAX: u64 = 4_096;
 
-/// Runs until the lock is refused, released or lost, or the client is gone.
+/// Acquires and holds a lock on behalf of `client`. Returns when the lock is refused, released or
+/// lost, or the client disconnects.
 pub(crate) async fn serve(
     agent: &Agent,
     options: &LockOptions,

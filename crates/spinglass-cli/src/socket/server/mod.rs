@@ -47,9 +47,10 @@ const CONNECTIONS_MAX: usize = 64;
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Errors of `accept` if the process or the system has no free file descriptor.
 const SHORTAGES: [Option<Errno>; 2] = [Some(Errno::MFILE), Some(Errno::NFILE)];
-/// The kind of the alarm about missing file descriptors.
+/// The name of the alarm raised when the agent runs out of file descriptors.
 const SHORTAGE: &str = "files";
-/// Minimum duration of the alarm: commands that ask for alarms had to wait for a descriptor, too.
+/// How long the alarm stays raised after file descriptors ran out, so that clients that had to wait
+/// for one can still see it.
 const SHORTAGE_ALARM_MIN: Duration = Duration::from_secs(60);
 
 fn shortage() -> Alarm {
@@ -60,13 +61,14 @@ fn shortage() -> Alarm {
     )
 }
 
-/// An agent and its socket.
+/// The server that answers CLI requests on the agent's Unix socket.
 #[derive(Debug)]
 pub(crate) struct Server {
     node: Arc<Node>,
     agent: Agent,
     listener: UnixListener,
-    /// The agent's `--datagram`.
+    /// The agent's maximum datagram size in bytes (`--datagram`), if it is set; reported to
+    /// clients.
     datagram: Option<usize>,
 }
 
@@ -154,8 +156,8 @@ impl Server {
         }
     }
 
-    /// Closes every new connection, for ever. `spinglass leave` takes a socket that accepts
-    /// connections to mean that the agent is still stopping.
+    /// Accepts and immediately closes connections during shutdown, and never returns. `spinglass
+    /// leave` waits for as long as connections are accepted.
     pub(crate) async fn refuse(&self) -> Infallible {
         loop {
             if self.listener.accept().await.is_err() {
@@ -165,14 +167,16 @@ impl Server {
     }
 }
 
-/// Serves one [`Session`] for a command that has its own member. Returns the client's end.
+/// Serves one [`Session`] over an in-process socket pair, for a command that runs its own node.
+/// Returns the client's end.
 pub(crate) fn serve_in_process(agent: &Agent, request: Request) -> Result<BufReader<UnixStream>> {
     let (client, server) = UnixStream::pair()?;
     tokio::spawn(Session::new(request, agent, &Streams::default()).run(BufReader::new(server)));
     Ok(BufReader::new(client))
 }
 
-/// The next step after an answer.
+/// The action to take when a connection's request loop ends: nothing, stopping the agent, or
+/// handing the connection to a long-lived task.
 enum After {
     Alarm(ProxyAlarm, Box<BufReader<UnixStream>>),
     Nothing,
@@ -260,7 +264,8 @@ async fn serve(
     }
 }
 
-/// Sends a client events until it is gone.
+/// Streams handler events from `source` to `client`, each preceded by the local machine's
+/// description, until either ends.
 async fn send_events(mut source: EventSource, mut client: BufReader<UnixStream>) -> Result<()> {
     loop {
         reply(&mut client, &Answer::Machine(source.own())).await?;

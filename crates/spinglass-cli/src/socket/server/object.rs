@@ -5,7 +5,7 @@ use spinglass::{ObjectName, ObjectState, Table};
 
 use crate::socket::protocol::{Answer, Hex};
 
-/// The state of an object, and its bytes if they are here.
+/// Returns an object's content if the agent holds it, or else its download progress.
 pub(super) async fn state(table: &Table, object: &ObjectName) -> Result<Answer> {
     Ok(match table.object_state(object).await? {
         ObjectState::Held(bytes) => Answer::Object(Hex::of(&bytes)),

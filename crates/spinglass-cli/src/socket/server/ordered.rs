@@ -12,7 +12,8 @@ use tokio::net::UnixStream;
 use super::streams::reply;
 use crate::socket::protocol::Answer;
 
-/// Messages of a command that may be uncommitted.
+/// The maximum number of uncommitted messages that one client may have in flight on an ordered
+/// topic.
 const PENDING_MAX: usize = 256;
 
 /// Sends a client the events of an ordered topic.

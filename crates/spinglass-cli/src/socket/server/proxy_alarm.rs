@@ -9,7 +9,8 @@ const ALARM: &str = "proxy";
 
 const TEXT_CHARS_MAX: usize = 1000;
 
-/// One command's part of the alarm, which ends with this value.
+/// One client's contribution to the `proxy` alarm, which reports an outdated proxy configuration.
+/// Dropping it withdraws the client's text.
 #[derive(Debug)]
 pub(super) struct ProxyAlarm {
     node: Weak<Node>,

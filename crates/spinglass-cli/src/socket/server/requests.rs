@@ -21,7 +21,8 @@ use crate::socket::requests::{Call, JobInfo, Offer, Outcome, Report};
 
 type Client = BufReader<UnixStream>;
 
-/// Makes a request, and cancels it if the client goes.
+/// Forwards a client's call to workers and sends back the result. Cancels the call if the client
+/// disconnects.
 pub(super) async fn call(agent: &Agent, call: Call, mut client: Client) -> Result<()> {
     let result = tokio::select! {
         result = ask(agent, call) => result,
@@ -48,7 +49,8 @@ async fn ask(agent: &Agent, call: Call) -> Result<Answer> {
     })
 }
 
-/// Answers with the counts of a topic's jobs, unless the client goes first.
+/// Sends the client the numbers of completed, failed and lost queue group messages on `topic`,
+/// unless it disconnects first.
 pub(super) async fn count_jobs(
     agent: &Agent,
     topic: &str,
@@ -64,7 +66,7 @@ pub(super) async fn count_jobs(
     }
 }
 
-/// Passes jobs to a client until it is gone.
+/// Registers the client as a worker, and relays jobs and their outcomes until it disconnects.
 pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Result<()> {
     let Offer { topic, queue, capacity, repeats } = offer;
     let start = async {
@@ -90,7 +92,7 @@ pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Re
     }
 }
 
-/// The jobs that a client has, at most its worker's capacity. Dropping this abandons them.
+/// The jobs in progress at one worker client, up to its capacity. Dropping this abandons them.
 #[derive(Default)]
 struct Running {
     jobs: Mutex<BTreeMap<u64, Job>>,
@@ -156,7 +158,8 @@ impl Drop for Running {
     }
 }
 
-/// Reports an error. A stopping agent only closes the connection, like one that has died.
+/// Sends `error` to the client. If the agent is stopping, only closes the connection, as a crash
+/// would.
 async fn fail(mut client: Client, error: anyhow::Error) -> Result<()> {
     if error.downcast_ref::<Error>().is_some_and(|it| it.kind() == ErrorKind::Closed) {
         return Ok(());

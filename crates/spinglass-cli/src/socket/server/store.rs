@@ -25,7 +25,8 @@ use crate::socket::protocol::{
 
 /// How long a watch is silent before it checks whether the store is unavailable.
 const OUTAGE_CHECK: Duration = Duration::from_secs(5);
-/// Bytes of a revision's updates that are written at once.
+/// The number of buffered bytes at which watch updates are written to the client before their
+/// revision is complete.
 const WRITE_BYTES: usize = 64 << 10;
 
 type Client = BufReader<UnixStream>;
@@ -94,7 +95,8 @@ impl Session {
         Self { request, agent: agent.clone(), permit: streams.permit() }
     }
 
-    /// Runs until the request is served or the client is gone.
+    /// Serves this session's long-lived request on `client`, until it completes or the client
+    /// disconnects.
     pub(crate) async fn run(self, mut client: Client) -> Result<()> {
         let Self { request, agent, permit } = self;
         if permit.is_none() {
@@ -126,7 +128,8 @@ impl Session {
     }
 }
 
-/// Sends `Begun`, the entries in batches, and last the revision.
+/// Streams a snapshot of the store keys under `prefix` to `client`: `Begun`, the entries in
+/// batches, and finally the revision.
 async fn send_snapshot(
     agent: &Agent,
     prefix: &str,
@@ -160,7 +163,7 @@ fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
     Ok(snapshot)
 }
 
-/// Sends `Begun`, the store's id, and then updates.
+/// Serves a resumable watch on store keys: sends `Begun`, the store's id, and then each update.
 async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Result<()> {
     reply(&mut client, &Answer::Begun).await?;
     let start = match request.after {
@@ -187,8 +190,8 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
     Ok(())
 }
 
-/// Waits for a call on behalf of a watcher, and reports an outage to it once. `None` if the watch
-/// is over: the client has the error, if there is one.
+/// Awaits a store call for a watching client, and notifies the client once per store outage.
+/// Returns `None` if the watch has ended, after sending any error.
 async fn wait_reporting_outage<T>(
     store: &Store,
     call: impl Future<Output = Result<T, StoreError>>,

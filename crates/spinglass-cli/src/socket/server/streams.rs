@@ -36,18 +36,21 @@ use crate::socket::delivery_codec;
 use crate::socket::endpoint::{unexpected, write_line};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
-/// Maximum number of streams: more commands than a person or a machine's scripts keep running.
+/// The maximum number of long-lived client streams on the agent's socket, well above what users and
+/// scripts normally keep open.
 pub(crate) const STREAMS_MAX: usize = 128;
 /// Maximum number of messages that the agent accepts before it acknowledges them.
 pub(crate) const UNACKNOWLEDGED_MAX: u64 = 64;
-/// How long a stream waits at its end for the agent's backlog to shrink.
+/// How long a finished publish stream waits for the agent's send backlog to shrink before it stops
+/// waiting for the flush.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping agent may take from closing its node to its exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
-/// Maximum bytes of one read or write of a stream: a full burst.
+/// The buffer size in bytes for reading or writing a message stream on the agent's socket, enough
+/// for a full burst.
 pub(crate) const BATCH_BYTES: usize = 128 << 10;
 
-/// How to publish a stream's messages.
+/// The options of a publish stream: the topic, and the headers and retention of its messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Publication {
     pub(crate) topic: String,
@@ -56,7 +59,8 @@ pub(crate) struct Publication {
     /// The headers of each message, encoded as a row.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     headers: Option<Hex>,
-    /// The messages to keep for later subscribers; `None` leaves the setting as it is.
+    /// Which of the topic's messages to retain for later subscribers; `None` leaves the setting
+    /// unchanged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keep: Option<Kept>,
     /// Whether the client understands [`Answer::Flushed`].
@@ -64,13 +68,14 @@ pub(crate) struct Publication {
     confirms: bool,
 }
 
-/// The messages of a topic that are kept.
+/// Selects which of a topic's messages are retained for later subscribers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Kept {
-    /// This many of the last messages.
+    /// Retain this many of the most recent messages.
     Last(usize),
-    /// The latest message of each key, which ends with this byte.
+    /// Retain the latest message for each key, where the key is the payload up to this separator
+    /// byte.
     Latest(u8),
 }
 
@@ -91,12 +96,14 @@ impl Publication {
         Self { topic: topic.into(), for_all, headers, keep, confirms: false }
     }
 
-    /// Asks the agent to confirm which messages it has sent. Released agents do not.
+    /// Asks the agent to confirm which messages it has sent to the network. Older agents ignore
+    /// this.
     pub(crate) fn with_confirmations(self) -> Self {
         Self { confirms: true, ..self }
     }
 
-    /// Prepares the topic for publishing. Returns it, and the headers of each message.
+    /// Validates the headers and creates a publisher for the topic. Returns the publisher and the
+    /// headers to attach to each message.
     fn begin(&self, agent: &Agent) -> Result<(Publisher, Row)> {
         let mut headers = Row::empty();
         if let Some(encoded) = &self.headers {
@@ -109,11 +116,11 @@ impl Publication {
     }
 }
 
-/// The permits for the agent's streams.
+/// A semaphore that limits the number of long-lived client streams on the agent's socket.
 #[derive(Debug, Clone)]
 pub(crate) struct Streams(Arc<Semaphore>);
 
-/// A new stream and its permit.
+/// An accepted subscribe or publish stream, holding one of the agent's limited stream permits.
 #[derive(Debug)]
 pub(crate) struct Stream {
     kind: Kind,
@@ -122,9 +129,9 @@ pub(crate) struct Stream {
 
 #[derive(Debug)]
 enum Kind {
-    /// A subscription's events.
+    /// A stream that sends a subscription's events to the client.
     Subscribed { batches: mpsc::Receiver<Vec<Delivery>>, continuations: bool },
-    /// Messages to publish, each with these headers.
+    /// A stream that publishes the client's messages, attaching `headers` to each.
     Published { publisher: Publisher, headers: Row, confirms: bool },
 }
 
@@ -135,7 +142,8 @@ impl Default for Streams {
 }
 
 impl Streams {
-    /// Checks the request and begins its stream, unless all are in use.
+    /// Validates a subscribe or publish request and sets up its stream. Fails if `STREAMS_MAX`
+    /// streams are open.
     pub(crate) fn begin(&self, request: &Request, agent: &Agent) -> Result<Stream> {
         let permit = self.permit().ok_or_else(|| {
             Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some"))
@@ -154,12 +162,13 @@ impl Streams {
         Ok(Stream { kind, _permit: permit })
     }
 
-    /// A permit for a stream, unless all are in use.
+    /// Tries to reserve a slot for a long-lived client stream; `None` if `STREAMS_MAX` are open.
     pub(crate) fn permit(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.0).try_acquire_owned().ok()
     }
 
-    /// The agent's region and address, and how many members and commands it has.
+    /// Returns the agent's region and address, and its numbers of known members and open client
+    /// streams.
     pub(crate) async fn agent_info(
         &self,
         node: &Node,
@@ -177,7 +186,8 @@ impl Streams {
 }
 
 impl Stream {
-    /// Runs until the client, or the node, is gone.
+    /// Sends subscription events to the client, or publishes its messages, until it disconnects or
+    /// the node stops.
     pub(crate) async fn run(self, mut connection: BufReader<UnixStream>) -> Result<()> {
         reply(&mut connection, &Answer::Begun).await?;
         match self.kind {
@@ -197,7 +207,8 @@ pub(crate) async fn reply(connection: &mut BufReader<UnixStream>, answer: &Answe
     write_line(connection, answer).await
 }
 
-/// Sends the events to the client.
+/// Encodes batches of subscription events onto `connection`, until the subscription ends or the
+/// client disconnects.
 pub(crate) async fn send_deliveries(
     connection: UnixStream,
     mut batches: mpsc::Receiver<Vec<Delivery>>,
@@ -227,8 +238,8 @@ pub(crate) async fn send_deliveries(
     }
 }
 
-/// Publishes the messages that come, and acknowledges them. With `flushing`, it also confirms how
-/// many that publisher has sent.
+/// Reads a client's messages, passes each to `publish`, and acknowledges them. With `flushing`,
+/// also confirms how many that publisher has sent.
 pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     connection: &mut BufReader<UnixStream>,
     flushing: Option<&Publisher>,
@@ -276,7 +287,7 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     }
 }
 
-/// Reads a message behind its length. `None` after the last one.
+/// Reads one length-prefixed message. Returns `None` at the end of the input.
 async fn read_message(input: &mut BufReader<impl AsyncRead + Unpin>) -> Result<Option<Bytes>> {
     let Ok(length) = input.read_u32().await.map(|length| length as usize) else { return Ok(None) };
     ensure!(length <= MESSAGE_BYTES_MAX, "a message has at most {MESSAGE_BYTES_MAX} bytes");
@@ -290,7 +301,8 @@ async fn read_message(input: &mut BufReader<impl AsyncRead + Unpin>) -> Result<O
     Ok(Some(payload.into()))
 }
 
-/// Publishes the messages that come on a topic of the agent, and waits until they are sent.
+/// Publishes the messages from `connection` through `publisher`, then waits until they are sent or
+/// the backlog stops shrinking.
 async fn publish(
     connection: &mut BufReader<UnixStream>,
     publisher: &Publisher,

@@ -2,47 +2,50 @@
 
 use crate::table::Table;
 
-/// Healthy half rounds, less [`RELAPSE_TICKS`] for each sick one, after which an earlier sickness
-/// is forgotten. A half round is healthy if at least half of its probes were answered.
+/// Healthy detector ticks, less [`RELAPSE_TICKS`] per unhealthy one, after which the rejoin penalty
+/// is cleared. A tick is healthy if at least half of its probes were answered.
 const WELL_TICKS: u32 = 20;
-/// The longest sickness that counts, in half rounds, so that an agent that was away for a day is
+/// The cap on the rejoin penalty, in detector ticks, so that an agent that was away for a day is
 /// not kept out for another one.
 const SICK_TICKS_MAX: u32 = 60;
-/// Healthy half rounds that a sick one cancels. If it cancelled all of them, an agent could never
-/// return in a network that loses one probe in five.
+/// How many healthy detector ticks one unhealthy tick cancels. If it cancelled all, an agent could
+/// never rejoin in a network that loses one probe in five.
 const RELAPSE_TICKS: u32 = 2;
-/// Half rounds in a row without a single answer after which an agent counts as cut off, by a
-/// partition or its own network, and not as flapping: a minute, longer than the troubles in Rapid's
-/// and Lifeguard's measurements. Such an agent may return without a further wait.
+/// Consecutive detector ticks without any probe answer after which an agent counts as cut off
+/// rather than flapping, and may rejoin without waiting: a minute, longer than the faults in
+/// Rapid's and Lifeguard's measurements.
 pub(super) const CUT_OFF_TICKS: u32 = 120;
-/// The fewest bad half rounds in a row that count as sick. Packet loss alone causes shorter runs
-/// so often that an agent which was removed by mistake would never return.
+/// Consecutive detector ticks with mostly unanswered probes before the rejoin penalty grows. Packet
+/// loss causes shorter runs so often that a wrongly removed agent would never rejoin.
 const SICK_TICKS_MIN: u32 = 3;
-/// Healthy half rounds after which an agent with fast rejoin returns, however long it was sick.
+/// Healthy detector ticks after which a removed agent with fast rejoin enabled rejoins, however
+/// long it was unhealthy.
 const FAST_REJOIN_TICKS: u32 = 2;
 
-/// The loss at which no probe is answered.
+/// The fixed-point value of a probe loss rate of 100 %.
 const LOSS_ONE: i32 = 1 << 12;
 /// Probes over which the loss is smoothed.
 const LOSS_MEMORY: i32 = 8;
-/// Weights of a silence and an answer if 1, 2 .. 7 of 10 probes of healthy agents are lost: 100
-/// ln(0.85 / lost), 100 ln((1 - lost) / 0.15).
+/// The suspicion score weights of a missed and an answered probe, at loss rates of 10 % to 70 %:
+/// 100 ln(0.85 / loss) and 100 ln((1 - loss) / 0.15).
 const WEIGHTS: [(i32, i32); 7] =
     [(214, 179), (145, 167), (104, 154), (75, 139), (53, 120), (35, 98), (19, 69)];
 
-/// The health of an agent.
+/// This agent's own connectivity, judged by the answers to its probes. It decides when the agent
+/// may rejoin after a removal.
 #[derive(Debug, Default)]
 pub(crate) struct Health {
-    /// Sick half rounds, in which most probes were not answered, since it was last well for
-    /// [`WELL_TICKS`].
+    /// The rejoin penalty: detector ticks in which most probes went unanswered, since the agent was
+    /// last healthy for [`WELL_TICKS`].
     sick: u32,
-    /// Half rounds in a row in which most probes were not answered.
+    /// Consecutive detector ticks in which most probes were not answered.
     bad: u32,
-    /// Healthy half rounds, less [`RELAPSE_TICKS`] for each sick one.
+    /// Detector ticks in which at least half of the probes were answered, less [`RELAPSE_TICKS`]
+    /// for each unhealthy one.
     well: u32,
-    /// Half rounds in a row in which no agent answered, or none was left to probe.
+    /// Consecutive detector ticks in which no agent answered, or none was left to probe.
     silent: u32,
-    /// Half rounds in a row in which probes were sent, and none was answered in time.
+    /// Consecutive detector ticks in which probes were sent and none was answered in time.
     unanswered: u8,
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
@@ -65,13 +68,14 @@ impl Health {
         (self.is_removed, self.well) = (true, 0);
     }
 
-    /// Forgets the sickness: lost probes at a former address are no sign of flapping at this one.
+    /// Clears the rejoin penalty after an address change: lost probes at the old address are no
+    /// sign of flapping at the new one.
     pub(crate) const fn on_moved(&mut self) {
         self.sick = 0;
     }
 
-    /// Notes whether an agent that is not under suspicion answered, in a half round in which others
-    /// did. The share that does not shows the network's loss and this agent's slowness.
+    /// Updates the loss estimate with one probe of an unsuspected agent, from a tick in which
+    /// others answered. The estimate reflects network loss and this agent's slowness.
     pub(crate) fn weigh(&mut self, answered: bool) {
         let target = if answered { 0 } else { LOSS_ONE };
         self.smoothed_loss += (target - self.smoothed_loss) / LOSS_MEMORY;
@@ -82,7 +86,8 @@ impl Health {
         self.smoothed_loss.unsigned_abs() * (1_000_000 / LOSS_ONE.unsigned_abs())
     }
 
-    /// The weights that a silence adds to a subject's score, and an answer takes off.
+    /// How much a missed probe adds to an agent's suspicion score, and how much an answer
+    /// subtracts, at the current loss rate.
     ///
     /// The score is that of Wald's sequential test (1945): the logarithm, in hundredths, of how
     /// much likelier a dead or nearly dead agent gives these observations than a healthy one; never
@@ -94,13 +99,15 @@ impl Health {
         WEIGHTS.get(row - 1).copied().unwrap_or((0, 0))
     }
 
-    /// Takes in whether any of a half round's probes was answered without waiting in a queue.
+    /// Updates the count of consecutive detector ticks in which no probe was answered without
+    /// queueing delay.
     pub(crate) const fn judge_delay(&mut self, sent: usize, any_prompt: bool) {
         let is_unanswered = sent > 0 && !any_prompt;
         self.unanswered = if is_unanswered { self.unanswered.saturating_add(1) } else { 0 };
     }
 
-    /// Takes in how many of a half round's probes were answered.
+    /// Updates the health counters from the numbers of probes sent and answered in one detector
+    /// tick.
     pub(crate) fn judge(&mut self, sent: usize, answered: usize) {
         if answered > 0 {
             if self.silent >= CUT_OFF_TICKS {
@@ -136,10 +143,9 @@ impl Health {
         self.is_removed && self.well >= wait
     }
 
-    /// Lets a removed agent begin a new incarnation once it has been well for long enough: for as
-    /// long as it was sick, and `return_rounds` more if it was sick at all. An agent that was never
-    /// sick, only parted from its observers by a partition, or that was alone for long, returns at
-    /// once.
+    /// Rejoins a removed agent in a new incarnation once it has been healthy for as long as its
+    /// probes failed, plus `return_rounds`. An agent that was only partitioned from its observers,
+    /// or long alone, rejoins at once.
     pub(crate) fn on_tick(&mut self, table: &mut Table, return_rounds: u32) {
         if self.may_return(return_rounds) {
             self.rejoin(table);
@@ -148,7 +154,7 @@ impl Health {
         }
     }
 
-    /// Lets a removed agent return without that wait, if its probes are answered again.
+    /// Rejoins a removed agent without waiting out its penalty, if its probes are answered again.
     pub(crate) fn rejoin_if_healthy(&mut self, table: &mut Table) {
         if self.is_removed && self.well >= FAST_REJOIN_TICKS {
             self.rejoin(table);
@@ -166,7 +172,8 @@ mod tests {
     use super::*;
     use crate::rng::Prng;
 
-    /// An agent that got no answer for this many half rounds, then one.
+    /// The health state of an agent that got no probe answer for `ticks` detector ticks, and then
+    /// one answer.
     fn after_silence(ticks: u32) -> Health {
         let mut health = Health::default();
         health.judge(2, 2);

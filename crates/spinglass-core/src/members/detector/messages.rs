@@ -16,7 +16,8 @@ use crate::security::crypto::{Crypto, PublicKey, Signature};
 use crate::table::{RowKey, Version, ZonePath};
 use crate::wire::{Malformed, Put, Reader};
 
-/// Maximum number of accusations in a verdict: one per ring.
+/// Maximum number of signed failure reports in a removal verdict: one for each hash ring that
+/// assigns an observer.
 pub const ACCUSATIONS_MAX: usize = OBSERVERS_MAX as usize;
 
 /// Prefix of the signed bytes, so that the signature is valid for nothing else.
@@ -28,15 +29,16 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass accusation 1";
 /// accusations of different times don't add up to a verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Accusation {
-    /// The observer's key.
+    /// The table row key of the observer that reports the failure.
     pub observer: RowKey,
-    /// The counter of the accused row's version.
+    /// The version counter of the accused agent's table row, as the observer held it.
     pub counter: u64,
     /// The observer's signature.
     pub signature: Signature,
 }
 
-/// Accusations of one agent: one, or a quorum that removes it.
+/// Signed reports (accusations) that one agent is unreachable: a single one, or a quorum that
+/// removes the agent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
     /// The region of the accused agent.
@@ -76,7 +78,7 @@ impl Verdict {
         Ok(Self { zone, subject, incarnation, accusations })
     }
 
-    /// Appends the accusations.
+    /// Appends the wire encoding of the accused agent's identity and the accusations to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_text(self.zone.as_str());
         buffer.put_u64(self.subject.0);
@@ -89,7 +91,7 @@ impl Verdict {
     }
 }
 
-/// Signs an accusation.
+/// Signs `observer`'s statement that it cannot reach `subject`, whose table row has `version`.
 pub fn accuse(
     zone: &ZonePath,
     subject: RowKey,

@@ -60,31 +60,32 @@ use health::{CUT_OFF_TICKS, Health};
 use outlook::{Outlook, Silence};
 use survey::Survey;
 
-/// Half rounds between two regular probes.
+/// Detector ticks, each one probe timeout long, between two regular probes.
 const REGULAR_TICKS: u32 = 2;
-/// Half rounds between two probes of a suspect behind an overloaded link.
+/// Detector ticks between two probes of a suspected agent behind an overloaded link.
 const OVERLOADED_TICKS: u32 = 4;
-/// Half rounds for which a late answer still counts for its subject.
+/// Detector ticks for which a late answer to a probe is still accepted.
 const LATE_TICKS: u32 = 20;
-/// Minimum number of half rounds for which a subject is watched: its score needs some to settle.
+/// Minimum number of detector ticks for which an agent stays under suspicion, so that its score can
+/// settle.
 const WATCH_TICKS: u32 = 8;
-/// The score at which the subject's other observers are asked to probe too: after two silences in a
-/// healthy network. At 5 % loss each way, loss alone causes these once in a hundred times.
+/// The suspicion score at which an agent's other observers are asked to probe it too: two missed
+/// probes in a healthy network. At 5 % loss each way, that happens once in 100 times.
 const SUSPICION_SCORE: i32 = 400;
-/// The score at which the subject is accused. One observer is wrong once in exp(8.5) = 5,000 times,
-/// and seven must be wrong at the same time. In a healthy network it takes four silences.
+/// The suspicion score at which an agent is reported as failed: four missed probes in a healthy
+/// network. One observer errs once in exp(8.5) = 5,000 times, and seven must err at once.
 const ACCUSE_SCORE: i32 = 850;
-/// The highest score, so that some answers clear any subject.
+/// The cap on the suspicion score, so that a few probe answers clear any suspect.
 const SCORE_MAX: i32 = 1200;
-/// Half rounds between two repetitions of an accusation that stands.
+/// Detector ticks between resends of a failure report (accusation) that is still valid.
 const REPEAT_TICKS: u32 = 4;
-/// Half rounds for which an accusation stands unless it is repeated.
+/// Detector ticks after which a failure report (accusation) expires unless it is repeated.
 const STAND_TICKS: u32 = 10;
-/// Unanswered probes in a row, while others answered, after which an observer drops its subject by
-/// itself if no other observer could agree: three times as many as one of a quorum needs.
+/// Consecutive missed probes, while other agents answered, after which an observer removes a
+/// suspect alone if no quorum is possible: three times as many as an accusation needs.
 const ALONE_SILENCES: u32 = 12;
-/// Unanswered probes in a row after which a subject should have been removed, so that many agents
-/// may have failed; and half rounds between two surveys.
+/// Consecutive missed probes after which a suspect's removal is overdue, which starts a check for
+/// mass failure. `SURVEY_PAUSE_TICKS` separates such checks.
 const OVERDUE_PROBES: u32 = 8;
 const SURVEY_PAUSE_TICKS: u32 = 8;
 /// Up to this many observers, nearly all must agree on an accusation. They are too few to make up
@@ -94,13 +95,13 @@ const FEW_OBSERVERS: usize = 4;
 /// Maximum difference between the row versions in a verdict's accusations. They were made at about
 /// the same time, but the row's news reaches their observers at different times.
 const VERSIONS_APART: u64 = 2;
-/// Minimum number of half rounds between two verdicts on this agent that it accepts unchecked, and
-/// between its start and the first.
+/// Minimum detector ticks, since the start or the last removal, before this agent accepts an
+/// unverified notice of its own removal.
 const TTL_TICKS: u32 = 20;
-/// Number of agents to which an agent shows a new verdict.
+/// Number of agents to which a new removal verdict is forwarded.
 const VERDICT_FANOUT: usize = 4;
-/// Maximum number of verdicts kept, to show them to agents that missed them; the oldest is
-/// forgotten first.
+/// Maximum number of removal verdicts kept for agents that missed them; the oldest is evicted
+/// first.
 const VERDICTS_MAX: usize = 256;
 
 /// Context in which the detector handles one input.
@@ -111,19 +112,20 @@ pub(crate) struct DetectorCx<'a> {
     pub(crate) outbox: Post<'a>,
     pub(crate) stats: &'a mut Stats,
     pub(crate) paths: &'a PathTable,
-    /// The length of a half round.
+    /// The length of a detector tick: one probe timeout.
     pub(crate) interval: Duration,
 }
 
 impl DetectorCx<'_> {
-    /// Whether a suspect is not probed in a half round. On an overloaded link all agents have many,
-    /// and their probes would add to the loss (as with local health in Lifeguard).
+    /// Whether to skip probing a suspect in this tick because the link is overloaded. All agents
+    /// then have many suspects, and probes would add to the loss (as with local health in
+    /// Lifeguard).
     fn skips(&self, to: SocketAddr, tick: u32) -> bool {
         !tick.is_multiple_of(OVERLOADED_TICKS) && self.paths.is_overloaded(to, self.now)
     }
 
-    /// Half rounds, beyond its own, for which a probe to an address is awaited: with the path's
-    /// usual queues, and without them.
+    /// Extra detector ticks to wait for a probe answer from `to`: with the path's usual queueing
+    /// delay, and without it.
     fn extra_ticks(&self, to: SocketAddr) -> (u32, u32) {
         let ticks = |time: Duration| {
             let ticks = time.as_nanos() / self.interval.as_nanos().max(1);
@@ -138,18 +140,18 @@ impl DetectorCx<'_> {
 pub(crate) struct Detector {
     config: DetectorConfig,
     own: RowKey,
-    /// Half rounds so far.
+    /// The number of detector ticks so far; each lasts one probe timeout.
     tick: u32,
-    /// When the next half round is due. If it comes late, this agent was asleep.
+    /// When the next detector tick is due. A late tick means that this process was paused.
     due: Instant,
-    /// The half round in which this agent last learned that the region removed it.
+    /// The detector tick in which this agent last learned that the region removed it.
     removed_at: u32,
-    /// Checksum of the agents that the subjects were chosen from.
+    /// Checksum of the region's membership when the probe targets were last chosen.
     checksum: u64,
-    /// The table's revision when the agents were last compared.
+    /// The table's revision when the region's membership was last checked for changes.
     revision: u64,
     subjects: Vec<RowKey>,
-    /// The subject to probe next.
+    /// The round-robin index into `subjects`, the agents that this one probes.
     next: usize,
     probes: VecDeque<Probe>,
     watched: BTreeMap<RowKey, Watch>,
@@ -159,19 +161,19 @@ pub(crate) struct Detector {
     health: Health,
     outlook: Outlook,
     survey: Option<Box<Survey>>,
-    /// The half round from which another survey may begin.
+    /// The earliest detector tick at which another check for mass failure (survey) may begin.
     next_survey: u32,
     rng: Prng,
 }
 
-/// A probe that was sent.
+/// A liveness probe that was sent recently, with its deadline and outcome.
 #[derive(Debug)]
 struct Probe {
     number: u64,
     to: RowKey,
-    /// The half round at whose end it is judged.
+    /// The detector tick at whose end the probe times out.
     tick: u32,
-    /// An answer in the last so many half rounds has waited in a queue.
+    /// An answer within this many ticks of the timeout counts as delayed by queueing.
     queued_ticks: u8,
     answered: bool,
     is_prompt: bool,
@@ -179,37 +181,38 @@ struct Probe {
     under_suspicion: bool,
 }
 
-/// A subject under suspicion.
+/// The evidence against a monitored agent that is suspected of having failed.
 #[derive(Debug)]
 struct Watch {
     since: u32,
-    /// How much likelier it is dead than alive: see [`Health::weights`].
+    /// The log-likelihood ratio that the suspect is dead rather than alive: see
+    /// [`Health::weights`].
     score: i32,
     silence: Silence,
     /// Unanswered probes in a row, whether or not others were answered.
     unanswered: u32,
     suspicion_sent: bool,
-    /// The half round in which it was accused.
+    /// The detector tick in which this agent reported the suspect as failed, if it has.
     accused: Option<u32>,
 }
 
-/// An agent that was removed.
+/// The verdict that removed a failed agent, kept for agents that missed it.
 #[derive(Debug)]
 struct Removal {
-    /// The half round of the removal.
+    /// The detector tick in which the agent was removed.
     since: u32,
     verdict: Verdict,
     /// The removed agent's last address.
     address: Option<SocketAddr>,
 }
 
-/// An accusation that stands.
+/// An observer's failure report (accusation) that has not expired.
 #[derive(Debug)]
 struct Standing {
-    /// The incarnation that it accuses.
+    /// The incarnation of the agent that is reported as failed.
     incarnation: Incarnation,
     accusation: Accusation,
-    /// The half round in which it was last made or received.
+    /// The detector tick in which the accusation was last made or received.
     last_seen: u32,
 }
 
@@ -244,7 +247,7 @@ impl Detector {
 
     // --- half rounds
 
-    /// Judges the last half round's probes and sends this one's. Returns when the next is due.
+    /// Evaluates the previous tick's probes and sends new ones. Returns when the next tick is due.
     pub(crate) fn on_tick(&mut self, cx: &mut DetectorCx<'_>) -> Instant {
         let interval = self.config.probe_timeout;
         let late = cx.now.since(self.due) > interval / 2;
@@ -273,7 +276,7 @@ impl Detector {
         self.due
     }
 
-    /// Chooses this agent's subjects anew if the region's agents have changed.
+    /// Recomputes which agents this one monitors, if the region's membership has changed.
     fn choose_subjects(&mut self, table: &Table) {
         if table.peers_revision() == self.revision {
             return;
@@ -361,13 +364,13 @@ impl Detector {
             || self.survey.as_ref().is_some_and(|it| it.suspects(agent))
     }
 
-    /// Whether an agent is among many that have stopped answering.
+    /// Whether the running check for mass failure has found `agent` unresponsive.
     pub(crate) fn is_unresponsive(&self, agent: RowKey) -> bool {
         self.survey.as_ref().is_some_and(|survey| survey.is_unresponsive(agent))
     }
 
-    /// Rows that this agent drops by itself: agents that it has accused for this many rounds, or
-    /// that no other agent could accuse, and small zones that are silent.
+    /// Returns the table rows to drop without a quorum: agents accused for `rounds` rounds or with
+    /// no other observer left, and small zones that do not answer.
     pub(crate) fn lost(&mut self, rounds: u32, table: &Table) -> Vec<RowKey> {
         let patience = rounds.saturating_mul(REGULAR_TICKS);
         let is_lost = |(subject, watch): &(&RowKey, &Watch)| {
@@ -414,7 +417,7 @@ impl Detector {
         silent.map(|(subject, _)| *subject)
     }
 
-    /// Notes that this agent has a new address.
+    /// Clears this agent's rejoin penalty after its address has changed.
     pub(crate) const fn on_moved(&mut self) {
         self.health.on_moved();
     }
@@ -441,7 +444,8 @@ impl Detector {
         self.watched.entry(subject).or_insert(fresh)
     }
 
-    /// Notifies the other observers of new suspicions, and accuses subjects.
+    /// Notifies the other observers of newly suspected agents, and sends accusations of those whose
+    /// score is high enough.
     fn send_suspicions(&mut self, cx: &mut DetectorCx<'_>) {
         let watched: Vec<RowKey> = self.watched.keys().copied().collect();
         for subject in watched {
@@ -472,8 +476,8 @@ impl Detector {
         is_run || observers().len() > FEW_OBSERVERS
     }
 
-    /// Sends the probes of this half round. Returns false if some agents are under suspicion and
-    /// there is no other one to probe beside them.
+    /// Sends this tick's probes. Returns `false` if there are suspects but no unsuspected agent to
+    /// probe as a check of this agent's own network.
     fn send_probes(&mut self, cx: &mut DetectorCx<'_>) -> bool {
         let mut has_witness = true;
         let mut targets: Vec<RowKey> = self.watched.keys().copied().collect();
@@ -535,8 +539,8 @@ impl Detector {
         }
     }
 
-    /// An agent's answer to a probe. Returns whether it was expected. A probe of a dead agent may
-    /// reach another one that has its address now: that answer says nothing.
+    /// Records a probe answer and returns whether it was expected. An answer from another agent
+    /// that has taken over a dead agent's address does not count.
     pub(crate) fn on_answer(&mut self, number: u64, from: RowKey, table: &mut Table) -> bool {
         if self.survey.as_mut().is_some_and(|survey| survey.on_answer(number, from)) {
             return true;
@@ -557,7 +561,8 @@ impl Detector {
         true
     }
 
-    /// Notes that another observer suspects an agent, or that another agent suspects a zone.
+    /// Starts probing an agent or zone that another agent suspects, or checks for mass failure if
+    /// this agent is not among its observers.
     pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
         self.survey.iter_mut().for_each(|survey| survey.on_suspicion(subject));
         if self.subjects.contains(&subject) {
@@ -569,7 +574,8 @@ impl Detector {
         }
     }
 
-    /// Handles accusations of one agent: a single one, as observers exchange them, or a quorum.
+    /// Verifies and stores received accusations of one agent, a single one or a quorum, and removes
+    /// the agent once a quorum agrees.
     ///
     /// # Errors
     /// The observer that an accusation names did not sign it.
@@ -625,9 +631,9 @@ impl Detector {
         Ok(())
     }
 
-    /// Accepts unchecked that the region removed this agent: an agent that shows a verdict refuses
-    /// its rows, and the other side of a partition may have had fewer or other observers than this
-    /// agent's table says. A lie costs a new incarnation now and then, and nothing else.
+    /// Accepts an unverified notice that the region removed this agent: its sender rejects this
+    /// agent's rows anyway, and across a partition the observers may have differed. A false notice
+    /// costs only an occasional new incarnation.
     fn on_own_verdict(&mut self, table: &mut Table) {
         let is_early = self.tick.saturating_sub(self.removed_at) < TTL_TICKS;
         if !self.health.is_removed() && !is_early {
@@ -642,7 +648,8 @@ impl Detector {
         self.verdicts.contains_key(&agent) && table.agent(agent).is_none()
     }
 
-    /// Shows a removed agent the verdict, when it behaves as if it were still in the region.
+    /// Sends a removed agent the verdict that removed it, when it behaves as if it were still in
+    /// the region.
     pub(crate) fn on_sign_of(&self, agent: RowKey, to: SocketAddr, cx: &mut DetectorCx<'_>) {
         if let Some(removal) = self.verdicts.get(&agent)
             && cx.table.agent(agent).is_none()
@@ -651,10 +658,9 @@ impl Detector {
         }
     }
 
-    /// Shows the verdicts to an agent that still holds rows of removed agents. A removed agent that
-    /// is still listed after a long time was cut off, and might not contact this agent for as long
-    /// again, so it gets its verdict too. It does not get it sooner: an agent in trouble must not
-    /// learn of its verdict before it notices the trouble.
+    /// Sends removal verdicts to a peer whose row listing still has removed agents. An agent still
+    /// listed long after its removal was cut off and might not make contact soon, so it gets its
+    /// verdict too. Not sooner: it must first notice its own trouble.
     pub(crate) fn on_inventory(
         &mut self,
         to: SocketAddr,
@@ -706,7 +712,7 @@ impl Detector {
         self.decide(subject, cx);
     }
 
-    /// The addresses of a subject's other observers.
+    /// The addresses of the agents, other than this one, that monitor `subject`.
     fn other_observers(&self, subject: RowKey, table: &Table) -> Vec<SocketAddr> {
         let observers = rings::observers(subject, keys(table), self.config.observers);
         let others = observers.into_iter().filter(|observer| *observer != self.own);
@@ -745,8 +751,8 @@ impl Detector {
         self.show(verdict, cx);
     }
 
-    /// Shows a verdict to the next agent by key, and to a few random ones. Chance alone would miss
-    /// one agent in fifty, which would keep using the dead one until its next gossip.
+    /// Sends a removal verdict to the next agent by key and a few random ones. Random choice alone
+    /// would miss one agent in fifty, which would use the dead one until its next gossip.
     fn show(&mut self, verdict: Verdict, cx: &mut DetectorCx<'_>) {
         let frame = [Frame::Accusations(verdict)];
         let others: Vec<RowKey> = keys(cx.table).filter(|agent| *agent != self.own).collect();

@@ -28,26 +28,29 @@ use crate::table::{RowKey, Table};
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
-/// Half rounds without a datagram from others after which an agent says that it is cut off.
+/// Detector ticks without any incoming datagram after which an agent reports that it is cut off.
 const CUT_OFF_TICKS: u32 = 16;
-/// Half rounds without a datagram from others after which the only other agent is dropped.
+/// Detector ticks without any incoming datagram after which an agent drops its only peer.
 const ONLY_OTHER_TICKS: u32 = 20;
-/// Half rounds without a datagram from others after which any other agent is probed.
+/// Detector ticks without any incoming datagram after which an arbitrary agent is probed to test
+/// connectivity.
 const QUIET_TICKS: u32 = 3;
-/// Number of zones that a representative watches in each table with a zone that it represents.
+/// Number of sibling zones that a zone's representative probes, at each level at which it
+/// represents a zone.
 const NEIGHBOURS: usize = 2;
 /// Unanswered probes of a zone after which others are notified.
 const SUSPICION_SILENCES: u32 = 2;
 /// Unanswered probes after which a zone is dropped if another agent suspects it, too.
 const DROP_SILENCES: u32 = 8;
-/// Unanswered probes after which a suspected zone is dropped if it has more agents than contacts.
+/// Unanswered probes after which a suspected zone is dropped if its row lists contact addresses for
+/// only some of its agents.
 const LARGER_DROP_SILENCES: u32 = 25;
 /// Rounds without a new row after which a zone is dropped even if no other agent suspects it. A
 /// zone issues a row every ten rounds, and gossip needs some more to bring it.
 const ALONE_ROUNDS: u32 = 12;
 /// How often one zone may be dropped within [`DROPS_TICKS`] without an answer in between.
 const DROPS_MAX: u32 = 2;
-/// Half rounds after which earlier drops of a zone no longer count.
+/// Detector ticks after which the count of how often a zone was dropped is reset.
 const DROPS_TICKS: u32 = 1200;
 /// Maximum number of zones under suspicion.
 const WATCHED_MAX: usize = 64;
@@ -55,18 +58,17 @@ const WATCHED_MAX: usize = 64;
 const SUSPECTERS_MAX: usize = 4;
 /// Maximum number of dropped agents' addresses that are probed.
 const MISSED_MAX: usize = 64;
-/// Half rounds for which such an address is probed.
+/// Detector ticks for which a dropped agent's address is still probed, in case it returns.
 const MISSED_TICKS: u32 = 1200;
-/// Half rounds for which an answer counts.
+/// Detector ticks for which a late answer to a probe is still accepted.
 const LATE_TICKS: u32 = 20;
 /// The logarithm, in hundredths, of how much likelier a dead agent must be to leave a run of probes
 /// unanswered than a healthy one: exp(18) is 65 million.
 const SILENCE_SCORE: u32 = 1800;
-/// The lower score that suffices if another agent must have noticed the silence, too: exp(10) is
-/// 22,000.
+/// The log-likelihood score, in hundredths, that a run of missed probes needs when another agent
+/// must confirm the failure: exp(10) is 22,000.
 const RUN_SCORE: u32 = 1000;
-/// The weight of an unanswered probe if 1, 2 .. 7 of 10 probes of healthy agents are lost:
-/// 100 ln(1 / lost).
+/// The score that a missed probe adds at loss rates of 10 % to 70 %: 100 ln(1 / loss).
 const SILENCE_WEIGHTS: [u32; 7] = [230, 161, 120, 92, 69, 51, 36];
 
 /// Probes in a row without an answer while others were answered.
@@ -74,12 +76,14 @@ const SILENCE_WEIGHTS: [u32; 7] = [230, 161, 120, 92, 69, 51, 36];
 pub(super) struct Silence {
     /// The number of consecutive unanswered probes.
     pub(super) count: u32,
-    /// The sum of their [`SILENCE_WEIGHTS`].
+    /// The sum of the [`SILENCE_WEIGHTS`] of the missed probes; the higher, the less likely packet
+    /// loss explains them.
     score: u32,
 }
 
 impl Silence {
-    /// Counts one more. `lost_ppm` of a million probes of healthy agents are lost.
+    /// Counts one more missed probe, weighted by `lost_ppm`, the loss rate to healthy agents in
+    /// parts per million.
     pub(super) fn note(&mut self, lost_ppm: u32) {
         let tenths = (lost_ppm as usize + 50_000) / 100_000;
         let row = tenths.clamp(1, SILENCE_WEIGHTS.len());
@@ -92,7 +96,7 @@ impl Silence {
         self.score >= RUN_SCORE
     }
 
-    /// Whether there were this many, and packet loss can be ruled out.
+    /// Whether at least `count` probes in a row were missed, and packet loss can be ruled out.
     pub(super) const fn proves(&self, count: u32) -> bool {
         self.count >= count && self.score >= SILENCE_SCORE
     }
@@ -103,7 +107,7 @@ impl Silence {
 struct Suspected {
     silence: Silence,
     is_notified: bool,
-    /// Other agents that suspect it, and whether each was notified that this agent does, too.
+    /// Other agents that suspect the zone, and whether each was notified that this agent does, too.
     suspecters: Vec<(SocketAddr, bool)>,
 }
 
@@ -113,7 +117,7 @@ struct Probe {
     number: u64,
     to: SocketAddr,
     zone: Option<RowKey>,
-    /// The half round at whose end it is judged.
+    /// The detector tick at whose end the probe times out.
     tick: u32,
     answered: bool,
 }
@@ -121,14 +125,15 @@ struct Probe {
 #[derive(Debug)]
 pub(super) struct Outlook {
     tick: u32,
-    /// Whether another member was seen since the last half round.
+    /// Whether a datagram from another member has arrived since the last detector tick.
     has_heard: bool,
-    /// Half rounds in a row in which no other member was seen.
+    /// Consecutive detector ticks without a datagram from another member.
     quiet: u32,
     is_cut_off: bool,
     probes: VecDeque<Probe>,
     watched: BTreeMap<RowKey, Suspected>,
-    /// Addresses of agents that this agent dropped by itself, and when.
+    /// Addresses of agents that this agent dropped without a quorum, each with the tick of the
+    /// drop.
     missed: VecDeque<(SocketAddr, u32)>,
     /// When a zone was first dropped, and how often in all.
     drops: BTreeMap<RowKey, (u32, u32)>,
@@ -160,7 +165,8 @@ impl Outlook {
         self.is_cut_off
     }
 
-    /// An answer to a probe. Returns whether it was expected.
+    /// Records a probe answer, which clears the suspicion of its zone or reconnects a dropped
+    /// agent. Returns whether it was expected.
     pub(super) fn on_answer(&mut self, number: u64, table: &mut Table) -> bool {
         let found = self.probes.iter_mut().find(|probe| probe.number == number);
         let Some(probe) = found.filter(|probe| !probe.answered) else { return false };
@@ -197,7 +203,7 @@ impl Outlook {
         has_capacity.then(|| self.watched.entry(zone).or_default())
     }
 
-    /// Whether any of these probes was answered in the last half round.
+    /// Whether any probe that is due in the current detector tick was answered.
     pub(super) fn any_answered(&self) -> bool {
         self.probes.iter().any(|probe| probe.tick == self.tick && probe.answered)
     }
@@ -208,7 +214,8 @@ impl Outlook {
         self.probes.clear();
     }
 
-    /// Judges the last half round. `any_answered` says whether any agent answered a probe.
+    /// Evaluates the last tick's probes of zones, and detects whether this agent is cut off.
+    /// `any_answered`: whether any agent answered a probe.
     pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
         self.quiet = if self.has_heard { 0 } else { self.quiet.saturating_add(1) };
         self.has_heard = false;
@@ -233,9 +240,9 @@ impl Outlook {
         self.watched.retain(|zone, _| table.small_zone(*zone).is_some());
     }
 
-    /// Begins a half round: notifies others of suspicions, and sends probes. `needs_witness`: an
-    /// agent of the region is under suspicion, and no other one there can show that this agent's
-    /// network works.
+    /// Starts a detector tick: reports suspected zones and sends probes. `needs_witness`: the
+    /// region has a suspect, but no other agent whose answer could show that the local network
+    /// works.
     pub(super) fn on_tick(
         &mut self,
         is_regular: bool,
@@ -295,7 +302,8 @@ impl Outlook {
         }
     }
 
-    /// The rows that this agent drops now, after its own probes.
+    /// Returns the table rows to drop because this agent's own probes failed: silent small zones,
+    /// or its only peer.
     pub(super) fn lost(&mut self, table: &Table) -> Vec<RowKey> {
         let mut lost = Vec::new();
         for (zone, doubted) in &self.watched {

@@ -9,9 +9,9 @@ use alloc::vec::Vec;
 
 use crate::table::RowKey;
 
-/// The tenths of the rings in which an agent must be accused before it is removed. A quarter of the
-/// region may be away without much delay of a verdict, and a fifth may lie without causing one: 1
-/// agent in 1,000 has 7 liars among its observers then.
+/// The removal quorum: the tenths of the observer rings in which an agent must be accused. A
+/// quarter of the region may be down without much delay, and a fifth may lie without causing a
+/// removal: 1 agent in 1,000 then has 7 lying observers.
 ///
 /// Rings count, not observers: the number of observers differs between agents that have learned of
 /// different deaths, while a live observer keeps its rings when others go.

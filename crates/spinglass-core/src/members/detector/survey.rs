@@ -24,46 +24,52 @@ use crate::table::{RowKey, Table};
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
-/// Agents in the sample, and the half rounds that they have to answer.
+/// Number of agents probed at random to detect a mass failure. They have `SAMPLE_TICKS` detector
+/// ticks to answer.
 const SAMPLE: usize = 32;
 const SAMPLE_TICKS: u32 = 3;
-/// The part of the sample that must be silent. Verdicts remove a smaller one.
+/// A mass failure is assumed if one in this many sampled agents is silent. Fewer failures are left
+/// to removal by quorum.
 const SILENT_ONE_IN: usize = 5;
-/// Probes in a half round: at first, and after so many half rounds without a result.
+/// Maximum probes per detector tick in a check for mass failure. After `FAST_TICKS` ticks without a
+/// result, the limit is `SLOW_PROBES_MAX`.
 const PROBES_MAX: usize = 2048;
 const SLOW_PROBES_MAX: usize = 8;
 const FAST_TICKS: u32 = 40;
-/// Half rounds after which all agents are probed again.
+/// Detector ticks after which a check for mass failure probes all agents again.
 const EXTEND_TICKS: u32 = 8;
-/// Agents that are notified of the survey in each round.
+/// Number of responsive agents that are asked in each round to check for mass failure too.
 const NOTIFIED: usize = 3;
 /// Unanswered probes after which an agent is no longer reported to newcomers.
 const UNRESPONSIVE_PROBES: u32 = 6;
 /// Unanswered probes after which a dropped agent is dropped again. Gossip may bring back a later
 /// row of it, which it issued just before it failed.
 const RETURN_PROBES: u32 = 4;
-/// Agents that must have dropped a suspect of a narrow survey. One or two may only have broken
-/// links to it, like this one.
+/// How many other agents must have dropped a suspect before this one does, outside a mass failure.
+/// One or two may only have broken links to it, like this one.
 const REPORTERS: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct Survey {
     /// The agents that have not answered.
     suspects: BTreeMap<RowKey, Suspect>,
-    /// Whether the survey probes more agents than those that others have dropped.
+    /// Whether the whole region is checked for mass failure, rather than only agents that others
+    /// have dropped.
     is_wide: bool,
-    /// The size of the sample, until it has been judged.
+    /// The number of agents in the initial random sample; `None` once its result has been
+    /// evaluated.
     sample: Option<usize>,
-    /// Half rounds since the survey began, or since the network came back.
+    /// Detector ticks since the check for mass failure began, or since the network came back.
     ticks: u32,
-    /// Half rounds in a row without any answer.
+    /// Consecutive detector ticks in which no probe was answered.
     unanswered_ticks: u32,
     /// The suspect that was probed last.
     cursor: RowKey,
     has_answer: bool,
-    /// Whether another agent misses one of the suspects.
+    /// Whether another agent has reported that it cannot reach one of the suspects either.
     is_confirmed: bool,
-    /// The number of a probe follows from this and its target, so a late answer still counts.
+    /// A random value from which each target's probe number is derived, so that a late answer still
+    /// matches.
     secret: u64,
 }
 
@@ -72,14 +78,16 @@ struct Suspect {
     probes: u32,
     is_awaited: bool,
     silence: Silence,
-    /// Probes that the suspect must still miss, since its row has been away.
+    /// Probes that the suspect must still miss before it is dropped again, if gossip brings its
+    /// table row back.
     grace: u32,
-    /// Other agents that have dropped it, up to [`REPORTERS`].
+    /// Other agents that have dropped this suspect, up to [`REPORTERS`].
     reporters: Vec<SocketAddr>,
 }
 
 impl Survey {
-    /// A narrow survey without suspects.
+    /// Creates a failure check without suspects. Until it is widened, it probes only agents that
+    /// others have dropped.
     pub(super) fn new(rng: &mut Prng) -> Box<Self> {
         Box::new(Self {
             suspects: BTreeMap::new(),
@@ -117,7 +125,7 @@ impl Survey {
         self.suspects.is_empty()
     }
 
-    /// Notes that another agent has dropped one.
+    /// Records that `reporter` has dropped `agent`, and makes `agent` a suspect to probe.
     pub(super) fn on_dropped(&mut self, agent: RowKey, reporter: SocketAddr) {
         if self.suspects(agent) || self.suspects.len() < SLOW_PROBES_MAX {
             let reporters = &mut self.suspects.entry(agent).or_default().reporters;
@@ -137,20 +145,22 @@ impl Survey {
             .is_some_and(|it| it.probes >= UNRESPONSIVE_PROBES && it.grace == 0)
     }
 
-    /// Handles an answer to a probe. Returns whether the probe was of this survey.
+    /// Clears the suspicion of an agent that answered a probe. Returns whether it was a suspect and
+    /// the probe belonged to this check.
     pub(super) fn on_answer(&mut self, number: u64, from: RowKey) -> bool {
         let is_expected = number == mix(from.0.into(), self.secret);
         self.has_answer |= is_expected;
         is_expected && self.suspects.remove(&from).is_some()
     }
 
-    /// Notes that another agent gets no answer from one.
+    /// Records that another agent cannot reach `subject`, which confirms the mass failure if it is
+    /// a suspect here too.
     pub(super) fn on_suspicion(&mut self, subject: RowKey) {
         self.is_confirmed |= self.is_wide && self.suspects(subject);
     }
 
-    /// Judges the probes of the last half round. `any_answered`: whether another probe was
-    /// answered.
+    /// Counts the last tick's missed probes against the suspects. `any_answered`: whether a probe
+    /// outside this check was answered.
     pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
         let any_answered = core::mem::take(&mut self.has_answer) || any_answered;
         if self.is_wide && any_answered && self.unanswered_ticks >= ALONE_SILENCES {
@@ -173,7 +183,8 @@ impl Survey {
         });
     }
 
-    /// Sends the probes of a half round.
+    /// Sends one detector tick's probes to the suspects, widening or ending the check for mass
+    /// failure as needed.
     pub(super) fn on_tick(&mut self, rng: &mut Prng, cx: &mut DetectorCx<'_>) {
         if self.is_over() || self.ticks > 2 * FAST_TICKS && self.unanswered_ticks == 0 {
             self.suspects.clear();
@@ -215,8 +226,8 @@ impl Survey {
         }
     }
 
-    /// While no agent answers, silence proves nothing, and the survey only searches for an agent
-    /// that is alive. It then probes all suspects at intervals that double.
+    /// Whether to limit probing in this tick because no agent answers. Silence then proves nothing,
+    /// so all suspects are probed only at doubling intervals, to find a live one.
     fn is_backing_off(&self, table: &Table) -> bool {
         let own_host = table.own().1.ip();
         let is_local = |key: &RowKey| table.address_of(*key).is_some_and(|it| it.ip() == own_host);
@@ -245,7 +256,8 @@ impl Survey {
         keys(table).filter(move |key| *key != table.own().0 && may_answer(key))
     }
 
-    /// The agents to drop now.
+    /// The suspects to remove from the table now: they missed enough probes, and other agents
+    /// confirm it or none is left.
     pub(super) fn lost(&self, table: &Table) -> Vec<RowKey> {
         let is_last = || self.answering(table).next().is_none();
         let may_drop = self.is_wide && (self.is_confirmed || is_last());

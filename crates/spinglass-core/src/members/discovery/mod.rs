@@ -31,24 +31,27 @@ use crate::rng::Prng;
 pub use seeds::SEEDS_MAX;
 pub(crate) use seeds::Seeds;
 
-/// Turns without an announcement after which one is certain: 20 seconds, the paper's bound.
+/// Discovery intervals without an announcement after which an agent always sends one: 20 seconds,
+/// the paper's bound.
 const TURNS_MAX: u64 = 20;
-/// Turns that an agent counts as silent before its first one, so that it announces itself within
-/// some three seconds of its start, unless it receives an announcement by then.
+/// The initial count of silent discovery intervals, so that a new agent announces itself within
+/// some three seconds, unless it receives an announcement first.
 const TURNS_AT_START: u64 = 12;
-/// The exponent in a system of one agent.
+/// The exponent `e` of the announcement probability `(t / 20)^e` in a system of one agent.
 const EXPONENT_MIN: u32 = 2;
-/// The largest exponent, that of some 16,000 agents: 20 to the power of it still fits 64 bits.
+/// The largest exponent of the announcement probability, reached at some 16,000 agents: 20 to this
+/// power still fits in 64 bits.
 const EXPONENT_MAX: u32 = 14;
-/// How many of the agents that discover an unknown one try it, on average. In one case in twenty
-/// none does, and the next announcement is 10 s away.
+/// How many agents, on average, contact an unknown agent that announces itself. In one case in
+/// twenty none does, and the next announcement is 10 s away.
 const EAGER: u64 = 3;
 
-/// Decides when this agent announces itself, and whether it tries an agent that it discovered.
+/// Decides when this agent announces itself on the local network, and whether it contacts an agent
+/// that it discovered.
 #[derive(Debug)]
 pub(crate) struct Discovery {
     config: DiscoveryConfig,
-    /// Turns since an announcement was last received or sent.
+    /// Discovery intervals since an announcement was last received or sent.
     silent_turns: u64,
     rng: Prng,
 }
@@ -58,8 +61,8 @@ impl Discovery {
         Self { config, silent_turns: TURNS_AT_START, rng }
     }
 
-    /// Takes a turn, in a system of about `population` agents. Returns whether to announce this
-    /// agent.
+    /// Advances by one discovery interval and decides at random whether to announce this agent, in
+    /// a system of about `population` agents.
     pub(crate) fn on_turn(&mut self, population: u64) -> bool {
         self.silent_turns = (self.silent_turns + 1).min(TURNS_MAX);
         let exponent = exponent(population);
@@ -70,13 +73,14 @@ impl Discovery {
         speaks
     }
 
-    /// Notes an announcement. Returns whether to try its sender, if that is not known.
+    /// Resets the silence count when an announcement arrives. Returns whether to contact its
+    /// sender, which happens only if it is unknown.
     pub(crate) fn on_announcement(&mut self, population: u64, is_known: bool) -> bool {
         self.silent_turns = 0;
         !is_known && self.rng.below(population.max(1)) < EAGER
     }
 
-    /// The length of a turn; `None`: no announcements.
+    /// The interval between chances to announce this agent; `None` if announcements are off.
     pub(crate) fn turn(&self) -> Option<core::time::Duration> {
         Some(self.config.turn).filter(|turn| !turn.is_zero())
     }
@@ -99,7 +103,8 @@ mod tests {
 
     use super::*;
 
-    /// Mean number of turns between two announcements in the system, over a hundred of them.
+    /// Mean number of discovery intervals between two announcements in the system, over a hundred
+    /// announcements.
     fn mean_turns(agents: u64, seed: u64) -> f64 {
         let config = DiscoveryConfig { turn: Duration::from_secs(1) };
         let rng = Prng::new(seed);

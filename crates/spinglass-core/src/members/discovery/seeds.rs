@@ -8,7 +8,7 @@ use core::net::SocketAddr;
 /// forgotten; those that an agent started with stay.
 pub const SEEDS_MAX: usize = 256;
 
-/// Seeds: given at the start, and added later.
+/// The addresses through which to join: those configured at the start, and those added later.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Seeds {
     given: Vec<SocketAddr>,

@@ -9,23 +9,25 @@ use super::overload::Overload;
 use crate::stats::Stats;
 use crate::time::Instant;
 
-/// Rounds from the last overload to the end of the recovery, and the most while a member is behind.
+/// Rounds after the last overload until a receiver's congestion recovery ends; up to
+/// `RECOVERY_ROUNDS_MAX` while it still lacks old packets.
 const RECOVERY_ROUNDS: u32 = 20;
 const RECOVERY_ROUNDS_MAX: u32 = 100;
 /// A member is behind if a packet has been missing for this many rounds.
 const BEHIND_ROUNDS: u32 = 5;
-/// Rounds after an overload in which it is still reported to competing senders.
+/// Rounds for which a receiver keeps reporting a past overload to competing senders.
 const LAG_ROUNDS: u32 = 10;
-/// An overloaded member asks for one of so many parts of its intake, and for one more after each
-/// round in which it keeps up.
+/// An overloaded member limits repair requests to `1 / PARTS` of its received bytes, and adds as
+/// much after each round in which it keeps up.
 const PARTS: u64 = 8;
-/// Bytes that a part has at least.
+/// The minimum step, in bytes, of the repair request budget during congestion recovery.
 const PART_BYTES_MIN: u64 = 12 << 10;
 /// With more datagrams per packet than this, the overload is a flood. Repairs then arrive at
 /// another port, and may be the only way to get packets.
 const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
 
-/// One member's recovery.
+/// The state of a receiver's recovery after senders overran its socket, during which it limits
+/// repair requests.
 #[derive(Debug, Default)]
 pub(super) struct Congestion {
     /// Rounds since the last overload, during a recovery.
@@ -47,7 +49,8 @@ impl Congestion {
         overload.is_unread_since(began) && !is_flood
     }
 
-    /// Begins a round. `behind` is the age of the oldest missing packet, in rounds.
+    /// Starts, advances or ends congestion recovery for a new round. `behind` is the age of the
+    /// oldest missing packet, in rounds.
     pub(super) fn on_round(&mut self, is_overrun: bool, behind: u32, senders_compete: bool) {
         let is_behind = behind >= BEHIND_ROUNDS;
         if is_overrun {
@@ -60,8 +63,9 @@ impl Congestion {
             senders_compete && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
     }
 
-    /// Whether this member reports an overload although its socket may be empty. Otherwise senders
-    /// that it has no holes of would take the capacity that it needs to catch up with the others.
+    /// Whether this member reports overload although its socket may be empty. Otherwise senders
+    /// with which it is up to date would take the capacity that it needs to catch up with the
+    /// others.
     pub(super) const fn lags(&self) -> bool {
         self.lags
     }
@@ -70,7 +74,8 @@ impl Congestion {
         self.calm_rounds.is_some()
     }
 
-    /// Bytes that may be asked for in this round, if the last one brought `taken` bytes.
+    /// The bytes of repairs that may be requested this round, if the last one brought `taken`
+    /// bytes; `None` outside congestion recovery.
     pub(super) fn solicit_bytes(&self, taken: u64) -> Option<usize> {
         let parts = u64::from(self.calm_rounds? + 1);
         let bytes = (taken / PARTS).max(PART_BYTES_MIN) * parts;

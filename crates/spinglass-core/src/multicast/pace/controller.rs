@@ -15,83 +15,89 @@
 
 use super::feedback::{SAMPLE_SIZE, SILENT, Votes};
 
-/// The rate of a sender that knows nothing, in bytes per second: half of what 64 processes on two
-/// busy processors take.
+/// A sender's initial rate before any feedback, in bytes per second: half of what 64 processes on
+/// two busy processors can receive.
 pub(super) const START: u64 = 256 << 10;
-/// The lowest rate, so that every sender gets on.
+/// The minimum send rate in bytes per second, so that every sender makes progress.
 pub(super) const FLOOR: u64 = 64 << 10;
-/// More senders than this share the floors of this many, or else their sum could
-/// be more than receivers take.
+/// With more busy senders than this, each one's minimum rate shrinks in proportion, so that the sum
+/// does not overload receivers.
 pub(super) const FEW_SENDERS: u64 = 4;
-/// The least share of the floor.
+/// The lower bound on a sender's minimum rate, in bytes per second, however many senders are busy.
 const SHARED_FLOOR_MIN: u64 = 8 << 10;
 
-/// Minimum votes to raise the rate, or to lower it if nearly all report overload.
+/// Minimum number of receiver reports needed to raise the send rate, or to lower it if nearly all
+/// report overload.
 const VOTES_MIN: usize = 8;
-/// The part of the level that a fall goes to, in per cent: queues stand, and repairs are due. If
-/// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be
-/// repaired, and less is left: one and a half per cent less for each per cent beyond that.
+/// The send rate after a cut, as a percentage of the receivers' reported capacity, so that queues
+/// drain and repairs fit. It is 1.5 lower for each per cent of overshoot beyond
+/// `SMALL_EXCESS_PERCENT`.
 const LEVEL_PERCENT_AFTER_FALL: u64 = 70;
 const SMALL_EXCESS_PERCENT: u64 = 10;
 const LEVEL_PERCENT_MIN: u64 = 15;
-/// If the rate is below that already, it falls by so many per cent, and by twice as much each time
+/// The minimum cut of the send rate on overload, in per cent. It doubles with each further cut
 /// within `AGAIN_ROUNDS`.
 const SLIP: u64 = 5;
 const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
-/// The part of the rate that is left if most members do not answer.
+/// The percentage of the send rate that remains if most receivers do not answer.
 const RATE_PERCENT_IF_SILENT: u64 = 40;
 /// The percentage of the rate that is left if the forwarders do not answer: their sockets are full.
 const RATE_PERCENT_IF_FULL: u64 = 20;
-/// The percentage of the rate that is left if fewer than three quarters of the votes agree: chance
-/// may have drawn a minority.
+/// The percentage of the send rate that remains if under three quarters of the polled receivers
+/// report overload, since the sample may be unrepresentative.
 const RATE_PERCENT_AFTER_WEAK_VOTE: u64 = 95;
-/// The deepest fall at once.
+/// The lowest percentage of the send rate that a single cut leaves.
 const RATE_PERCENT_MIN: u64 = 10;
-/// If half of the members that forward packets do not keep up, the rate does not grow for so many
-/// rounds. If it is too much, the others lack packets by then; if not, these few sleep, or lie.
+/// Rounds for which the send rate stops growing while half of the forwarders report overload. If it
+/// is too high, other receivers lack packets by then; if not, those few are paused or lying.
 const SUSPICION_ROUNDS: u32 = 10;
-/// Rounds in which they keep up, after which one of these is forgotten.
+/// Rounds without forwarder overload after which one earlier overloaded round is forgotten.
 const FORGIVE_ROUNDS: u32 = 5;
-/// The median share of packets, in 255ths, that most members lack if forwarders or links are full.
+/// The median packet loss, in 255ths, from which forwarders or links count as saturated.
 const LOST_BELOW: u8 = 13;
-/// Per cent of the known limit that is left if members say less soon after a fall.
+/// The percentage of the capacity estimate that is kept if receivers report a lower capacity soon
+/// after a rate cut.
 const LIMIT_PERCENT_MIN: u64 = 85;
-/// Per cent by which the known limit may rise at once.
+/// Maximum percentage by which the estimate of the receivers' capacity may rise in one step.
 const LIMIT_RISE_PERCENT_MAX: u64 = 50;
 
-/// Growth per round while searching, in millionths: a quarter of an octave.
+/// Growth of the send rate per round while no limit is known, in millionths: it doubles every four
+/// rounds.
 const SEARCH: u64 = 189_207;
-/// While members answer at once, the rate doubles in a round instead, but grows by no more bytes
-/// per second than this: if it is too much, the excess of two rounds fits a few rounds' repairs.
+/// Maximum increase per round, in bytes per second, while prompt answers let the send rate double.
+/// If it overshoots, the excess of two rounds fits in a few rounds' repairs.
 const DOUBLING_BYTES_MAX: u64 = 4 << 20;
-/// Growth per round near the last known limit, in millionths of that limit.
+/// Growth of the send rate per round near the estimated capacity, in millionths of that capacity.
 const CREEP: u64 = 10_000;
-/// Per cent of the last known limit that the rate returns to at once when the queues are empty.
+/// The percentage of the estimated capacity to which the send rate jumps back once queues have
+/// drained.
 const RECOVERY_PERCENT: u64 = 90;
 /// The percentage of the last known limit that the rate returns to while senders compete along
 /// trees. Members that forward for several of them take less than the median, and need time to
 /// catch up.
 const SHARED_RECOVERY_PERCENT: u64 = 75;
-/// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
+/// Rounds without a rate cut after which the growth step itself rises by `CREEP_GROWTH_PERCENT` per
+/// round, since the old limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const CREEP_GROWTH_PERCENT: u64 = 15;
-/// The most that it grows to, in millionths, while members that forward packets are busy,
-/// and the rate is below twice the limit: if it is too much, most members need repairs.
+/// The largest growth of the send rate per round, in millionths, while forwarders are busy and the
+/// rate is below twice the known limit: an overshoot makes most members need repairs.
 const CREEP_MAX: u64 = 40_000;
-/// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
-/// round. For `EVEN_ROUNDS` after a fall, none grows beyond `UNEVEN.1` per cent.
+/// Fairness bounds, in per cent of all senders' mean rate. Below the first, a sender speeds up by
+/// `EVEN_STEP` per cent a round; for `EVEN_ROUNDS` after a cut, none grows beyond the second.
 const UNEVEN: (u64, u64) = (95, 110);
 const EVEN_STEP: u64 = 8;
 const EVEN_ROUNDS: u32 = 100;
-/// Bytes per second above the mean that are always allowed, since reports round it down.
+/// Bytes per second by which a sender may always exceed the mean rate of all senders, since reports
+/// round the mean down.
 const EVEN_SLACK: u64 = 5 << 10;
 /// Rounds from a change of the rate to answers that show its effect, on a short path.
 pub(super) const ECHO_ROUNDS: u64 = 2;
 
-/// Age of missing packets, in rounds, above which repairs go first: the rate does not grow. The
-/// first limit holds for some rounds after a fall: until then, what was lost before is to be
-/// repaired. Later, most members may be behind one that is slow or asleep.
+/// Age of missing packets, in rounds, above which the send rate does not grow soon after a cut, so
+/// that earlier losses are repaired first. Later `BEHIND` applies, as a slow or paused forwarder
+/// may delay most members.
 const BEHIND_SOON: u8 = 1;
 const SOON_ROUNDS: u32 = 20;
 const BEHIND: u8 = 10;
@@ -101,37 +107,41 @@ const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
-/// Rounds after a fall in which the loss says nothing: queues drain, and repairs overtake packets.
+/// Rounds after a rate cut in which reported loss is ignored: queues are draining, and repairs
+/// overtake packets.
 const SETTLE_ROUNDS: u32 = 10;
 
-/// The most receivers that count as few.
+/// Maximum number of receivers for which a sender without forwarders counts as their only source of
+/// repairs.
 const FEW_RECEIVERS: usize = 8;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender learns of an overload.
 pub(super) const FAST: u64 = 20 << 20;
-/// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
-/// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
-/// processes on two cores fall behind by seconds (`spinglass bench multicast`).
+/// Bytes of a fast stream that may be queued at the median receiver while the send rate grows;
+/// `QUEUED_MICROS` limits their delay. At twice as much the rate falls by `EASE` per cent a round.
+/// With 160 KiB, some of 16 processes on two cores fall behind by seconds (`spinglass bench
+/// multicast`).
 const QUEUED_BYTES: u64 = 96 << 10;
 const QUEUED_MICROS: u64 = 3_000;
 const EASE: u64 = 4;
 
 pub(super) const MILLION: u64 = 1_000_000;
 
-/// The stages in which a rate grows. Each fall leads back to [`Self::Recover`].
+/// The phases in which a sender's rate grows. Each rate cut leads back to [`Self::Recover`].
 #[derive(Debug, Clone, Copy)]
 enum Phase {
     /// No limit is known, and the rate grows exponentially.
     Search,
-    /// The rate returns to this one, just below the known limit.
+    /// After a cut, the send rate jumps back to this value, just below the known limit.
     Recover(u64),
     /// The rate grows linearly, by a small part of this limit.
     Probe(u64),
-    /// This limit has not been met for a while, so the steps grow.
+    /// The send rate has not been cut for a while, so it grows in increasing steps, also past this
+    /// former limit.
     Expand(u64),
 }
 
-/// A sender's rate.
+/// Computes a sender's rate once per round from its receivers' overload reports.
 #[derive(Debug)]
 pub(super) struct Controller {
     rate: u64,
@@ -139,11 +149,11 @@ pub(super) struct Controller {
     ceiling: u64,
     /// The rate that most receivers could last take.
     known: Option<u64>,
-    /// The round of the last fall.
+    /// The round in which the send rate was last cut.
     fell: Option<u32>,
-    /// Falls in a row.
+    /// The number of rate cuts that closely followed another; each doubles the minimum cut.
     slips: u32,
-    /// Growth near the known limit, in millionths of it.
+    /// The send rate's current growth per round near the known limit, in millionths.
     creep: u64,
     /// Rounds of late in which half of the members that forward the packets did not keep up.
     suspicions: u32,
@@ -153,7 +163,7 @@ pub(super) struct Controller {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Round {
     pub(super) number: u32,
-    /// Whether the rate is what held the sender back.
+    /// Whether the rate limit, rather than the application, limited sending in this round.
     pub(super) is_held: bool,
     /// Rounds from a change of the rate to answers that show its effect.
     pub(super) echo: u64,
@@ -173,17 +183,17 @@ impl Controller {
         }
     }
 
-    /// The rate, in bytes per second.
+    /// The current send rate limit, in bytes per second.
     pub(super) const fn rate(&self) -> u64 {
         self.rate
     }
 
-    /// Whether the rate has not fallen for so many rounds.
+    /// Whether the send rate has not been cut in the last `rounds` rounds.
     pub(super) fn is_calm_for(&self, rounds: u32, round: u32) -> bool {
         self.fell.is_none_or(|fell| round.saturating_sub(fell) >= rounds)
     }
 
-    /// Whether receivers have set the rate.
+    /// Whether receiver feedback has ever cut the send rate.
     pub(super) const fn has_fallen(&self) -> bool {
         self.fell.is_some()
     }
@@ -197,23 +207,25 @@ impl Controller {
         self.rate == self.ceiling
     }
 
-    /// Whether the rate has met no limit yet.
+    /// Whether the send rate may still grow exponentially: it was never cut and is below the
+    /// configured maximum.
     pub(super) const fn may_search(&self) -> bool {
         !self.has_fallen() && !self.is_at_ceiling()
     }
 
-    /// Sets the floor for this many busy senders.
+    /// Sets this sender's minimum rate to its portion among `senders` busy senders.
     pub(super) fn share_floor(&mut self, senders: u64) {
         let share = FLOOR * FEW_SENDERS / senders.max(FEW_SENDERS);
         self.floor = share.max(SHARED_FLOOR_MIN).min(self.ceiling);
     }
 
-    /// Sets another rate, within the bounds.
+    /// Sets the send rate, clamped to its minimum and maximum.
     pub(super) fn set(&mut self, rate: u64) {
         self.rate = rate.clamp(self.floor, self.ceiling);
     }
 
-    /// Updates the rate by the votes. Returns whether it fell: then earlier votes no longer count.
+    /// Updates the send rate from the receivers' reports. Returns whether it was cut, which makes
+    /// earlier reports obsolete.
     pub(super) fn on_round(&mut self, votes: &Votes, round: Round) -> bool {
         if votes.are_overloaded() {
             self.fall(votes, round.number);
@@ -227,7 +239,8 @@ impl Controller {
         false
     }
 
-    /// Whether the votes show the loss of the network, and not that of an overload.
+    /// Whether the loss that receivers report is due to the network rather than to a recent
+    /// overload.
     pub(super) fn is_settled(&self, votes: &Votes, round: u32) -> bool {
         votes.received > votes.sample_size / 2
             && votes.are_calm()
@@ -246,7 +259,8 @@ impl Controller {
         is_full
     }
 
-    /// Lets the rate grow or ease, if most members keep up.
+    /// Raises the send rate if most receivers keep up, or lowers it slightly if their queues are
+    /// long.
     pub(super) fn adjust(&mut self, votes: &Votes, round: Round) {
         let is_late = self.is_calm_for(SOON_ROUNDS, round.number);
         let behind = if is_late { BEHIND } else { BEHIND_SOON };
@@ -267,8 +281,8 @@ impl Controller {
         }
     }
 
-    /// Notes whether those that forward packets keep up. Returns whether the rate may grow: also if
-    /// they have not for so long that the others would lack packets.
+    /// Records whether the forwarders keep up, and returns whether the send rate may grow. It also
+    /// may after so long an overload that other receivers would lack packets if it were real.
     fn note_fed(&mut self, are_fed: bool, round: u32) -> bool {
         if !are_fed {
             self.suspicions = (self.suspicions + 1).min(2 * SUSPICION_ROUNDS);
@@ -284,13 +298,14 @@ impl Controller {
         (self.fell, self.creep) = (Some(round), CREEP);
     }
 
-    /// Lowers the rate below what members may be able to take.
+    /// Cuts the send rate below `level`, which becomes the estimate of the receivers' capacity.
     fn fall_below(&mut self, level: u64, round: u32) {
         self.set(level / 100 * LEVEL_PERCENT_AFTER_FALL);
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
 
-    /// Lowers the rate below the votes' level, so far that the queues which stand there run dry.
+    /// Cuts the send rate far enough below the receivers' reported capacity for their queues to
+    /// drain.
     fn fall(&mut self, votes: &Votes, round: u32) {
         let level = votes.level;
         if votes.are_starved() {
@@ -326,7 +341,8 @@ impl Controller {
         (self.fell, self.creep) = (Some(round), CREEP);
     }
 
-    /// The part of a level that a fall leaves, in per cent.
+    /// The percentage of the reported capacity `level` to cut the send rate to; lower the more the
+    /// rate overshot it.
     fn left_of(&self, level: u64) -> u64 {
         let over = (self.rate.saturating_mul(100) / level.max(1))
             .saturating_sub(100 + SMALL_EXCESS_PERCENT);
@@ -384,8 +400,8 @@ impl Controller {
 }
 
 impl Votes {
-    /// Whether more than half of the sample does not keep up, or nearly all that voted, or nearly
-    /// all through which others get the packets.
+    /// Whether the send rate must fall: over half of the sampled receivers are overloaded, or
+    /// nearly all that answered, or nearly all forwarders.
     pub(super) const fn are_overloaded(&self) -> bool {
         self.overloaded > self.sample_size / 2
             || self.received >= VOTES_MIN && self.agree()
@@ -401,8 +417,8 @@ impl Votes {
         self.overloaded * 4 >= self.received * 3
     }
 
-    /// A few of those that forward packets may sleep or be slow. If it is the rate, it is too much
-    /// for all of them.
+    /// Whether nearly all forwarders are overloaded and other receivers lack packets. A few may
+    /// just be paused or slow, but too high a rate overloads them all.
     const fn are_starved(&self) -> bool {
         let (fed, received, overloaded) = self.fed;
         let is_felt = self.behind > 0 || self.lost >= LOST_BELOW;
@@ -415,7 +431,8 @@ impl Votes {
         received * 2 >= fed && overloaded * 2 <= received
     }
 
-    /// Whether chance can't have drawn a minority: all have voted, or nearly all agree.
+    /// Whether the reported overload cannot be a sampling error: the sample covers all receivers,
+    /// or nearly all reports agree.
     const fn are_sure(&self) -> bool {
         self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
     }

@@ -18,50 +18,54 @@ use crate::members::sampling::Feeder;
 use crate::rng::Prng;
 use crate::time::Instant;
 
-/// Votes that count at most: the newest. In groups of up to 33 members these are all. In larger
-/// ones, 30 % that are always overloaded look like more than half in one of 200 panels.
+/// Maximum number of receiver reports counted, newest first; it covers all in groups of up to 33.
+/// In larger ones, 30 % overloaded receivers look like a majority in one sample of 200.
 pub(super) const SAMPLE_SIZE: usize = 32;
-/// How long an answer counts, and a trip more.
+/// How long a receiver's flow control report stays valid, plus one round trip.
 const VOTE_TTL: Duration = Duration::from_secs(1);
-/// A member that kept up with a rate counts while that is at least so many per cent of the present
-/// one.
+/// A report that a receiver keeps up counts only while the rate that it refers to is at least this
+/// percentage of the current send rate.
 const KNOWN_PERCENT: u64 = 60;
-/// The level of a member that has not answered: it is unknown.
+/// The placeholder for the unknown capacity of a receiver that has not answered.
 pub(super) const SILENT: u64 = u64::MAX - 1;
-/// How long an answer may take, or three usual trips if that is longer. A later one still counts,
-/// instead of the silence.
+/// The timeout of a flow control request, or three round trips if that is longer. A later answer
+/// still replaces the recorded timeout.
 const ANSWER_WITHIN: Duration = Duration::from_millis(300);
-/// An answer within this time shows that no queue stands on the way or at the member: the question
-/// has waited behind the packets.
+/// A flow control answer within this time shows that no queue has built up, since the request
+/// travels behind the data packets.
 const PROMPT: Duration = Duration::from_millis(6);
-/// A member's shortest trip grows by this and a part of itself with a slower answer, once in a
-/// period: its path may have changed.
+/// On a slower answer, a receiver's minimum round trip grows by this plus `1 / DRIFT_PART` of
+/// itself, once per `DRIFT_PERIOD`, since its path may have changed.
 const DRIFT: Duration = Duration::from_micros(20);
 const DRIFT_PART: u32 = 64;
 const DRIFT_PERIOD: Duration = Duration::from_millis(100);
-/// Open questions at most: those of 16 rounds. When full, the oldest is forgotten.
+/// Maximum number of unanswered flow control requests: those of 16 rounds. When full, the oldest is
+/// forgotten.
 const QUESTIONS_MAX: usize = 256;
-/// Members whose shortest trips are remembered. When full, all are forgotten.
+/// Maximum number of receivers whose minimum round trip time is remembered. When full, all are
+/// forgotten.
 const MEMBERS_MAX: usize = 512;
-/// Rounds for which the largest number of subscribers holds.
+/// Rounds for which the largest observed subscriber count is kept before a smaller one may replace
+/// it.
 const SUBSCRIBERS_ROUNDS: u32 = 10;
 
-/// The sample of one sender.
+/// A sender's flow control polling state: its open requests, and the latest report of each sampled
+/// receiver.
 #[derive(Debug)]
 pub(super) struct Feedback {
     pub(super) rng: Prng,
     questions: VecDeque<Question>,
     votes: BTreeMap<SocketAddr, Vote>,
-    /// The time in which each member answers if no queue stands.
+    /// The minimum round trip time to each receiver, without queueing delay.
     shortest_trips: BTreeMap<SocketAddr, Duration>,
     pub(super) non_voters: NonVoters,
-    /// Number of members that take the packets, and the round in which it was found.
+    /// The number of subscribers to the sender's packets, and the round in which it was counted.
     subscribers: Option<(usize, u32)>,
-    /// Members that forward the packets.
+    /// The members that forward this sender's packets in its multicast tree.
     feeders: Vec<Feeder>,
 }
 
-/// A question that is not answered yet.
+/// A flow control request that the receiver has not answered yet.
 #[derive(Debug)]
 struct Question {
     mark: u64,
@@ -69,21 +73,21 @@ struct Question {
     at: Instant,
     /// The sender's rate, in bytes per second.
     rate: u64,
-    /// Whether the probe beside the question was answered.
+    /// Whether the receiver answered the liveness probe sent with the flow control request.
     is_alive: bool,
     /// Whether the question has waited for so long that it counts as unanswered.
     is_late: bool,
 }
 
-/// The last answer of a member.
+/// A receiver's latest flow control report, or the record that it did not answer.
 #[derive(Debug, Clone, Copy)]
 struct Vote {
-    /// When the member was asked.
+    /// When the flow control request was sent to the receiver.
     at: Instant,
     mark: u64,
-    /// The sender's rate at that time, in bytes per second.
+    /// The send rate when the receiver was asked, in bytes per second.
     rate: u64,
-    /// The rate that it could take, in bytes per second: see [`Votes::level`].
+    /// The rate that the receiver can sustain, in bytes per second: see [`Votes::level`].
     level: u64,
     /// If the member keeps up: the mean rate of the senders that it receives from, or 0.
     mean: u64,
@@ -91,46 +95,46 @@ struct Vote {
     behind: u8,
     /// Whether the answer came within [`PROMPT`].
     is_prompt: bool,
-    /// How much longer it took than the member's fastest ones, of which a quarter may be jitter.
+    /// The estimated queueing delay: how far the answer's round trip exceeded the receiver's
+    /// minimum, allowing a quarter for jitter.
     queued: Duration,
 }
 
-/// A question to send.
+/// A flow control request that is ready to be sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Asked {
     pub(super) mark: u64,
-    /// Whether a probe with the same number goes with it.
+    /// Whether to send a liveness probe with the same number along with the flow control request.
     pub(super) probes: bool,
 }
 
-/// The outcome of the votes.
+/// A summary of the receivers' recent flow control reports, from which the sender sets its rate.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Votes {
-    /// Number of votes.
+    /// The number of receiver reports counted.
     pub(super) received: usize,
-    /// Votes of members that do not keep up.
+    /// The number of receivers that reported overload or did not answer.
     pub(super) overloaded: usize,
-    /// Votes of members that keep up, and answered at once.
+    /// The number of receivers that keep up and answered without delay.
     pub(super) prompt: usize,
-    /// Whether a member that forwards packets did not.
+    /// Whether any forwarder is overloaded or was slow to answer.
     pub(super) is_feeder_busy: bool,
-    /// The median of the times for which questions waited in queues, behind packets.
+    /// The median time for which flow control requests waited in queues behind data packets.
     pub(super) queued: Duration,
-    /// Number of members that might have a vote, at most [`SAMPLE_SIZE`].
+    /// The number of receivers that could have reported, at most [`SAMPLE_SIZE`].
     pub(super) sample_size: usize,
     /// The median of the rates that members could take, in bytes per second: [`SILENT`] if it is
     /// unknown, and `u64::MAX` if they keep up.
     pub(super) level: u64,
-    /// The median, of members that keep up, of the mean rate of all senders that want more, in
-    /// bytes per second; 0 if there is no other one.
+    /// The mean rate of all backlogged senders in bytes per second, as the median non-overloaded
+    /// receiver reports it; 0 if no other sender competes.
     pub(super) mean: u64,
-    /// The median, of members that keep up, of the share of packets that dissemination did not
-    /// bring, in 255ths.
+    /// The median packet loss before repair among receivers that keep up, in 255ths.
     pub(super) lost: u8,
     /// The median age of the oldest missing packet, in rounds.
     pub(super) behind: u8,
-    /// The members that forward the packets: how many others they feed, by those that voted and by
-    /// those that do not keep up. The first one is all that they feed.
+    /// The number of members served by all forwarders, by the forwarders that reported, and by the
+    /// overloaded forwarders.
     pub(super) fed: (usize, usize, usize),
 }
 
@@ -152,27 +156,28 @@ impl Feedback {
         self.shortest_trips.get(&member).copied().unwrap_or_default()
     }
 
-    /// Whether at least half of the voters can answer at once.
+    /// Whether at least half of the reporting receivers have a minimum round trip within `PROMPT`.
     pub(super) fn is_local(&self) -> bool {
         lower_median(self.votes.keys().map(|member| self.shortest_trip(*member))) <= PROMPT
     }
 
-    /// Whether a member's vote is that it does not keep up.
+    /// Whether `member` last reported overload or failed to answer.
     pub(super) fn is_overloaded(&self, member: SocketAddr) -> bool {
         self.votes.get(&member).is_some_and(|vote| vote.level < u64::MAX)
     }
 
-    /// Whether an open question is no older than this time.
+    /// Whether the unanswered flow control request with the id `mark` was sent at or after `time`.
     pub(super) fn was_asked_since(&self, mark: u64, time: Instant) -> bool {
         self.questions.iter().any(|it| it.mark == mark && it.at >= time)
     }
 
-    /// The loss in a member's last vote, in 255ths.
+    /// The packet loss in `member`'s last flow control report, in 255ths.
     pub(super) fn lost_at(&self, member: SocketAddr) -> u8 {
         self.votes.get(&member).map_or(0, |vote| vote.lost)
     }
 
-    /// The members that forward the packets, if they and those they feed are a majority.
+    /// The forwarders of this sender's packets, if they and their children make up most
+    /// subscribers; otherwise empty.
     pub(super) fn feeders_of_most(&self) -> Vec<SocketAddr> {
         let reach: usize = self.feeders.iter().map(|feeder| feeder.feeds + 1).sum();
         let are_most = reach * 2 > self.subscribers().unwrap_or(0);
@@ -184,7 +189,8 @@ impl Feedback {
         self.subscribers.map(|(subscribers, _)| subscribers)
     }
 
-    /// Notes how many members take a packet that was drawn.
+    /// Records the subscriber count of a sampled packet, unless a larger recent count is still
+    /// valid.
     pub(super) fn note_subscribers(&mut self, subscribers: usize, round: u32) {
         let holds = |(known, noted): (usize, u32)| {
             known > subscribers && round - noted < SUBSCRIBERS_ROUNDS
@@ -199,7 +205,7 @@ impl Feedback {
         self.feeders = feeders;
     }
 
-    /// A random one of these members: the more it feeds, the likelier.
+    /// Picks a random forwarder, weighted by the number of members that it serves.
     pub(super) fn draw_feeder(&mut self) -> Option<SocketAddr> {
         let fed = self.feeders.iter().map(|feeder| feeder.feeds).sum();
         let mut drawn = self.rng.index(fed);
@@ -211,8 +217,8 @@ impl Feedback {
         feeder.map(|feeder| feeder.address)
     }
 
-    /// Makes a question to a member that was drawn; none if it was asked just now, or is old.
-    /// `rate` is the sender's, in bytes per second.
+    /// Registers a flow control request to `to`; `None` if it was just asked or its version cannot
+    /// answer. `rate` is the send rate in bytes per second.
     pub(super) fn ask(
         &mut self,
         to: SocketAddr,
@@ -239,7 +245,8 @@ impl Feedback {
         Some(Asked { mark, probes: !self.shortest_trips.contains_key(&to) })
     }
 
-    /// Takes an answer. Returns whether it was asked for.
+    /// Records a receiver's flow control report and its round trip time. Returns whether it matched
+    /// an open request.
     pub(super) fn on_report(
         &mut self,
         from: SocketAddr,
@@ -277,7 +284,7 @@ impl Feedback {
         asked.into_iter().for_each(|question| question.is_alive = true);
     }
 
-    /// Begins a round: closes questions that no answer will come to, and forgets old votes.
+    /// Times out unanswered flow control requests and expires old reports, once per round.
     pub(super) fn on_round(&mut self, now: Instant, round: u32, rtt: Duration) {
         let within = ANSWER_WITHIN.max(rtt * 3);
         let ttl = VOTE_TTL + rtt;
@@ -305,13 +312,13 @@ impl Feedback {
         }
     }
 
-    /// Forgets all votes and open questions: they say nothing about another rate.
+    /// Discards all receiver reports and open requests, which are obsolete after a rate change.
     pub(super) fn forget(&mut self) {
         self.votes.clear();
         self.questions.clear();
     }
 
-    /// Counts the newest votes. `rate` is the sender's, in bytes per second.
+    /// Summarizes the newest receiver reports. `rate` is the current send rate in bytes per second.
     pub(super) fn count(&self, rate: u64) -> Votes {
         let is_overloaded = |vote: &Vote| vote.level < u64::MAX;
         let is_known = |vote: &Vote| is_overloaded(vote) || vote.rate / KNOWN_PERCENT * 100 >= rate;
@@ -356,7 +363,8 @@ impl Feedback {
     }
 }
 
-/// The median of levels; of an even number of values, the higher one, and no limit of none.
+/// The median of the receivers' capacities: the higher middle value for an even count, and
+/// `u64::MAX` for none.
 fn upper_median(levels: impl Iterator<Item = u64>) -> u64 {
     let mut levels: Vec<u64> = levels.collect();
     levels.sort_unstable();
@@ -378,8 +386,8 @@ mod tests {
         SocketAddr::from(([10, 0, 0, 1], member))
     }
 
-    /// The votes of a sample of 31 members, of which the first three forward packets, if these
-    /// members do not keep up, and the others lack packets for so many rounds.
+    /// Summarizes the reports of 31 receivers, the first three of them forwarders. Those in
+    /// `overloaded` do not keep up, and all lag by `behind` rounds.
     fn votes(overloaded: &[u16], behind: u8) -> Votes {
         let mut feedback = Feedback::new(Prng::new(1));
         feedback.note_subscribers(31, 1);

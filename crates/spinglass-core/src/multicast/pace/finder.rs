@@ -13,12 +13,12 @@ use super::tracker::{LONG, Sample, Tracker};
 use crate::rng::Prng;
 use crate::time::Instant;
 
-/// One question per so many bytes published, within these bounds per round. While the rate is not
-/// what holds the sender back, a quarter of them will do.
+/// Bytes published per flow control request, within `ASKS_MIN` to `ASKS_MAX` requests a round. A
+/// sender that is not rate-limited sends a quarter as many.
 const BYTES_PER_ASK: u64 = 4 << 10;
 const ASKS_MIN: u64 = 8;
 const ASKS_MAX: u64 = 16;
-/// Bytes between two questions of a fast sender that the rate does not hold back.
+/// Bytes published between two flow control requests of a fast sender that is not rate-limited.
 const BYTES_PER_POLL: u64 = 128 << 10;
 /// Age in rounds of a missing packet above which repairs do not keep up with a fast stream.
 const BEHIND_MAX: u8 = 1;
@@ -27,24 +27,28 @@ const MILD_DELAY: Duration = Duration::from_millis(30);
 /// The longest delay of a mild overload while windows limit several senders. Each has its own bytes
 /// in flight, so receivers' sockets never run empty, but neither do they fill up.
 const SHARED_MILD_DELAY: Duration = Duration::from_millis(300);
-/// Rounds after a loss at most receivers in which their sockets count as too small for that.
+/// Rounds after packet loss at most receivers in which their socket buffers count as too small for
+/// the in-flight data of several senders.
 const LOSSY_ROUNDS: u32 = 300;
-/// Bytes in the last ten rounds from which a sender asks at all: a slower one troubles nobody.
+/// A sender polls its receivers only if it published this many bytes in the last ten rounds; a
+/// slower one overloads no receiver.
 const BUSY_BYTES: u64 = 32 << 10;
-/// Rounds of a check of how much of the rate is used. If it is less than a quarter, what was learnt
-/// is old, and the rate halves.
+/// Rounds between checks of how much of the rate limit a sender uses. Below a quarter, the limit
+/// counts as stale and is halved.
 const CHECK_ROUNDS: u32 = 100;
 const USED_PARTS: u64 = 4;
-/// Checks without any message after which the sender begins anew.
+/// Consecutive usage checks without a published message after which a sender's flow control state
+/// is reset.
 const IDLE_CHECKS: u32 = 6;
-/// Rounds for which a sender remembers that the pace held it back.
+/// Rounds for which a sender counts as recently rate-limited.
 const HELD_ROUNDS: u32 = 10;
-/// Rounds for which it remembers that most receivers were late, or lacked packets.
+/// Rounds for which a sender remembers that most receivers were late or lacked packets.
 const LAG_ROUNDS: u32 = 5;
-/// Rounds without a fall after which a burst may leave fast.
+/// Rounds without a rate cut after which a burst may be sent faster than the rate limit.
 const CALM_ROUNDS: u32 = 100;
 
-/// A sender's controller, its feedback, and what it published.
+/// A sender's flow control state: its rate controller, receiver feedback and recent publishing
+/// volume.
 #[derive(Debug)]
 pub(super) struct Finder {
     controller: Controller,
@@ -52,64 +56,68 @@ pub(super) struct Finder {
     loss: Loss,
     tracker: Tracker,
     polls: Polls,
-    /// The votes of the last round, and the rate after it.
+    /// The last round's summary of receiver reports, and the resulting send rate.
     last: (Votes, u64),
     unguided: u64,
-    /// This sender's share of the rate that its paths have delivered; 0 without windows.
+    /// This sender's portion of the acknowledged delivery rate, in bytes per second; 0 without
+    /// congestion windows.
     delivered: u64,
     has_competitors: bool,
-    /// The most senders with which it has shared the initial rate. Doing that again would undo its
-    /// growth, for as long as faster senders keep its socket busy.
+    /// The largest number of senders among which the initial rate has been divided. Dividing again
+    /// would undo this sender's growth while faster senders keep its socket busy.
     shared_with: u64,
     lossy_rounds: u32,
-    /// Whether there is at most one receiver, or most don't know the question: then the rate is at
-    /// least the unguided one, unless that receiver says that it is too much.
+    /// Whether there is at most one receiver, or most do not support flow control. The send rate is
+    /// then at least `unguided`, unless the single receiver reports overload.
     is_free: bool,
     /// The rate at the time when `is_free` was last set.
     bound: u64,
-    /// Bytes published in this round, and about in the last ten.
+    /// Bytes published in this round; `lately` approximates the total of the last ten rounds.
     published: u64,
     lately: u64,
-    /// Since when messages wait for the pace, and how long they did in this round before. The queue
-    /// is short: an application that wants more fills it again and again.
+    /// Since when messages have been waiting for the rate limit; `waited` sums the round's earlier
+    /// waits. The queue is short, so a busy application fills it repeatedly.
     waits: Option<Instant>,
     waited: Duration,
-    /// Whether messages waited for the pace in half of the last round.
+    /// Whether messages waited for the rate limit for at least half of the last round.
     is_held: bool,
-    /// Rounds for which that still counts as recent.
+    /// Remaining rounds for which the sender counts as recently rate-limited.
     held_rounds: u32,
-    /// Rounds for which a wait for full paths still counts as recent.
+    /// Remaining rounds for which the sender counts as recently blocked by congested paths.
     blocked_rounds: u32,
     /// Rounds for which most receivers still count as lagging.
     lag_rounds: u32,
-    /// The most bytes published in a round since the last check, and checks without any.
+    /// The most bytes published in one round since the last usage check; `idle_checks` counts
+    /// consecutive checks with none.
     most: u64,
     idle_checks: u32,
 }
 
-/// The schedule of the questions between rounds.
+/// The schedule of the flow control requests that a fast or starting sender makes between rounds.
 #[derive(Debug, Default)]
 struct Polls {
     next: Instant,
-    /// Questions in this round.
+    /// The number of flow control requests made since this round began.
     count: u64,
-    /// Bytes published since the last one, and whether messages had to wait for the pace.
+    /// Bytes published since the last flow control request; `was_held` is whether messages waited
+    /// for the rate limit meanwhile.
     published: u64,
     was_held: bool,
-    /// Whether the votes alone set the rate in this round.
+    /// Whether polling between rounds is off, so that only the per-round reports set the send rate.
     are_off: bool,
 }
 
 /// The configured rates, in bytes per second.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Rates {
-    /// The highest one.
+    /// The configured maximum send rate.
     pub(super) ceiling: u64,
-    /// The rate while too few receivers answer to find one.
+    /// The send rate used while too few receivers answer for flow control to work.
     pub(super) unguided: u64,
 }
 
-/// The times and rates that a sender's round depends on.
+/// The inputs to one round of a sender's flow control: time, round trip, repair budget and local
+/// load.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pulse {
     pub(super) now: Instant,
@@ -123,24 +131,25 @@ pub(super) struct Pulse {
     pub(super) is_calm: bool,
     /// Bytes of repairs that members send per second.
     pub(super) repair_bytes: u64,
-    /// How many times as large as usual its bursts are.
+    /// The factor by which the sender's bursts are larger than usual.
     pub(super) stretch: u32,
 }
 
-/// The effect of a round.
+/// The result of one round of a sender's flow control.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Outcome {
-    /// The votes that the outcome is based on.
+    /// The summary of receiver reports on which the round's rate decision is based.
     pub(super) votes: Votes,
     /// Whether the rate fell.
     pub(super) fell: bool,
-    /// Whether earlier votes were forgotten. Members asked now would still speak of the former
-    /// rate.
+    /// Whether a rate cut discarded the earlier receiver reports. Receivers asked now would still
+    /// describe the old rate.
     pub(super) is_new: bool,
 }
 
 impl Finder {
-    /// `is_alone`: whether the group has at most one other member.
+    /// Creates a sender's flow control state. If the group has at most one other member
+    /// (`is_alone`), it starts at the rate `rates.unguided`.
     pub(super) fn new(rates: Rates, is_alone: bool, rng: Prng) -> Self {
         let Rates { ceiling, unguided } = rates;
         let mut controller = Controller::new(ceiling);
@@ -174,17 +183,17 @@ impl Finder {
         }
     }
 
-    /// The rate, in bytes per second.
+    /// The current send rate limit, in bytes per second.
     pub(super) const fn rate(&self) -> u64 {
         self.controller.rate()
     }
 
-    /// Whether a burst after a quiet time may leave faster than at the rate.
+    /// Whether a burst after an idle period may be sent faster than the rate limit.
     pub(super) fn may_hurry(&self, round: u32) -> bool {
         !self.is_held && self.controller.is_calm_for(CALM_ROUNDS, round)
     }
 
-    /// The mean of the bytes that have really left in a round.
+    /// The average number of bytes actually sent per round, over about ten rounds.
     pub(super) const fn bytes_per_round(&self) -> u64 {
         self.lately / 10
     }
@@ -195,13 +204,13 @@ impl Finder {
         self.polls.published += bytes as u64;
     }
 
-    /// Notes whether messages wait for the pace.
+    /// Records whether messages are waiting for the rate limit at `now`.
     pub(super) fn hold(&mut self, now: Instant, waits: bool) {
         self.polls.was_held |= waits;
         self.count_wait(now, waits);
     }
 
-    /// Notes that messages wait for full paths instead.
+    /// Records that messages are waiting for congested paths rather than for the rate limit.
     pub(super) fn block(&mut self, now: Instant) {
         self.count_wait(now, false);
         self.blocked_rounds = HELD_ROUNDS;
@@ -216,12 +225,12 @@ impl Finder {
         self.waits = waits.then_some(now);
     }
 
-    /// Whether messages waited for the pace in half of the last round.
+    /// Whether messages waited for the rate limit for at least half of the last round.
     pub(super) const fn is_held(&self) -> bool {
         self.is_held
     }
 
-    /// Whether this member publishes enough to ask its receivers.
+    /// Whether this member publishes enough to poll its receivers for flow control feedback.
     pub(super) const fn is_busy(&self) -> bool {
         let is_throttled = self.is_held && !self.controller.is_at_ceiling();
         is_throttled || self.published > 0 && self.lately + self.published >= BUSY_BYTES
@@ -240,7 +249,8 @@ impl Finder {
         !self.is_free && self.controller.may_search() && self.rate() < 2 * START
     }
 
-    /// Whether the rate has met no limit yet, and is not high.
+    /// Whether the send rate is still in its initial growth: never cut, and below both its maximum
+    /// and `FAST`.
     pub(super) const fn is_searching(&self) -> bool {
         self.controller.may_search() && self.rate() < FAST
     }
@@ -250,14 +260,16 @@ impl Finder {
         (self.delivered, self.has_competitors) = (rate.unwrap_or(0) / senders, senders > 1);
     }
 
-    /// A search that has just grown from `before` skips the rates that acknowledgments have proved.
+    /// During initial growth, raises a send rate that has just grown from `before` straight to the
+    /// acknowledged delivery rate.
     fn skip_ahead(&mut self, before: u64) {
         if self.is_searching() && self.rate() > before {
             self.controller.set(self.rate().max(self.delivered.min(FAST)));
         }
     }
 
-    /// Notes how many `senders` are busy. Returns whether they share the initial rate.
+    /// Divides the minimum send rate among `senders` busy senders, and the initial rate too if the
+    /// socket `is_backed_up`. Returns whether it did the latter.
     pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
         self.controller.share_floor(senders);
         let shares = is_backed_up && senders > self.shared_with && self.is_starting();
@@ -268,7 +280,7 @@ impl Finder {
         shares
     }
 
-    /// Number of questions that are left to ask at the end of this round.
+    /// The number of flow control requests still to send at the end of this round.
     pub(super) fn asks(&self) -> u64 {
         let parts = if self.is_held || self.waits.is_some() { 1 } else { 4 };
         let asks = self.published / BYTES_PER_ASK / parts;
@@ -276,7 +288,7 @@ impl Finder {
         if self.is_busy() { asks.saturating_sub(self.polls.count) } else { 0 }
     }
 
-    /// When the next question between rounds is due, if any.
+    /// When the next flow control request between rounds is due, if any.
     pub(super) fn poll_at(&self) -> Option<Instant> {
         let Polls { next, count, are_off, .. } = self.polls;
         // Below the initial rate, bursts are too rare for the answers to show their effect.
@@ -290,8 +302,8 @@ impl Finder {
         has_sent && self.poll_at().is_some_and(|due| due <= now)
     }
 
-    /// Adjusts the rate before such a question. Returns whether it is the turn of a member that
-    /// forwards packets.
+    /// Adjusts the send rate before a flow control request between rounds. Returns whether that
+    /// request should go to a forwarder.
     pub(super) fn poll(&mut self, now: Instant, interval: Duration) -> bool {
         let spacing = interval / ASKS_MAX as u32;
         let Polls { next, count, was_held, .. } = self.polls;
@@ -312,8 +324,8 @@ impl Finder {
         count % 2 == 1
     }
 
-    /// Has the answer to such a question timed. Members that vote as overloaded are left out, since
-    /// a minority of them would often be the majority of a few samples.
+    /// Starts timing the answer to a flow control request. Overloaded receivers are left out, since
+    /// a minority of them would often dominate a small sample.
     pub(super) fn track(&mut self, to: SocketAddr, asked: Asked, now: Instant) {
         if !self.feedback.is_overloaded(to) || self.feedback.feeders_of_most().contains(&to) {
             let expected = now + self.feedback.shortest_trip(to);
@@ -321,7 +333,8 @@ impl Finder {
         }
     }
 
-    /// Takes an answer. Returns whether it was asked for. Members send `repair_bytes` per second.
+    /// Records a receiver's flow control report, and returns whether it matched an open request.
+    /// `repair_bytes` is a member's repair budget per second.
     pub(super) fn on_report(
         &mut self,
         from: SocketAddr,
@@ -349,8 +362,8 @@ impl Finder {
         true
     }
 
-    /// Whether a report shows only a queue that the tracker drains, or that windows bound. A vote
-    /// would cut the rate far more than needed.
+    /// Whether a report shows only a short queue that delay tracking drains or congestion windows
+    /// bound. Counting it as overload would cut the rate far too much.
     fn is_mild(&self, report: &PaceReport, now: Instant) -> bool {
         let came_within = |time| self.feedback.was_asked_since(report.mark, now - time);
         let is_tracked = self.rate() > FAST && !self.polls.are_off && came_within(MILD_DELAY);
@@ -361,7 +374,7 @@ impl Finder {
         report.strains == UNREAD && (is_tracked || is_bounded)
     }
 
-    /// Updates the rate by the answers that have come.
+    /// Updates the send rate from the receivers' flow control reports, once per round.
     pub(super) fn on_round(&mut self, pulse: Pulse) -> Outcome {
         let before = self.rate();
         let outcome = self.count_votes(pulse);
@@ -440,8 +453,8 @@ impl Finder {
         Outcome { votes, fell, is_new }
     }
 
-    /// Checks now and then how much of the rate is used. Returns whether there is still any use for
-    /// this search.
+    /// Periodically halves a rate limit that is mostly unused. Returns `false` once the sender has
+    /// been idle long enough to drop its flow control state.
     pub(super) fn stays(&mut self, round: u32, interval: Duration) -> bool {
         if !round.is_multiple_of(CHECK_ROUNDS) {
             return true;

@@ -14,23 +14,24 @@ use super::messages::PaceAsk;
 use super::per_second;
 use crate::id::MemberId;
 
-/// Complete rounds over which bytes are measured.
+/// Number of complete rounds over which the receive rate is measured.
 const ROUNDS: usize = 2;
-/// Rounds for which a sender's question shows what it wants.
+/// Rounds for which the demand stated in a sender's flow control request stays valid.
 const ASKED_ROUNDS: u32 = 50;
 /// Rounds for which the sender counts in the mean of all senders' rates.
 const EAGER_ROUNDS: u32 = 20;
 /// Senders measured at once. When full, the one seen least recently is forgotten.
 const SENDERS_MAX: usize = 64;
-/// Packets of a sender that must have been expected lately before a loss counts.
+/// Minimum number of recently expected packets of a sender before a loss rate is reported to it.
 const EXPECTED_MIN: u32 = 16;
 
-/// The streams' traffic, from the first question on.
+/// A receiver's measurement of its incoming traffic per sender, begun at the first flow control
+/// request.
 #[derive(Debug)]
 pub(super) struct Intake {
-    /// Rounds begun since.
+    /// The number of rounds begun since the measurement started.
     rounds: usize,
-    /// The round of the last question.
+    /// The round in which a flow control request last arrived.
     asked: u32,
     /// Bytes of all new packets: in this round, and in those before.
     taken: [u64; ROUNDS + 1],
@@ -42,16 +43,18 @@ pub(super) struct Intake {
 #[derive(Debug, Default)]
 struct Inflow {
     taken: [u64; ROUNDS + 1],
-    /// Packets expected lately, and those of them that dissemination did not bring.
+    /// A decaying count of the packets expected from the sender; `missed` counts those that the
+    /// initial multicast lost.
     expected: u32,
     missed: u32,
     /// The round in which a packet last came.
     last_seen: u32,
-    /// The round of its last question, its rate in bytes per second, and whether it wants more.
+    /// The round of the sender's last flow control request, its stated rate in bytes per second,
+    /// and whether it wants more.
     asked: Option<(u32, u64, bool)>,
 }
 
-/// The effect of a new packet on what dissemination brings.
+/// The changes to the loss counters caused by the arrival of one new packet.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::multicast) struct Arrival {
     /// Packets between the newest one known and this one, itself included.
@@ -68,12 +71,13 @@ impl Intake {
         Self { rounds: 0, asked: round, taken, senders, congestion: Congestion::default() }
     }
 
-    /// Whether a sender has asked lately, so that measuring is worth its cost.
+    /// Whether a flow control request arrived recently, so that measuring incoming traffic is worth
+    /// its cost.
     pub(super) const fn is_asked(&self, round: u32) -> bool {
         round.saturating_sub(self.asked) < 2 * ASKED_ROUNDS
     }
 
-    /// Begins a round.
+    /// Shifts the per-round byte counters and halves the loss counters, at the start of a round.
     pub(super) fn on_round(&mut self) {
         let next = |taken: &mut [u64; ROUNDS + 1]| {
             taken.rotate_right(1);
@@ -88,13 +92,13 @@ impl Intake {
         }
     }
 
-    /// Bytes that may be asked for in this round, if congestion limits them.
+    /// Bytes of repairs that may be requested in this round, if congestion recovery limits them.
     pub(super) fn solicit_bytes(&self) -> Option<usize> {
         let [_, last, before] = self.taken;
         self.congestion.solicit_bytes(last.midpoint(before))
     }
 
-    /// Counts a new packet.
+    /// Adds a new packet to the byte and loss counters of the sender `from`.
     pub(super) fn note(&mut self, from: MemberId, bytes: usize, arrival: Arrival, round: u32) {
         let add = |taken: &mut [u64; ROUNDS + 1]| {
             taken.first_mut().into_iter().for_each(|now| *now += bytes as u64);
@@ -120,21 +124,22 @@ impl Intake {
         self.senders.entry(sender).or_default()
     }
 
-    /// Notes what a sender wants, as its question says.
+    /// Records the rate stated in a sender's flow control request, and whether it wants more.
     pub(super) fn on_ask(&mut self, from: MemberId, ask: &PaceAsk, round: u32) {
         self.asked = round;
         let rate = u64::from(ask.rate) << 10;
         self.inflow(from).asked = Some((round, rate, ask.wants_more));
     }
 
-    /// The share of a sender's packets that dissemination did not bring, in 255ths.
+    /// The fraction of `sender`'s recent packets that were lost before repair, in 255ths.
     pub(super) fn lost(&self, sender: MemberId) -> u8 {
         let inflow = self.senders.get(&sender).filter(|it| it.expected >= EXPECTED_MIN);
         let lost = inflow.map_or(0, |it| u64::from(it.missed) * 255 / u64::from(it.expected));
         u8::try_from(lost).unwrap_or(u8::MAX)
     }
 
-    /// The rate that this member reports to a sender, in KiB/s, with these reasons for an overload.
+    /// The rate to report to `sender` in KiB/s: its fair share if this member is overloaded
+    /// (`strains` is nonzero), or else the mean rate of competing senders.
     pub(super) fn reported_rate(
         &self,
         sender: MemberId,
@@ -159,8 +164,8 @@ impl Intake {
         if count > 1 { sum / count } else { 0 }
     }
 
-    /// The rate that this member could take of a sender if it took no more in all than in the last
-    /// rounds, in bytes per second. `interval` is the length of a round.
+    /// The fair share of this member's recent total receive rate that `sender` may use, in bytes
+    /// per second. `interval` is the length of a round.
     fn level(&self, sender: MemberId, round: u32, interval: Duration) -> u64 {
         // It began in the middle of a round.
         let complete = self.rounds.saturating_sub(1).min(ROUNDS);
@@ -192,8 +197,8 @@ impl Intake {
     }
 }
 
-/// The level at which senders that want these rates get `bytes` together: those that want less than
-/// the level get what they want, and the others the level.
+/// The max-min fair rate for dividing `bytes` among the `wanted` rates: senders that want less get
+/// what they want, and the others get this rate.
 fn fill(bytes: u64, mut wanted: Vec<u64>) -> u64 {
     wanted.sort_unstable();
     let (mut left, mut level) = (bytes, 0);

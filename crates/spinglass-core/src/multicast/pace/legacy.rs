@@ -5,24 +5,29 @@
 use alloc::collections::BTreeMap;
 use core::net::SocketAddr;
 
-/// Members that are remembered. When full, all are forgotten.
+/// Maximum number of members remembered as not supporting flow control. When full, all are
+/// forgotten.
 const MEMBERS_MAX: usize = 512;
-/// Rounds for which such an agent is not asked: ten minutes, in which it may be upgraded.
+/// Rounds for which an agent without flow control support is not polled: ten minutes, in which it
+/// may be upgraded.
 const SKIP_ROUNDS: u32 = 6000;
-/// The number of questions that count with their full weight.
+/// The counts of answered and ignored flow control requests are halved when their sum reaches this.
 const QUESTIONS_MAX: usize = 64;
 
 #[derive(Debug, Default)]
 pub(super) struct NonVoters {
-    /// The round from which each is asked again. One skipped question may only have been lost.
+    /// Members that ignored a flow control request, with the round from which to ask again; `None`
+    /// after only one request, which may have been lost.
     members: BTreeMap<SocketAddr, Option<u32>>,
-    /// Recent questions that were answered, and that were skipped or not sent.
+    /// The number of recent flow control requests that were answered; `skipped` counts those
+    /// ignored or not sent.
     answered: usize,
     skipped: usize,
 }
 
 impl NonVoters {
-    /// Whether a member that was drawn is not to be asked.
+    /// Whether to skip polling `member` because it does not support flow control. A skip is
+    /// counted.
     pub(super) fn skips(&mut self, member: SocketAddr, round: u32) -> bool {
         let skips = self.members.get(&member).is_some_and(|until| Some(round) < *until);
         if skips {
@@ -36,7 +41,8 @@ impl NonVoters {
         self.count(true);
     }
 
-    /// Notes that a member has answered the probe, and not the question.
+    /// Records that `member` answered the liveness probe but ignored the flow control request, as
+    /// the first release does.
     pub(super) fn on_skipped(&mut self, member: SocketAddr, round: u32) {
         let is_repeated = self.members.remove(&member) == Some(None);
         if self.members.len() >= MEMBERS_MAX {
@@ -46,17 +52,17 @@ impl NonVoters {
         self.count(false);
     }
 
-    /// Whether non-voters are two thirds of the members that were drawn.
+    /// Whether over two thirds of the sampled receivers do not support flow control.
     pub(super) const fn are_most(&self) -> bool {
         self.skipped > 2 * self.answered
     }
 
-    /// Whether the answers so far show that there are none.
+    /// Whether the answers so far show that all receivers support flow control.
     pub(super) const fn are_absent(&self) -> bool {
         self.answered > 0 && self.skipped == 0
     }
 
-    /// The estimated number of voters among so many subscribers.
+    /// Estimates how many of `subscribers` receivers answer flow control requests.
     pub(super) fn voters(&self, subscribers: usize) -> usize {
         subscribers.saturating_mul(self.answered.max(1)) / (self.answered + self.skipped).max(1)
     }

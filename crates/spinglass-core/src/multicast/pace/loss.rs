@@ -1,12 +1,12 @@
 //! The rate at which receivers can repair the loss that most of them report.
 
-/// Per cent of the repairs that members send each round which lost packets may take up.
+/// The percentage of members' per-round repair budget that steady packet loss may use.
 const REPAIRS_PERCENT: u64 = 70;
 /// The rounds over which the loss is averaged.
 const LONG_ROUNDS: u32 = 16;
 const SHORT_ROUNDS: u32 = 4;
 
-/// Two moving averages of the loss, in 255ths of 256ths.
+/// A slow and a fast moving average of the packet loss rate, scaled so that `255 * 256` is 100 %.
 #[derive(Debug, Default)]
 pub(super) struct Loss {
     long: u32,
@@ -14,14 +14,15 @@ pub(super) struct Loss {
 }
 
 impl Loss {
-    /// Takes a round's median loss, in 255ths.
+    /// Updates both moving averages with a round's median packet loss, in 255ths.
     pub(super) fn on_round(&mut self, lost: u8) {
         let average = |mean: u32, rounds| (mean * (rounds - 1) + (u32::from(lost) << 8)) / rounds;
         self.short = average(self.short, SHORT_ROUNDS);
         self.long = average(self.long, LONG_ROUNDS).min(self.short);
     }
 
-    /// The highest rate, if members send so many bytes of repairs per second.
+    /// The highest send rate whose long-term losses fit in a repair budget of `repair_bytes` per
+    /// second.
     pub(super) fn ceiling(&self, repair_bytes: u64) -> u64 {
         repairable(repair_bytes, self.long)
     }
@@ -32,7 +33,8 @@ impl Loss {
     }
 }
 
-/// The highest rate at which a loss, in 255ths of 256ths, can be repaired.
+/// The highest send rate whose losses fit in `repair_bytes` per second. `lost` is the loss rate,
+/// where `255 * 256` is 100 %.
 pub(super) fn repairable(repair_bytes: u64, lost: u32) -> u64 {
     let bytes = u128::from(repair_bytes / 100 * REPAIRS_PERCENT) * (255 << 8);
     u64::try_from(bytes / u128::from(lost.max(1))).unwrap_or(u64::MAX)

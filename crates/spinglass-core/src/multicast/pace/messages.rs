@@ -11,10 +11,11 @@ use alloc::vec::Vec;
 
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Zeros at the end of a question, which make it as long as its answer.
+/// Padding that makes a flow control request as long as its reply, to prevent traffic
+/// amplification.
 const ZEROS: [u8; 2] = [0; 2];
 
-/// A question to a member that takes the asker's packets.
+/// A flow control request, in which a sender asks one of its receivers whether it keeps up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PaceAsk {
     /// A random number, which the answer repeats.
@@ -25,19 +26,20 @@ pub struct PaceAsk {
     pub wants_more: bool,
 }
 
-/// The answer to a request for pace feedback.
+/// A receiver's reply to a flow control request: whether it keeps up, and its loss and lag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PaceReport {
-    /// The question's number.
+    /// The random id of the flow control request that this answers.
     pub mark: u64,
-    /// The reasons why the member does not keep up, as bits; 0: it does.
+    /// Bit flags for the reasons why the receiver is overloaded; 0 if it keeps up.
     pub strains: u8,
-    /// The rate that it could take of the asker, in KiB/s, if it does not keep up. Else the mean
-    /// rate of the senders that want more, or 0 if there is only one.
+    /// In KiB/s: the rate that an overloaded receiver can take from this sender. Otherwise the mean
+    /// rate of all backlogged senders, or 0 if there is only one.
     pub level: u32,
-    /// The share of the asker's packets that dissemination did not bring, in 255ths.
+    /// The fraction of the sender's packets that were lost before repair, in 255ths.
     pub lost: u8,
-    /// Age in rounds of the oldest missing packet of the asker; 255: or more.
+    /// The age in rounds of the oldest packet that the receiver lacks from this sender, saturating
+    /// at 255.
     pub behind: u8,
 }
 

@@ -54,50 +54,54 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::frame::types::Frame;
 
-/// Questions about the pace that a member answers per round: as many as there are busy senders in
-/// a group that shares two processors.
+/// Maximum number of flow control requests that a member answers per round: as many as there are
+/// busy senders in a group that shares two processors.
 const REPORTS_PER_ROUND: u32 = 64;
 /// How long published messages may wait at the present rate. The wait is a part of their latency,
 /// but a busy host needs some milliseconds to wake up the application for more.
 const QUEUE_TIME: Duration = Duration::from_millis(4);
-/// A sender that its paths hold back may have this part of a round's bytes waiting.
+/// A sender blocked by congested paths may queue `1 / BACKLOG_PART` of the bytes that it sends per
+/// round.
 const BACKLOG_PART: u64 = 3;
-/// Bytes that may wait at any rate.
+/// The minimum capacity of the send queue in bytes, however low the send rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
-/// While the pace holds nothing back, two packets may wait if they leave within this time: one
-/// fills up while the application goes on. Each datagram wakes up all receivers.
+/// While not rate-limited, the send queue holds two packets if they can be sent within this time,
+/// so that one fills up while the application goes on. Each datagram wakes all receivers.
 const TWO_PACKETS_TIME: Duration = Duration::from_millis(16);
-/// Urgent messages may add this part to the bytes that may wait.
+/// Urgent messages may exceed the send queue's limit by `1 / URGENT_PART` of it.
 const URGENT_PART: usize = 4;
 /// Rounds after its last packet for which another sender counts as busy.
 const BUSY_ROUNDS: u32 = 30;
-/// How long a sender must be quiet before a burst may leave fast.
+/// How long a sender must be idle before it may send a burst faster than its rate limit.
 const QUIET_TIME: Duration = Duration::from_secs(1);
-/// Bytes that then may leave fast at least: few sockets lose any of them.
+/// Minimum size in bytes of the fast burst allowed after an idle period: few socket buffers drop
+/// any of it.
 const HURRIED_BYTES_MIN: usize = 256 << 10;
-/// The bucket holds what the rate brings in 1/50 s, and at least this: a default socket's buffer
-/// holds three times as much.
+/// The token bucket holds 1/50 s of the send rate, and at least `BURST_BYTES_MIN`, a third of a
+/// default socket buffer.
 const BURSTS_PER_SECOND: u64 = 50;
 const BURST_BYTES_MIN: usize = 32 << 10;
-/// A backlog gathers what the rate brings in 1/250 s for one signature, and at least this.
+/// A backlogged sender gathers 1/250 s of its send rate under one signature, and at least
+/// `SIGNED_BYTES_MIN`.
 const SIGNATURES_PER_SECOND: u64 = 250;
 const SIGNED_BYTES_MIN: usize = 16 << 10;
 /// A backlog waits for up to 1/60 s to fill a burst: each costs every receiver a signature check
 /// and a wake-up.
 const FULL_BURSTS_PER_SECOND: u64 = 60;
 
-/// This member's part in finding senders' paces.
+/// This member's flow control state, both as a sender and as a receiver.
 #[derive(Debug, Default)]
 pub(crate) struct Pace {
-    /// Whether this member keeps up.
+    /// Detects whether this member is overloaded as a receiver.
     pub(crate) overload: Overload,
     /// Measures senders' traffic while some of them ask about it.
     intake: Option<Box<Intake>>,
-    /// Questions answered in this round.
+    /// The number of flow control requests answered in this round.
     reports: u32,
-    /// Whether the rate is as configured, whatever others can take.
+    /// Whether flow control is off, so that the configured send rate applies regardless of
+    /// receivers.
     is_fixed: bool,
-    /// The search for the rate, while this member publishes.
+    /// The sender-side rate control state, present only while this member publishes.
     finder: Option<Box<Finder>>,
 }
 
@@ -110,7 +114,7 @@ impl Pace {
         self.is_fixed
     }
 
-    /// Notes that messages wait for full paths, and not for the pace.
+    /// Records that messages are waiting for congested paths rather than for the rate limit.
     pub(super) fn block(&mut self, now: Instant) {
         self.finder.iter_mut().for_each(|finder| finder.block(now));
     }
@@ -120,17 +124,18 @@ impl Pace {
         self.finder.iter_mut().for_each(|finder| finder.publish(bytes));
     }
 
-    /// Notes whether messages wait for the pace.
+    /// Records whether messages are waiting for the rate limit at `now`.
     pub(super) fn hold(&mut self, now: Instant, waits: bool) {
         self.finder.iter_mut().for_each(|finder| finder.hold(now, waits));
     }
 
-    /// Whether messages waited for the pace in half of the last round, or for full paths.
+    /// Whether messages waited for the rate limit for half of the last round, or recently for
+    /// congested paths.
     pub(crate) fn is_held_back(&self) -> bool {
         self.finder.as_ref().is_some_and(|finder| finder.is_held() || finder.was_blocked())
     }
 
-    /// Whether senders that search for their rate have asked this member lately.
+    /// Whether any sender has recently sent this member a flow control request.
     pub(super) const fn is_polled(&self) -> bool {
         self.intake.is_some()
     }
@@ -140,13 +145,14 @@ impl Pace {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
     }
 
-    /// The reasons why this member does not keep up, as bits; 0: it does.
+    /// Bit flags for the reasons why this member is overloaded; 0 if it keeps up.
     fn strains(&self, now: Instant) -> u8 {
         let lags = self.intake.as_ref().is_some_and(|intake| intake.congestion.lags());
         self.overload.reasons(now) | if lags { UNREAD } else { 0 }
     }
 
-    /// Whether most of a few receivers may lack packets that only this sender has.
+    /// Whether this sender serves a few receivers directly, and most of them may lack packets that
+    /// only it has.
     pub(super) fn receivers_lag(&self) -> bool {
         self.finder.as_ref().is_some_and(|finder| finder.receivers_lag())
     }
@@ -157,12 +163,14 @@ impl Pace {
         self.was_held_lately()
     }
 
-    /// Whether messages have waited for the pace or for full paths within the last second.
+    /// Whether messages have waited for the rate limit or for congested paths within the last
+    /// second.
     pub(super) fn was_held_lately(&self) -> bool {
         self.finder.as_ref().is_some_and(|finder| finder.was_held_lately())
     }
 
-    /// Counts a new packet of another member.
+    /// Adds a packet received from `from` to the traffic measurement for flow control, if one is
+    /// running.
     pub(super) fn note(&mut self, from: MemberId, bytes: usize, arrival: Arrival, round: u32) {
         self.intake.iter_mut().for_each(|intake| intake.note(from, bytes, arrival, round));
     }
@@ -186,7 +194,8 @@ impl Multicast {
         cx.outbox.send(from.address, &[Frame::PaceTell(report)]);
     }
 
-    /// Takes the answer to a question of this member.
+    /// Passes a receiver's flow control report to the rate control, and counts its overload
+    /// reasons.
     pub(crate) fn on_pace_report(&mut self, from: &Peer, report: &PaceReport, cx: &mut Cx<'_>) {
         let Some(finder) = &mut self.pace.finder else { return };
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, self.config.round);
@@ -197,7 +206,7 @@ impl Multicast {
         }
     }
 
-    /// Notes that a member has answered a probe, which may have gone with a question.
+    /// Records the answer to a liveness probe that may have accompanied a flow control request.
     pub(crate) fn on_probe_answer(&mut self, from: &Peer, number: u64) {
         if let Some(finder) = &mut self.pace.finder {
             finder.feedback.on_probe_answer(from.address, number);
@@ -225,15 +234,16 @@ impl Multicast {
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
 
-    /// Bytes of messages for all subscribers that may wait beyond that: they must not wait for
-    /// others.
+    /// Extra send queue capacity in bytes for urgent messages, those for all subscribers, which
+    /// must not wait behind others.
     pub(crate) fn urgent_bytes_max(&self) -> usize {
         let most = self.queue_bytes_max();
         // One large message may exceed the limit, and take minutes to leave.
         most / URGENT_PART + self.queue.shared_bytes(false).saturating_sub(most)
     }
 
-    /// Prepares to publish. `members`: how many the group has.
+    /// Starts flow control before publishing if needed, and allows a fast burst after an idle
+    /// period. `members` is the group's size.
     pub(crate) fn begin_pace(&mut self, members: usize, now: Instant) {
         if self.pace.is_fixed {
             return;
@@ -264,8 +274,8 @@ impl Multicast {
         self.burst_bytes = wanted.clamp(SIGNED_BYTES_MIN, most).min(burst);
     }
 
-    /// Adjusts the rate and asks a receiver, if that is due. Called before a burst is made, so that
-    /// the question waits only behind earlier bursts. Returns whether it was due.
+    /// Adjusts the send rate and polls a receiver if that is due, and returns whether it was.
+    /// Called before a burst is built, so that the request queues only behind earlier bursts.
     pub(super) fn poll_receiver(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(mut finder) = self.pace.finder.take() else { return false };
         let is_due = finder.is_poll_due(cx.now);
@@ -311,7 +321,8 @@ impl Multicast {
         Some(asked)
     }
 
-    /// Begins a round.
+    /// Runs one round of flow control: updates this member's overload state, adjusts its send rate
+    /// and polls its receivers.
     pub(super) fn on_pace_round(&mut self, cx: &mut Cx<'_>) {
         let round = self.round;
         self.pace.reports = 0;
@@ -369,8 +380,8 @@ impl Multicast {
         self.pace.finder = finder.stays(round, interval).then_some(finder);
     }
 
-    /// Shares the lowest rate with other senders, and also the initial one if their packets queue
-    /// up here: when many start at once, they crowd out the answers that would slow them down.
+    /// Divides the minimum send rate among busy senders, and the initial rate too if their packets
+    /// queue up here: many senders starting at once crowd out the reports that would slow them.
     fn share_rate(&mut self, finder: &mut Finder, now: Instant) {
         let (senders, is_backed_up) =
             (self.busy_senders(), self.pace.overload.is_unread_since(now));
@@ -397,8 +408,8 @@ impl Multicast {
         senders.len() as u64
     }
 
-    /// Draws the members to ask in this round, each for a random packet of late: a member that
-    /// takes a fifth of them is asked a fifth as often.
+    /// Picks the receivers to poll in this round, each for a random recent packet, so that one that
+    /// receives a fifth of the packets is polled a fifth as often.
     fn draw_subscribers(&self, finder: &mut Finder, cx: &mut Cx<'_>) -> Vec<SocketAddr> {
         let asks = finder.asks();
         let mut drawn = Vec::new();

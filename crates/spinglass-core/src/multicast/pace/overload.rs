@@ -14,34 +14,36 @@ use core::time::Duration;
 
 use crate::time::Instant;
 
-/// How long a queue must stand before it is an overload: on a machine with many members, each waits
-/// for its turn.
+/// How long a backlog must persist to count as overload, since on a machine with many members each
+/// waits for the processor.
 pub(super) const PATIENCE: Duration = Duration::from_millis(80);
-/// The host reports that it has read everything at most so often.
+/// The minimum interval between the host's reports that it has drained its sockets.
 const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The sockets are never read to their end.
+/// Overload flag: the sockets' receive buffers are never drained.
 pub(crate) const UNREAD: u8 = 1;
-/// Something always waits to leave.
+/// Overload flag: the queue of outgoing datagrams never empties.
 pub(crate) const UNSENT: u8 = 2;
-/// Packets are released before their time.
+/// Overload flag: full buffers force packets to be released while others may still request them.
 pub(crate) const SHORT: u8 = 4;
 
-/// The queues that stand at this member.
+/// Detects whether this member is overloaded, from persistent receive or send backlogs and from
+/// full buffers.
 #[derive(Debug, Default)]
 pub(crate) struct Overload {
-    /// When the host last reported that it had read everything; `None` if it never does.
+    /// When the host last reported that it had drained its sockets; `None` if it never reports
+    /// that.
     emptied: Option<Instant>,
     /// The time since when datagrams have waited to be read.
     unread: Option<Instant>,
     /// The time since when datagrams have waited to be sent.
     unsent: Option<Instant>,
-    /// When a packet was last released before its time.
+    /// When full buffers last forced a packet to be released early.
     shortened: Option<Instant>,
 }
 
 impl Overload {
-    /// Notes that the host has read everything.
+    /// Records that the host has drained its sockets, which ends any receive backlog.
     pub(crate) const fn emptied(&mut self, now: Instant) {
         (self.emptied, self.unread) = (Some(now), None);
     }
@@ -60,7 +62,7 @@ impl Overload {
         self.unsent = is_left.then(|| self.unsent.unwrap_or(now));
     }
 
-    /// Notes that a packet was released before its time.
+    /// Records that full buffers forced a packet to be released early.
     pub(crate) const fn shortened(&mut self, now: Instant) {
         self.shortened = Some(now);
     }
@@ -86,7 +88,7 @@ impl Overload {
         self.unread.is_some_and(|since| since <= time)
     }
 
-    /// The reasons why this member does not keep up, as bits; 0: it does.
+    /// Bit flags for the reasons why this member is overloaded; 0 if it keeps up.
     pub(crate) fn reasons(&self, now: Instant) -> u8 {
         let stands = |since: Option<Instant>| since.is_some_and(|it| now.since(it) >= PATIENCE);
         let is_short = self.shortened.is_some_and(|at| now.since(at) < PATIENCE);

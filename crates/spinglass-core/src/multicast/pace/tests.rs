@@ -26,19 +26,20 @@ const PACKET: u64 = 1_200;
 /// Bytes of repairs that a receiver gets in a round.
 const REPAIRS: u64 = 256 * KB;
 
-/// A group, and what is done to it.
+/// The parameters of a simulated group: its receivers, their capacity, the feedback delay and the
+/// senders' start times.
 #[derive(Clone)]
 struct Setup {
     receivers: usize,
-    /// Bytes per second that a receiver takes, by its number and the round.
+    /// A receiver's capacity in bytes per second, as a function of its index and the round.
     capacity: fn(usize, u32) -> u64,
     /// Bytes of a socket's buffer.
     buffer: u64,
-    /// Rounds until an answer comes.
+    /// Rounds until the answer to a flow control request arrives.
     delay: u32,
     /// The rounds in which senders start.
     starts: Vec<u32>,
-    /// Receivers, by number, that do not know the question.
+    /// Selects, by index, the receivers that do not support flow control.
     is_old: fn(usize) -> bool,
     seed: u64,
 }
@@ -82,7 +83,8 @@ fn id(sender: usize) -> MemberId {
 }
 
 impl Receiver {
-    /// Takes a round's bytes of each sender. Returns how many are lost.
+    /// Simulates receiving one round's `offered` bytes from each sender. Returns how many bytes
+    /// overflow the socket buffer.
     fn take(&mut self, offered: &[u64], capacity: u64, buffer: u64, round: u32) -> u64 {
         self.intake.on_round();
         let (all, can) = (offered.iter().sum::<u64>(), capacity / u64::from(SECOND));
@@ -127,7 +129,8 @@ impl Receiver {
     }
 }
 
-/// Runs a group, and checks in each round what must always hold.
+/// Simulates the group for `rounds` rounds, asserting the rate controller's invariants, and returns
+/// each round's rates and loss.
 fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
     let rng = Prng::new(setup.seed);
     let finder = |sender: usize| {
@@ -321,7 +324,8 @@ fn a_sender_starts_at_the_ceiling_and_adapts_to_its_only_receiver() {
     assert!(run(&alone, SECOND).iter().all(|it| it.rates == [CEILING]));
 }
 
-/// The rates of a sender that is held back while all of 31 members keep up, and vote so.
+/// The send rate after each round, for a rate-limited sender whose 31 receivers all report that
+/// they keep up.
 fn rates(start: u64, votes: Votes, rounds: u32) -> Vec<u64> {
     let mut controller = Controller::new(4 * CEILING);
     controller.set(start);

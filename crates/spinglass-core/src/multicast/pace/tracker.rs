@@ -16,51 +16,55 @@ use super::controller::{FAST, MILLION};
 use super::feedback::lower_median;
 use crate::time::Instant;
 
-/// The rate grows up to this queueing delay, and falls above the second one.
+/// The send rate grows while the queueing delay is at most this, and falls when it exceeds `LONG`.
 const SHORT: Duration = Duration::from_millis(3);
 pub(super) const LONG: Duration = Duration::from_millis(6);
-/// Questions that are remembered.
+/// Maximum number of recent flow control requests kept as delay samples.
 const SAMPLES_MAX: usize = 16;
-/// The median is taken over this many members, those asked last.
+/// The median queueing delay is taken over this many most recently polled receivers.
 const MEMBERS: usize = 5;
-/// Questions with an outcome that a decision needs.
+/// Minimum number of answered or overdue flow control requests before the send rate is adjusted.
 const SAMPLES_MIN: usize = 3;
-/// Bounds of the growth per question, in millionths. The largest step triples the rate in a round.
+/// The smallest growth of the send rate per flow control request, in millionths. The largest,
+/// `STEP_MAX`, triples the rate in a round.
 const STEP_MIN: u64 = 2_500;
 const STEP_MAX: u64 = 75_000;
-/// The largest step of a fast stream, whose excess is costly to repair.
+/// The largest growth of a fast stream's rate per flow control request, in millionths, since an
+/// overshoot is costly to repair.
 const FAST_STEP_MAX: u64 = 40_000;
-/// Steps are smallest at the last limit, and larger by one of so many parts of the distance from
-/// it: below it, and above it.
+/// Below the last known rate limit, the growth step increases by the relative distance from it
+/// divided by this; above it, divided by `PARTS_ABOVE`.
 const PARTS_BELOW: u64 = 8;
 const PARTS_ABOVE: u64 = 16;
-/// About this many steps are taken before the first of them shows in the answers.
+/// About this many increases of the send rate happen before the first one shows in the measured
+/// delay.
 const LAG_STEPS: u64 = 5;
-/// Per cent by which a fast stream slows down beyond undoing those, so that the queues drain.
-/// Each decrease in a row adds as much again, up to the second value.
+/// Per cent by which a fast stream slows down, besides undoing its last increases, so that queues
+/// drain. Each consecutive decrease adds as much, up to `DRAIN_PERCENT_MAX`.
 const DRAIN_PERCENT: u64 = 4;
 const DRAIN_PERCENT_MAX: u64 = 16;
 
-/// A sender's recent questions and steps.
+/// Adjusts a sender's rate between rounds by the queueing delay of its recent flow control
+/// requests.
 #[derive(Debug, Default)]
 pub(super) struct Tracker {
-    /// The newest first.
+    /// The recent flow control requests with their delays, newest first.
     samples: VecDeque<Sample>,
     /// The rate at which the queues last began to grow.
     limit: Option<u64>,
     drain_percent: u64,
-    /// The part of the rate that the last steps added, in bytes per second.
+    /// The part of the send rate added too recently to show in the delay, in bytes per second.
     unconfirmed: u64,
 }
 
-/// A question and its answer.
+/// A flow control request, and the queueing delay of its answer.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Sample {
     pub(super) mark: u64,
     pub(super) to: SocketAddr,
     /// When the answer would arrive if there were no queue.
     pub(super) expected: Instant,
-    /// How much later it arrived.
+    /// How much later than `expected` the answer arrived; `None` until it does.
     pub(super) delay: Option<Duration>,
 }
 
@@ -70,14 +74,15 @@ impl Tracker {
         self.samples.push_front(sample);
     }
 
-    /// Takes an answer, which counts as delayed by `at_least`.
+    /// Records the queueing delay of the answer to the request `mark`, counting it as no less than
+    /// `at_least`.
     pub(super) fn on_report(&mut self, mark: u64, at_least: Duration, now: Instant) {
         if let Some(sample) = self.samples.iter_mut().find(|it| it.mark == mark) {
             sample.delay = Some(now.since(sample.expected).max(at_least));
         }
     }
 
-    /// Starts again after the votes have changed the rate from this one.
+    /// Discards all delay samples after overload reports have cut the send rate from `rate`.
     pub(super) fn restart(&mut self, rate: u64) {
         let limit = self.limit.filter(|_| self.drain_percent > 0).unwrap_or(rate);
         *self = Self { limit: Some(limit), ..Self::default() };
@@ -93,7 +98,8 @@ impl Tracker {
         self.limit.is_some_and(|limit| rate < limit / 4 * 5)
     }
 
-    /// Returns the next rate. Most members get their packets through `feeders`, if there are any.
+    /// Returns the next send rate, raised or lowered by the measured queueing delay. `feeders` are
+    /// the forwarders that serve most members, if any.
     pub(super) fn adjust(
         &mut self,
         rate: u64,
@@ -167,7 +173,8 @@ mod tests {
         SocketAddr::from(([10, 0, 0, 1], member as u16))
     }
 
-    /// The rate after 60 questions to five members in turn, of which `silent` never answer.
+    /// The send rate after 60 flow control requests to five members in turn, of which `silent`
+    /// never answer.
     fn rate_after(start: u64, silent: u64, feeders: &[SocketAddr]) -> u64 {
         let mut tracker = Tracker::default();
         (0..60).fold(start, |rate, mark| {

@@ -9,17 +9,19 @@ use crate::wire::frame::types::{POSITION_REQUEST, POSITION_RESPONSE};
 use crate::wire::outbox::Content;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Both frames have one length, so a sender can't be used to amplify traffic.
+/// A request or reply about a stream's sequence number at an earlier time. Both have the same
+/// length, so a sender cannot be used to amplify traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Position {
     /// Asks which packet was the stream's next one `age` ago.
     Request { stream: StreamId, age: Duration },
-    /// Names that packet.
+    /// Gives the sequence number that was the stream's next one at the requested time.
     Response { stream: StreamId, next: u64 },
 }
 
 impl Position {
-    /// Reads the body of a frame that has one of the two types.
+    /// Parses the body of a stream position request or response, according to the frame type
+    /// `kind`.
     pub(crate) fn parse(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
         let mut body = Reader::new(body);
         let (stream, value) = (StreamId::parse(&mut body)?, body.u64()?);

@@ -39,19 +39,23 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::transport::RTT_INITIAL;
 
-/// A subscriber is owed the messages that are published this long after it has subscribed.
+/// Messages published at least this long after a subscription began must be delivered or reported
+/// as lost.
 const OWED_AFTER: Duration = Duration::from_secs(1);
-/// Time in which a subscription becomes known in its region, and in all regions. Until then it is
-/// normal to meet a stream in the middle.
+/// The time for a subscription to become known in its region (`KNOWN_EVERYWHERE`: in all regions).
+/// Until then it is normal to join a stream in the middle.
 const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
 const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
-/// Of a topic with more subscribers, a random sample of this size asks the sender.
+/// If a topic has more subscribers than this, only a random sample of this size asks the sender for
+/// its start position.
 const REQUESTERS_MAX: usize = 128;
-/// A repeated request waits for this part of the time since the first one.
+/// A retry of a start position request waits `1 / BACKOFF_PART` of the time since the first
+/// request.
 const BACKOFF_PART: u32 = 3;
-/// Responses that a sender gives in one round.
+/// Maximum number of start position requests that a sender answers per round.
 pub(super) const RESPONSES_PER_ROUND: u16 = 1024;
-/// A longer range of packets is assumed to contain one of every share.
+/// A longer range of packets is assumed, without scanning, to contain a packet of every
+/// subscriber's sample.
 const SCAN_PACKETS_MAX: u64 = 4096;
 /// More missed packets than this are reported without an attempt to fetch them.
 const FETCH_PACKETS_MAX: u64 = 1024;
@@ -64,20 +68,21 @@ type Since = (Instant, u32);
 pub(super) struct Starts {
     topics: BTreeMap<TopicId, Since>,
     patterns: BTreeMap<Pattern, Since>,
-    /// Topics whose subscribers do not wait for packets that an outage has cost.
+    /// Topics whose subscribers do not wait for the repair of packets lost in an outage.
     pub(super) skipping: BTreeSet<TopicId>,
-    /// At most one entry for each stream.
+    /// The streams whose delivery waits for the sender to report their start position.
     pending: BTreeMap<StreamId, Pending>,
 }
 
 /// The point at which the delivery of a stream starts or resumes.
 #[derive(Debug)]
 pub(super) struct StartPoint {
-    /// The packets that are ignored unless they are owed. Delivery can start at their end.
+    /// The packets that are skipped unless they were published after the subscription took effect.
+    /// Delivery can start at their end.
     pub(super) skipped: Range<u64>,
     /// The first packet for live subscribers.
     pub(super) live: u64,
-    /// Whether retained messages come before it.
+    /// Whether retained messages are delivered before the packet `live`.
     pub(super) is_buffered: bool,
 }
 
@@ -85,9 +90,11 @@ pub(super) struct StartPoint {
 struct Pending {
     point: StartPoint,
     owed_since: Instant,
-    /// Attempts so far: at most one in each round, and two in each round trip.
+    /// Attempts so far to get the start position from the sender: at most one per round, and two
+    /// per round trip.
     attempts: u32,
-    /// The attempt with the next request. Beyond a local network, they back off.
+    /// The attempt count at which the next request is actually sent; on non-local paths, requests
+    /// back off.
     next_request: u32,
     /// When the last attempt was made.
     requested: Instant,
@@ -107,7 +114,7 @@ impl Multicast {
         track(patterns, pattern.clone(), rating > Rating::NONE, (now, self.round));
     }
 
-    /// Whether a stream's delivery waits for its sender's response.
+    /// Whether a stream's delivery waits for its sender to report the start position.
     pub(super) fn is_starting(&self, id: &StreamId) -> bool {
         self.starts.as_ref().is_some_and(|starts| starts.pending.contains_key(id))
     }
@@ -132,8 +139,8 @@ impl Multicast {
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
 
-    /// Handles a further packet, `age` rounds old, of a stream whose packets so far were all too
-    /// old to be delivered.
+    /// Decides where delivery starts when a packet, `age` rounds old, arrives on a stream whose
+    /// earlier packets were all too old to deliver.
     pub(super) fn start_after_old(&mut self, header: &PacketHeader, age: u32, cx: &mut Cx<'_>) {
         let PacketHeader { stream: id, sequence: Sequence(sequence), recent, .. } = *header;
         let Some(stream) = self.streams.get(&id).filter(|it| it.assembler.is_some()) else {
@@ -147,7 +154,8 @@ impl Multicast {
         self.start_at(id, StartPoint { skipped, live, is_buffered: false }, cx);
     }
 
-    /// The time from which a stream's packets are owed, once its sender must know the subscription.
+    /// The time from which a stream's packets must be delivered or reported as lost; `None` until
+    /// its sender must know of the subscription.
     fn owed_since(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
         let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
@@ -158,8 +166,8 @@ impl Multicast {
         (wants_gaps && cx.now >= since + known).then_some(since + OWED_AFTER)
     }
 
-    /// Whether the application has been subscribed to a stream ever since it reached a position. If
-    /// the topic's text is not known, any pattern counts.
+    /// Whether the application has stayed subscribed since the stream went idle at `idle`. If the
+    /// topic's name is unknown, any pattern counts.
     pub(super) fn is_still_subscribed(
         &self,
         id: StreamId,
@@ -173,7 +181,8 @@ impl Multicast {
         idle.rating > Rating::NONE && (has_lasted || self.layers.contains_key(&topic))
     }
 
-    /// Whether packets may have been missed, and this member is among those that ask.
+    /// Whether to ask the sender for the stream's start position: packets may have been missed, and
+    /// this member is in the random sample that asks.
     fn should_ask(&mut self, id: StreamId, point: &StartPoint, cx: &mut Cx<'_>) -> bool {
         if !takes_any(&self.sieve(&id, cx), point.skipped.start..point.live) {
             return false;
@@ -182,7 +191,8 @@ impl Multicast {
         subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX
     }
 
-    /// Repeats unanswered requests, and starts the streams whose senders stay silent.
+    /// Repeats unanswered start position requests, and starts delivery anyway on streams whose
+    /// senders stay silent.
     pub(super) fn retry_starts(&mut self, cx: &mut Cx<'_>) {
         self.responses_left = RESPONSES_PER_ROUND;
         let mut expired = Vec::new();
@@ -200,7 +210,8 @@ impl Multicast {
         expired.into_iter().for_each(|id| self.resolve_start(id, u64::MAX, cx));
     }
 
-    /// Handles a request or a response.
+    /// Answers a request for an earlier position of this member's stream, or starts delivery at the
+    /// position in a sender's response.
     pub(crate) fn on_position(&mut self, from: &Peer, message: Position, cx: &mut Cx<'_>) {
         match message {
             Position::Request { stream, age } => {
@@ -225,7 +236,8 @@ impl Multicast {
         }
     }
 
-    /// Has all packets from `owed` on delivered or reported, however old they are.
+    /// Sets the start of a stream's delivery so that every packet from `owed` on is fetched or
+    /// reported as a gap, however old.
     fn finish_start(&mut self, id: StreamId, point: &StartPoint, owed: u64, cx: &mut Cx<'_>) {
         let consumer = self.consumer(id.topic);
         // If positions were evicted, owed packets may have been delivered already.

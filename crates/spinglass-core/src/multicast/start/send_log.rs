@@ -5,10 +5,11 @@ use core::time::Duration;
 
 use crate::time::Instant;
 
-/// Entries at most. Beyond that, two neighbours are merged.
+/// Maximum number of entries in a stream's log of send times. Beyond that, two adjacent ones are
+/// merged.
 const RUNS_MAX: usize = 32;
-/// The newest entries are never merged. They cover more than a packet's `recent`, so an answer that
-/// is too early only lengthens a real gap.
+/// Number of newest send log entries that are never merged. They cover more than a packet's
+/// `recent` window, so a start position that is too early only lengthens a real gap.
 const EXACT_RUNS: usize = 16;
 
 #[derive(Debug, Clone, Copy)]
@@ -18,7 +19,8 @@ struct Run {
     ended: Instant,
 }
 
-/// Consecutive runs of packets, the oldest first. A new run holds the packets of one round.
+/// A bounded log of when a stream's packets were sent, oldest first. Each new entry covers the
+/// packets of one round.
 #[derive(Debug, Default)]
 pub(in crate::multicast) struct SendLog {
     runs: Vec<Run>,
@@ -44,7 +46,7 @@ impl SendLog {
         self.runs.push(Run { first, ended: now });
     }
 
-    /// Merges the two old runs that together are shortest for their age.
+    /// Merges the two adjacent old log entries that span the least time relative to their age.
     fn merge_closest(&mut self, now: Instant) {
         let age = |run: &Run| now.since(run.ended).as_millis() + 1;
         let spans = self.runs.iter().zip(self.runs.iter().skip(2)).take(RUNS_MAX - EXACT_RUNS - 2);
@@ -54,7 +56,7 @@ impl SendLog {
         self.runs.get_mut(index).into_iter().for_each(|next| next.first = removed.first);
     }
 
-    /// The start of the first run with a packet that is at most `age` old.
+    /// The first sequence number of the oldest log entry that has a packet at most `age` old.
     pub(in crate::multicast) fn first_within(&self, age: Duration, now: Instant) -> Option<u64> {
         self.runs.iter().find(|run| now.since(run.ended) <= age).map(|run| run.first)
     }

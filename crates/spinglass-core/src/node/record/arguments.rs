@@ -22,25 +22,25 @@ use crate::table::query::Question;
 use crate::time::{Instant, Now};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// A value in an entry. The encoding of a type never changes: an argument that needs another
-/// encoding gets a type of its own.
+/// A value that can be stored in a recording entry. A type's encoding never changes: an argument
+/// that needs another encoding gets a type of its own.
 ///
 /// A value that extends "to the end" of its entry has no length, so it must be the last argument of
 /// its call.
 pub(crate) trait Argument<'a>: Sized {
-    /// Appends the value.
+    /// Appends the value's encoding for recordings to `buffer`.
     fn write(&self, buffer: &mut Vec<u8>);
 
-    /// Reads the value.
+    /// Decodes the value from a recording entry, advancing `reader`.
     fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed>;
 }
 
-/// The rest of an entry.
+/// Consumes and returns all remaining bytes of a recording entry.
 pub(super) fn rest<'a>(reader: &mut Reader<'a>) -> &'a [u8] {
     core::mem::replace(reader, Reader::new(&[])).rest()
 }
 
-/// A row. Its encoding shows where it ends.
+/// Decodes a self-delimiting row of named values and advances `reader` past it.
 pub(super) fn row(reader: &mut Reader<'_>) -> Result<Row, Malformed> {
     let mut rest = reader.rest();
     let row = Row::decode(&mut rest).map_err(|_| Malformed)?;
@@ -85,7 +85,7 @@ impl Argument<'_> for Now {
     }
 }
 
-/// In whole milliseconds.
+/// Encoded as a presence flag, followed by whole milliseconds.
 impl Argument<'_> for Option<Duration> {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.is_some().write(buffer);
@@ -101,8 +101,8 @@ impl Argument<'_> for Option<Duration> {
 
 // --- texts and bytes
 
-/// A name of at most [`NAME_BYTES_MAX`] bytes. An empty text stands for a longer one: calls refuse
-/// both.
+/// Encodes a name of at most [`NAME_BYTES_MAX`] bytes. A longer one is recorded as empty, since
+/// calls reject both alike.
 impl Argument<'_> for String {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put_text(if self.len() > NAME_BYTES_MAX { "" } else { self });
@@ -113,7 +113,7 @@ impl Argument<'_> for String {
     }
 }
 
-/// Text to the end.
+/// Encoded as UTF-8 without a length, up to the end of the recording entry.
 impl<'a> Argument<'a> for Cow<'a, str> {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put(self.as_bytes());
@@ -124,7 +124,7 @@ impl<'a> Argument<'a> for Cow<'a, str> {
     }
 }
 
-/// Text to the end, if there is any.
+/// Encoded as a presence flag, followed by UTF-8 up to the end of the recording entry.
 impl Argument<'_> for Option<String> {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.is_some().write(buffer);
@@ -137,7 +137,7 @@ impl Argument<'_> for Option<String> {
     }
 }
 
-/// Bytes to the end.
+/// Encoded as raw bytes without a length, up to the end of the recording entry.
 impl<'a> Argument<'a> for Cow<'a, [u8]> {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put(self);
@@ -148,7 +148,7 @@ impl<'a> Argument<'a> for Cow<'a, [u8]> {
     }
 }
 
-/// Bytes to the end.
+/// Encoded as raw bytes without a length, up to the end of the recording entry.
 impl Argument<'_> for Bytes {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put(self);
@@ -171,7 +171,7 @@ impl Argument<'_> for TopicId {
     }
 }
 
-/// Headers, then the payload to the end.
+/// Encoded as the message's headers, followed by its payload up to the end of the recording entry.
 impl Argument<'_> for Draft {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.headers.encode(buffer);
@@ -244,7 +244,7 @@ impl Argument<'_> for SocketAddr {
     }
 }
 
-/// Addresses to the end.
+/// Encoded as addresses without a count, up to the end of the recording entry.
 impl Argument<'_> for Vec<SocketAddr> {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.iter().for_each(|address| buffer.put_address(*address));
@@ -259,7 +259,7 @@ impl Argument<'_> for Vec<SocketAddr> {
     }
 }
 
-/// 0 stands for `None`.
+/// Encoded as a `u16`, with 0 for `None`.
 impl Argument<'_> for Option<NonZeroU16> {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put_u16(self.map_or(0, NonZeroU16::get));
@@ -270,7 +270,7 @@ impl Argument<'_> for Option<NonZeroU16> {
     }
 }
 
-/// The encoding extends to the end of the entry.
+/// Encoded in wire format, up to the end of the recording entry, so it must be the last argument.
 impl Argument<'_> for PathQuestion {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.encode(buffer);
@@ -294,7 +294,7 @@ impl Argument<'_> for Name {
     }
 }
 
-/// Names and values to the end.
+/// Encoded as name-value pairs without a count, up to the end of the recording entry.
 impl<'a> Argument<'a> for Cow<'a, [(Name, Value)]> {
     fn write(&self, buffer: &mut Vec<u8>) {
         for (name, value) in self.iter() {
@@ -326,7 +326,7 @@ impl Argument<'_> for ZonePath {
     }
 }
 
-/// The encoding extends to the end of the entry.
+/// Encoded as the zone, the timeout and the SQL, which extends to the end of the recording entry.
 impl Argument<'_> for Question {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.zone.write(buffer);
@@ -343,7 +343,7 @@ impl Argument<'_> for Question {
     }
 }
 
-/// The encoding extends to the end of the entry.
+/// Encoded in wire format, up to the end of the recording entry, so it must be the last argument.
 impl Argument<'_> for ObjectName {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.encode(buffer);

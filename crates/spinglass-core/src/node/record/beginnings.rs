@@ -13,7 +13,8 @@ use crate::security::crypto::{PublicKey, Salt};
 use crate::table::ZonePath;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// The encoding extends to the end of the entry.
+/// Encodes a node's construction parameters. The seed addresses come last and extend to the end of
+/// the recording entry.
 impl Argument<'_> for Beginnings {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { config, identity, public_key, seed, seeds, now } = self;

@@ -15,8 +15,8 @@ use crate::security::identity::{
 use crate::security::rules::{POLICY_BYTES_MAX, Policy};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Refusals without a number. The code of each is its position in this list, counted from 1; code 0
-/// stands for accepted claims.
+/// The certificate rejection reasons that carry no timestamp. Each is recorded as its position in
+/// this list, from 1; code 0 means accepted.
 const REFUSALS: [Refusal; 12] = [
     Refusal::Malformed,
     Refusal::NotEd25519,
@@ -117,7 +117,7 @@ impl Argument<'_> for Security {
     }
 }
 
-/// Certificates to the end.
+/// Encoded as length-prefixed certificates, up to the end of the recording entry.
 impl<'a> Argument<'a> for Cow<'a, [Vec<u8>]> {
     fn write(&self, buffer: &mut Vec<u8>) {
         self.iter().for_each(|one| buffer.put_sized(one));

@@ -14,11 +14,10 @@ use crate::security::handshake::clear_bytes;
 use crate::table::query::QuestionId;
 use crate::wire::{Malformed, Put as _, Reader, are_disjoint};
 
-/// Maximum bytes of an entry: a message of the largest size, and its other fields.
+/// Maximum size in bytes of a recording entry: a message of the largest size, and the other fields.
 const ENTRY_BYTES_MAX: usize = MESSAGE_BYTES_MAX + (1 << 20);
 
-/// Whether these bytes are the beginning of an entry whose end is missing, as the last one of a
-/// killed run.
+/// Whether `bytes` hold a truncated recording entry, as at the end of the file of a killed process.
 #[must_use]
 pub fn is_cut_off(bytes: &[u8]) -> bool {
     let mut reader = Reader::new(bytes);
@@ -27,7 +26,7 @@ pub fn is_cut_off(bytes: &[u8]) -> bool {
     length <= ENTRY_BYTES_MAX && length > reader.rest().len()
 }
 
-/// The types of entries other than calls.
+/// The type codes of the recording entries that are not application calls.
 const OTHERS: [u8; 17] = [0, 1, 2, 6, 7, 8, 9, 10, 11, 12, 13, 14, 18, 29, 30, 32, 44];
 const _: () = assert!(are_disjoint(CALLS, &OTHERS), "two entries have one type");
 
@@ -177,7 +176,8 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Datagrams to the end: only the clear part of each.
+/// Encoded as each datagram's source, length and unencrypted header, up to the end of the recording
+/// entry.
 impl<'a> Argument<'a> for Vec<(SocketAddr, Cow<'a, [u8]>, usize)> {
     fn write(&self, buffer: &mut Vec<u8>) {
         for (from, header, bytes) in self {

@@ -12,7 +12,7 @@ use crate::security::directives::NewDirective;
 use crate::security::rules::{NamePattern, Policy};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// The encoding extends to the end of the entry.
+/// Encoded as a variant code and its arguments, which may extend to the end of the recording entry.
 impl Argument<'_> for NewDirective {
     fn write(&self, buffer: &mut Vec<u8>) {
         match self {

@@ -91,7 +91,8 @@ impl Argument<'_> for StreamId {
     }
 }
 
-/// The encoding extends to the end of the entry.
+/// Encoded as a variant code and its fields; a message's payload extends to the end of the
+/// recording entry.
 impl Argument<'_> for Event {
     fn write(&self, buffer: &mut Vec<u8>) {
         match self {

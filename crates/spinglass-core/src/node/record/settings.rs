@@ -9,12 +9,12 @@ use crate::config::{
 use crate::security::crypto::Epoch;
 use crate::wire::Malformed;
 
-/// Number of settings in a configuration. Files contain exactly these, in this order: a new setting
-/// needs an entry of its own.
+/// The number of settings in a recorded configuration. Their count and order are fixed, so a new
+/// setting needs a recording entry of its own.
 pub(super) const NUMBERS: usize = 44;
 
-/// Set in the number of `multicast.send_rate` if the pace is found and that rate is its ceiling.
-/// Older files lack it: their members had a fixed pace.
+/// A flag in the recorded `multicast.send_rate`: flow control is on, with that rate as its maximum.
+/// Older recordings lack it, since they used a fixed rate.
 const IS_FOUND: u64 = 1 << 63;
 
 /// A configuration as numbers, in a fixed order; durations in nanoseconds.

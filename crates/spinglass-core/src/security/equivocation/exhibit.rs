@@ -18,9 +18,9 @@ use crate::table::{Kind, TableRow, UnverifiedRow, Version};
 use crate::wire::frame::{self, FRAME_HEADER_BYTES};
 use crate::wire::{Malformed, Put, Reader};
 
-/// Maximum number of members in one frame: 128 bytes beside a digest.
+/// Maximum number of proven equivocators listed in one frame: 128 bytes beside a digest.
 pub const PROVEN_MAX: usize = 8;
-/// Bytes of the longest frame that lists members.
+/// The maximum size in bytes of a frame that lists proven equivocators.
 pub(crate) const PROVEN_BYTES_MAX: usize = FRAME_HEADER_BYTES + 1 + 16 * PROVEN_MAX;
 
 const ROW: u8 = 0;
@@ -28,25 +28,27 @@ const PROVEN: u8 = 1;
 const PROVE: u8 = 2;
 const SIGNATURE_BYTES: usize = 64;
 
-/// Half of a proof as received: its signature has not been checked.
+/// One of the two conflicting signed items that prove equivocation, as received: its signature has
+/// not been checked.
 #[derive(Debug, Clone)]
 pub enum ExhibitRef<'a> {
-    /// A packet.
+    /// A packet said to conflict with another of the same stream and sequence number.
     Packet(PacketRef<'a>),
-    /// An agent's row.
+    /// An agent's table row said to conflict with another of the same version.
     Row(UnverifiedRow<'a>),
 }
 
-/// Members against which proofs are held, or asked for.
+/// A list of members for which the sender holds or requests proofs of equivocation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proven {
-    /// Whether this is a request for the proofs.
+    /// Whether the sender requests the proofs of equivocation, rather than advertising that it
+    /// holds them.
     pub is_question: bool,
-    /// The members.
+    /// The members that the proofs of equivocation are against.
     pub members: Vec<MemberId>,
 }
 
-/// The content of a frame about proofs, other than a packet.
+/// The parsed body of a frame about equivocation: a conflicting table row, or a list of members.
 #[derive(Debug, Clone)]
 pub(crate) enum Body<'a> {
     Exhibit(ExhibitRef<'a>),
@@ -77,7 +79,7 @@ impl<'a> Body<'a> {
 }
 
 impl ExhibitRef<'_> {
-    /// Appends the body of the exhibit's frame.
+    /// Appends the conflicting packet or table row to `buffer` as a frame body.
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         match self {
             Self::Packet(packet) => buffer.put(packet.bytes),
@@ -90,21 +92,21 @@ impl ExhibitRef<'_> {
 }
 
 impl Proven {
-    /// Appends the members, and whether it is a request.
+    /// Appends the wire encoding to `buffer`: whether this is a request, then the member ids.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(if self.is_question { PROVE } else { PROVEN });
         self.members.iter().take(PROVEN_MAX).for_each(|member| buffer.put(&member.0));
     }
 }
 
-/// A verified half of a proof.
+/// A packet or table row with a verified signature, as one half of a proof of equivocation.
 #[derive(Debug, Clone)]
 pub(crate) enum Exhibit {
     Packet { stream: StreamId, sequence: u64, leaf: usize, bytes: Bytes },
     Row(Arc<TableRow>),
 }
 
-/// A number that a member may use only once.
+/// A packet sequence number or table row version, under which an honest member signs only one item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Number {
     Packet(StreamId, u64),
@@ -112,13 +114,14 @@ pub(crate) enum Number {
 }
 
 impl Exhibit {
-    /// A packet that was verified, of these bytes.
+    /// Wraps a verified packet as one half of an equivocation proof; `bytes` is an owned copy of
+    /// it.
     pub(crate) fn of_packet(packet: &PacketRef<'_>, bytes: Bytes) -> Self {
         let (stream, sequence) = (packet.header.stream, packet.header.sequence.0);
         Self::Packet { stream, sequence, leaf: packet.content_end(), bytes }
     }
 
-    /// The member that signed the exhibit.
+    /// The member that signed this packet or table row.
     pub(crate) fn member(&self) -> MemberId {
         match self {
             Self::Packet { stream, .. } => stream.sender,
@@ -151,7 +154,7 @@ impl Exhibit {
         }
     }
 
-    /// Bytes of the exhibit's frame.
+    /// The size in bytes of the frame that carries this half of an equivocation proof.
     pub(crate) fn frame_bytes(&self) -> usize {
         FRAME_HEADER_BYTES
             + match self {
@@ -160,7 +163,7 @@ impl Exhibit {
             }
     }
 
-    /// Appends the exhibit's frame.
+    /// Appends a frame with this half of an equivocation proof to `buffer`.
     pub(crate) fn put(&self, buffer: &mut Vec<u8>) {
         match self {
             Self::Packet { bytes, .. } => frame::put_exhibit(buffer, |buffer| buffer.put(bytes)),

@@ -37,44 +37,49 @@ use crate::budget::take_one;
 use crate::event::Offence;
 use crate::id::MemberId;
 
-/// Maximum number of proofs kept, each of at most two datagrams.
+/// Maximum number of equivocation proofs kept, each of at most two datagrams.
 ///
 /// When full, the oldest is forgotten, and its member is accepted again until it is proven again:
 /// room for a third of a group of 3,000, in 2.5 MB at 1,200 bytes a datagram.
 pub const PROOFS_MAX: usize = 1024;
-/// Maximum number of halves kept until the other half comes, which is sent right after the first.
-/// When full, the oldest is forgotten.
+/// Maximum number of equivocation proof halves kept until their other half, which is sent right
+/// after, arrives. When full, the oldest is evicted.
 const HALVES_MAX: usize = 256;
-/// Maximum number of halves kept of one sender, so that a flood pushes out only its sender's own.
+/// Maximum number of unpaired equivocation proof halves kept per sender, so that a flood evicts
+/// only that sender's own.
 const HALVES_OF_ONE: usize = 16;
-/// Maximum number of exhibits' signatures checked per round of the multicast: some 3 ms of work.
+/// Maximum number of signature checks on equivocation evidence per multicast round: some 3 ms of
+/// work.
 const CHECKS_PER_ROUND: u32 = 32;
-/// Maximum number of exhibits sent per round, to members that asked or hold another packet: 64
-/// datagrams.
+/// Maximum number of sends of equivocation evidence per round, to members that asked for it or hold
+/// a conflicting packet.
 const SHOWN_PER_ROUND: u32 = 64;
-/// Maximum number of proofs passed on in one round; further ones wait for the next.
+/// Maximum number of new equivocation proofs forwarded per round; further ones wait for the next.
 const NEWS_PER_ROUND: u32 = 8;
-/// Number of members to which a member passes a new proof on. If n members pass it on to 4 each,
-/// n/55 are missed, and learn of it from digests.
+/// Number of members to which a new equivocation proof is forwarded. If n members forward it to 4
+/// each, n/55 are missed, and learn of it from digests.
 pub(crate) const PROOF_FANOUT: usize = 4;
-/// Maximum number of requests for proofs sent per round.
+/// Maximum number of requests for equivocation proofs sent per round.
 const ASKED_PER_ROUND: u32 = 4;
 
-/// Two different things that one member signed under one number.
+/// Proof of equivocation: two different packets or table rows that one member signed under the same
+/// sequence number or version.
 #[derive(Debug, Clone)]
 pub(crate) struct Proof {
     pub(crate) halves: [Exhibit; 2],
 }
 
-/// The proofs that a member holds, and its remaining budgets for this round.
+/// The equivocation proofs that this member holds, and its remaining budgets for checking and
+/// sending them in this round.
 #[derive(Debug, Default)]
 pub(crate) struct Equivocators {
     proofs: BTreeMap<MemberId, Proof>,
-    /// Members in the order in which their proofs came.
+    /// The proven equivocators, oldest proof first, for eviction.
     order: VecDeque<MemberId>,
-    /// Verified halves, and their senders.
+    /// Verified halves of equivocation proofs that await their other half, each with the member
+    /// that sent it.
     halves: VecDeque<(MemberId, Exhibit)>,
-    /// Members whose proofs were not passed on yet.
+    /// The equivocators whose proofs have not been forwarded yet.
     news: VecDeque<MemberId>,
     /// Whether this member was shown a proof against itself.
     is_accused: bool,
@@ -82,7 +87,7 @@ pub(crate) struct Equivocators {
     shown_left: u32,
     news_left: u32,
     asked_left: u32,
-    /// The last member that a digest listed: the next digest goes on after it.
+    /// The last equivocator listed with a digest; the next digest continues after it.
     last_announced: MemberId,
 }
 
@@ -92,7 +97,7 @@ impl Equivocators {
         (self.news_left, self.asked_left) = (NEWS_PER_ROUND, ASKED_PER_ROUND);
     }
 
-    /// Whether a proof against this member is held.
+    /// Whether a proof of equivocation against `member` is held.
     pub(crate) fn holds(&self, member: MemberId) -> bool {
         self.proofs.contains_key(&member)
     }
@@ -101,12 +106,12 @@ impl Equivocators {
         self.proofs.is_empty()
     }
 
-    /// The members proven, and their offences.
+    /// The members proven to have equivocated, each with the kind of conflict.
     pub(crate) fn members(&self) -> impl Iterator<Item = (MemberId, Offence)> + '_ {
         self.proofs.iter().map(|(member, proof)| (*member, proof.offence()))
     }
 
-    /// The proof against a member.
+    /// The proof that `member` equivocated, if one is held.
     pub(crate) fn proof(&self, member: MemberId) -> Option<&Proof> {
         self.proofs.get(&member)
     }
@@ -116,18 +121,19 @@ impl Equivocators {
         take_one(&mut self.checks_left)
     }
 
-    /// Whether a further exhibit may be shown in this round.
+    /// Spends one of this round's sends of equivocation evidence. Returns `false` if none is left.
     pub(crate) const fn may_show(&mut self) -> bool {
         take_one(&mut self.shown_left)
     }
 
-    /// Whether proofs may be asked for once more in this round.
+    /// Spends one of this round's requests for equivocation proofs. Returns `false` if none is
+    /// left.
     pub(crate) const fn may_ask(&mut self) -> bool {
         take_one(&mut self.asked_left)
     }
 
-    /// Takes in a verified half that `from` sent. Returns a proof if `from` sent the other half
-    /// before.
+    /// Stores one verified half of an equivocation proof, or returns the whole proof if `from` sent
+    /// the other half before.
     pub(crate) fn on_half(&mut self, from: MemberId, half: Exhibit) -> Option<Proof> {
         let of_one = |(sender, _): &&(MemberId, Exhibit)| *sender == from;
         let same = |(_, it): &&(MemberId, Exhibit)| it.number() == half.number();
@@ -163,12 +169,14 @@ impl Equivocators {
         (true, forgotten)
     }
 
-    /// Notes a proof against this member. Returns whether it is the first.
+    /// Records that the local member itself was proven to equivocate. Returns whether this is the
+    /// first such proof.
     pub(crate) const fn accuse_self(&mut self) -> bool {
         !core::mem::replace(&mut self.is_accused, true)
     }
 
-    /// The next proof to pass on, unless this round's budget is spent.
+    /// Removes and returns the next equivocation proof to forward, unless this round's budget is
+    /// spent.
     pub(crate) fn take_news(&mut self) -> Option<Proof> {
         if self.news.is_empty() || !take_one(&mut self.news_left) {
             return None;
@@ -197,7 +205,8 @@ impl Equivocators {
 }
 
 impl Proof {
-    /// The proof that two verified halves make, if they have one member and number, and differ.
+    /// Combines two verified packets or rows into a proof of equivocation, if they have the same
+    /// signer and number but differ.
     pub(crate) fn of(one: Exhibit, other: Exhibit) -> Option<Self> {
         let is_proof = one.number() == other.number() && one.said() != other.said();
         is_proof.then_some(Self { halves: [one, other] })
@@ -209,7 +218,7 @@ impl Proof {
         half.member()
     }
 
-    /// The offence that the proof proves.
+    /// Whether the proof shows two conflicting packets or two conflicting table rows.
     pub(crate) const fn offence(&self) -> Offence {
         let [half, _] = &self.halves;
         half.offence()

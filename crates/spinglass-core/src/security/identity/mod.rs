@@ -30,12 +30,13 @@ pub(crate) use name::is_segment;
 pub use name::{DOMAIN_BYTES_MAX, NameError, SPIFFE_BYTES_MAX, Scope, SpiffeId, TrustDomain};
 pub use refusal::Refusal;
 
-/// Maximum number of certificates in a chain: the member's, and its certifiers' without the root.
+/// Maximum number of certificates in a chain: the member's own plus the intermediate CAs', not
+/// counting the root.
 pub const CHAIN_CERTIFICATES_MAX: usize = 5;
 /// Maximum bytes of a chain: some five times what an Ed25519 chain of three takes.
 pub const CHAIN_BYTES_MAX: usize = 8192;
-/// How far a member's clock may be from its certifier's, in seconds: as far as rows may be dated
-/// ahead.
+/// The tolerated clock skew between a member and its certificate authority, in seconds. Table rows
+/// may be dated ahead by the same amount.
 pub const CLOCK_SKEW_S: u64 = 60;
 
 /// An unverified chain of certificates, in DER: the member's first, then certifiers in any order.
@@ -81,7 +82,7 @@ impl Chain {
         Self::new(certificates)
     }
 
-    /// Reads a chain, behind its length.
+    /// Reads a length-prefixed certificate chain.
     ///
     /// # Errors
     /// The bytes are malformed.
@@ -89,7 +90,7 @@ impl Chain {
         Self::parse(reader.sized()?)
     }
 
-    /// Appends the chain.
+    /// Appends the chain's certificates to `buffer`, each prefixed with its length.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         for der in &self.certificates {
             buffer.put_sized(der);
@@ -110,7 +111,7 @@ impl Chain {
         self.certificates.first().map_or(&[], Vec::as_slice)
     }
 
-    /// The certifiers' certificates.
+    /// Returns the DER certificates of the issuing CAs: all but the member's own.
     pub fn certifiers(&self) -> impl Iterator<Item = &[u8]> {
         self.certificates.iter().skip(1).map(Vec::as_slice)
     }
@@ -132,12 +133,12 @@ pub struct Claims {
     /// Start of the time in which the whole chain is valid, in seconds of the wall clock since
     /// 1970, inclusive.
     pub not_before: u64,
-    /// End of that time, in the same seconds, inclusive: the end of the certificate that expires
-    /// first.
+    /// End of the chain's validity, in Unix seconds, inclusive: the earliest expiry of any of its
+    /// certificates.
     pub not_after: u64,
     /// The hash of the member's own certificate, which the member's record contains.
     pub hash: Hash,
-    /// The narrowest zone that a certifier of the chain is bound to.
+    /// The narrowest zone to which any intermediate CA in the chain is restricted.
     pub scope: Scope,
 }
 
@@ -165,7 +166,7 @@ impl fmt::Debug for dyn VerifyChain {
 pub struct Certified(Claims);
 
 impl Certified {
-    /// Has a chain verified at `wall_s`, in seconds of the wall clock.
+    /// Verifies a certificate chain with `verifier`, as of Unix time `wall_s` in seconds.
     ///
     /// # Errors
     /// The chain is not valid, or its claims contradict each other.
@@ -173,8 +174,8 @@ impl Certified {
         Self::witness(verifier.verify_chain(chain, wall_s)?, wall_s)
     }
 
-    /// Has a chain verified by a member's own cryptography. The member's clock may differ from the
-    /// certifier's by [`CLOCK_SKEW_S`].
+    /// Verifies a certificate chain with `crypto`, tolerating a clock skew of [`CLOCK_SKEW_S`]
+    /// between this member and the issuer.
     ///
     /// # Errors
     /// As [`verify`](Self::verify).
@@ -209,7 +210,7 @@ impl Certified {
         certified.check_time(wall_s).map(|()| certified)
     }
 
-    /// Checks that it is valid at `wall_s`, in seconds of the wall clock.
+    /// Checks that the certificate chain is valid at Unix time `wall_s`, in seconds.
     ///
     /// # Errors
     /// It is not valid yet, or has expired.
@@ -235,13 +236,13 @@ impl Certified {
         &self.0.name
     }
 
-    /// The member's key.
+    /// Returns the member's public signing key, as stated in its certificate.
     #[must_use]
     pub const fn public_key(&self) -> &PublicKey {
         &self.0.public_key
     }
 
-    /// Start of its validity, in seconds of the wall clock since 1970.
+    /// Returns the start of the certificate chain's validity, in Unix seconds.
     #[must_use]
     pub const fn not_before(&self) -> u64 {
         self.0.not_before
@@ -259,7 +260,7 @@ impl Certified {
         self.0.hash
     }
 
-    /// The narrowest zone that a certifier of the chain is bound to.
+    /// Returns the narrowest zone to which any intermediate CA in the chain is restricted.
     #[must_use]
     pub const fn scope(&self) -> &Scope {
         &self.0.scope

@@ -7,18 +7,18 @@ use crate::config::REGION_BYTES_MAX;
 use crate::node::NAME_BYTES_MAX;
 use crate::table::{PathError, ZonePath};
 
-/// The start of every name.
+/// The URI scheme prefix of every SPIFFE ID.
 const SCHEME: &str = "spiffe://";
-/// The longest name of a trust domain, in bytes. SPIFFE allows 255; here a whole name must fit
-/// behind one byte of length.
+/// Maximum length of a trust domain, in bytes. SPIFFE allows 255, but here a whole SPIFFE ID is
+/// encoded with a one-byte length prefix.
 pub const DOMAIN_BYTES_MAX: usize = 100;
 /// The longest name of a member, in bytes: scheme, trust domain, zone, slash, node.
 pub const SPIFFE_BYTES_MAX: usize =
     SCHEME.len() + DOMAIN_BYTES_MAX + REGION_BYTES_MAX + 1 + NAME_BYTES_MAX;
-/// A name is encoded behind one byte of length.
+/// Asserts that the length of any SPIFFE ID fits in its one-byte length prefix.
 const _: () = assert!(SPIFFE_BYTES_MAX <= u8::MAX as usize);
 
-/// Why a text is not a valid name.
+/// The reason why a string is not a valid SPIFFE ID, trust domain or scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NameError {
     /// The name does not begin with `spiffe://`.
@@ -26,7 +26,7 @@ pub enum NameError {
     /// The trust domain is empty, too long, or has other characters than small letters, digits,
     /// `-`, `_` and `.`.
     Domain,
-    /// No node follows the zone.
+    /// The SPIFFE ID lacks its last segment, the node name.
     NoNode,
     /// The node is too long, `.` or `..`, or has other characters than letters, digits, `-`, `_`
     /// and `.`.
@@ -84,7 +84,7 @@ impl TrustDomain {
         }
     }
 
-    /// The name.
+    /// Returns the trust domain as a string, such as `example.org`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -107,7 +107,7 @@ pub struct SpiffeId {
 }
 
 impl SpiffeId {
-    /// Parses a name.
+    /// Parses a SPIFFE ID such as `spiffe://example.org/usa/n1`.
     ///
     /// # Errors
     /// The text is not valid.
@@ -118,7 +118,7 @@ impl SpiffeId {
         Self::new(domain, parse_zone(zone)?, node)
     }
 
-    /// The name of a node in a zone.
+    /// Builds a SPIFFE ID from a trust domain, a zone and a node name.
     ///
     /// # Errors
     /// The node's or the zone's name is not allowed.
@@ -135,19 +135,19 @@ impl SpiffeId {
         }
     }
 
-    /// The trust domain.
+    /// Returns the trust domain of this SPIFFE ID, such as `example.org`.
     #[must_use]
     pub const fn domain(&self) -> &TrustDomain {
         &self.domain
     }
 
-    /// The zone.
+    /// Returns the member's zone: the path of the SPIFFE ID without its last segment.
     #[must_use]
     pub const fn zone(&self) -> &ZonePath {
         &self.zone
     }
 
-    /// The node.
+    /// Returns the node name: the last segment of the SPIFFE ID.
     #[must_use]
     pub fn node(&self) -> &str {
         &self.node
@@ -159,19 +159,20 @@ impl SpiffeId {
     }
 }
 
-/// The names that a certifier may certify: all in one zone of one trust domain.
+/// The SPIFFE IDs for which a certificate authority may issue certificates: all those in one zone
+/// of one trust domain.
 ///
 /// Written `spiffe://<trust domain>` for all of it, else `spiffe://<trust domain><zone path>`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Scope {
-    /// The trust domain.
+    /// The trust domain to which names in this scope must belong.
     pub domain: TrustDomain,
-    /// The zone; the root for all.
+    /// The zone within which names must lie. The root zone covers the whole trust domain.
     pub zone: ZonePath,
 }
 
 impl Scope {
-    /// Parses a scope.
+    /// Parses a certificate authority's scope, such as `spiffe://example.org/usa`.
     ///
     /// # Errors
     /// The text is not valid.
@@ -199,7 +200,7 @@ fn split(text: &str) -> Result<(&str, &str), NameError> {
     Ok(rest.split_at(rest.find('/').unwrap_or(rest.len())))
 }
 
-/// The zone of a path without a slash at its end; the root for an empty path.
+/// Parses a canonical zone path, which has no trailing slash. An empty path is the root zone.
 fn parse_zone(path: &str) -> Result<ZonePath, NameError> {
     if path.is_empty() {
         return Ok(ZonePath::root());

@@ -11,15 +11,15 @@ use crate::security::identity::name::NameError;
 pub enum Refusal {
     /// The input is not a chain of certificates, or has parts that are not supported.
     Malformed,
-    /// A key or a signature in it is not Ed25519.
+    /// A key or signature in the certificate chain is not Ed25519.
     NotEd25519,
-    /// No trusted root issued the certificate, or a certifier between is missing.
+    /// No trusted root issued the certificate, or an intermediate CA's certificate is missing.
     UnknownIssuer,
     /// A signature in the chain is not its issuer's.
     BadSignature,
     /// The certificate is not valid yet.
     NotYet {
-        /// Start of its validity, in seconds of the wall clock since 1970.
+        /// The start of the certificate's validity, in Unix seconds.
         not_before: u64,
     },
     /// The certificate has expired.
@@ -27,9 +27,9 @@ pub enum Refusal {
         /// End of the certificate's validity, in seconds of the wall clock since 1970.
         not_after: u64,
     },
-    /// The first certificate is a certifier's, or its key must not sign.
+    /// The chain's first certificate is a CA certificate, or its key usage does not permit signing.
     NotAMember,
-    /// A certificate that issued another one must not issue any.
+    /// An issuer in the chain is not permitted to issue certificates.
     NotACertifier,
     /// The member's certificate has no URI, or more than one; or a certifier's has more than one.
     NotOneName,
@@ -37,7 +37,7 @@ pub enum Refusal {
     BadName(NameError),
     /// The certificate belongs to another trust domain.
     ForeignDomain,
-    /// The certificate names something outside its certifier's zone.
+    /// The certificate's SPIFFE ID lies outside the zone to which its issuer is restricted.
     OutsideZone,
     /// The certificate or one of its issuers was revoked.
     Revoked,

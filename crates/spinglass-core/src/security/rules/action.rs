@@ -25,9 +25,11 @@ use crate::security::rules::RuleError;
 use crate::security::rules::pattern::{TopicPattern, WordPattern, ZonePattern};
 use crate::table::{DEPTH_MAX, ZonePath};
 
-/// Begins the topics that stand for the right to keep a group's log.
+/// Prefix of the pseudo-topics on which a publish right encodes the right to be a voting replica of
+/// an ordered group.
 const KEEP: &str = "&order/&keep/";
-/// Begins the topics that stand for the right to recover a group.
+/// Prefix of the pseudo-topics on which a publish right encodes the right to recover an ordered
+/// group after quorum loss.
 const RECOVER: &str = "&order/&recover/";
 
 /// An action that a member wants to take.
@@ -37,18 +39,18 @@ pub enum Action<'a> {
     Join(ZonePath),
     /// Set an attribute of the member's own row.
     Write {
-        /// The attribute.
+        /// The name of the attribute to be set.
         attribute: &'a str,
         /// The region that the row is in.
         zone: ZonePath,
     },
     /// Send to a topic.
     Publish(&'a str),
-    /// Receive a topic.
+    /// Subscribe to the messages of the named topic.
     Subscribe(&'a str),
-    /// Found the ordered group of a topic, and keep its log.
+    /// Create a topic's ordered group, and store its log as a voting replica (keeper).
     Keep(&'a str),
-    /// Go on with that group after the loss of most keepers.
+    /// Recover a topic's ordered group after the loss of most of its voting replicas (keepers).
     Recover(&'a str),
     /// Install, replace or remove a summary function.
     Install {
@@ -57,48 +59,50 @@ pub enum Action<'a> {
         /// The zone; the function is evaluated there and in every zone below.
         zone: ZonePath,
     },
-    /// Give the group a new link key.
+    /// Rotate the shared key that encrypts the fleet's traffic.
     Rotate,
-    /// Give other directives.
+    /// Issue signed fleet-wide commands (directives) other than key rotations and changes of the
+    /// access rules.
     Respond,
     /// Replace the rules of all members.
     Govern,
-    /// Use a front end.
+    /// Use the named client front end, such as `http` or `postgres`.
     Door(&'a str),
 }
 
 /// A pattern of actions in a rule.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ActionPattern {
-    /// Being a member of these regions.
+    /// Matches joining any region whose path fits the pattern.
     Join(ZonePattern),
-    /// Setting these attributes in rows of these regions.
+    /// Matches setting an attribute of a member's table row, by attribute name and region.
     Write {
-        /// The attributes.
+        /// The pattern that the attribute's name must match.
         attribute: WordPattern,
-        /// The regions of the rows.
+        /// The pattern that the region of the written table row must match.
         zone: ZonePattern,
     },
-    /// Sending to these topics.
+    /// Matches publishing to any topic that fits the pattern.
     Publish(TopicPattern),
-    /// Receiving these topics.
+    /// Matches subscribing to any topic that fits the pattern.
     Subscribe(TopicPattern),
-    /// Installing, replacing and removing these functions in these zones.
+    /// Matches installing, replacing or removing a summary function, by function name and zone.
     Install {
-        /// The functions.
+        /// The pattern that the summary function's name must match.
         function: WordPattern,
-        /// The zones.
+        /// The pattern that the summary function's zone must match.
         zone: ZonePattern,
-        /// Only in zones of more names than this; at most [`DEPTH_MAX`].
+        /// If set, only zones whose path has more segments than this match. At most [`DEPTH_MAX`].
         below: Option<u8>,
     },
-    /// Giving the group a new link key.
+    /// Matches rotating the shared key that encrypts the fleet's traffic.
     Rotate,
-    /// Giving other directives.
+    /// Matches issuing signed fleet-wide commands (directives) other than key rotations and changes
+    /// of the access rules.
     Respond,
     /// Replacing the rules of all members.
     Govern,
-    /// Using these front ends.
+    /// Matches using any client front end, such as `http`, whose name fits the pattern.
     Door(WordPattern),
 }
 
@@ -134,7 +138,7 @@ fn nothing(rest: &str) -> Result<(), RuleError> {
 }
 
 impl<'a> Action<'a> {
-    /// Parses an action.
+    /// Parses an action in the syntax of access rules, such as `publish grid/ny`.
     ///
     /// # Errors
     /// The text is not an action.
@@ -169,7 +173,7 @@ impl<'a> Action<'a> {
 }
 
 impl ActionPattern {
-    /// Parses a pattern.
+    /// Parses an action pattern of an access rule, such as `publish grid/**`.
     ///
     /// # Errors
     /// The text is not a pattern.

@@ -34,14 +34,14 @@ pub const PATTERNS_MAX: usize = 32;
 /// Maximum bytes of an encoded policy.
 pub const POLICY_BYTES_MAX: usize = 16_384;
 
-/// The encoding's version.
+/// The version byte that begins an encoded access policy.
 const VERSION: u8 = 1;
 
 /// Why a text is not a valid rule, or rules are not a valid policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RuleError {
-    /// The action does not begin with one of the verbs.
+    /// The action does not begin with a known verb, such as `join` or `publish`.
     Verb,
     /// A member is not written `spiffe://DOMAIN/...`.
     Who,
@@ -53,11 +53,12 @@ pub enum RuleError {
     Zone,
     /// A topic is missing, or has blanks at its ends or control characters in it.
     Topic,
-    /// A word is missing, or has blanks or, in an action, stars in it.
+    /// The name of an attribute, function or front end is missing, contains whitespace, or has a
+    /// wildcard outside a pattern.
     Word,
     /// The action does not have the form `WORD in ZONE`.
     In,
-    /// The level is not a number from 0 to 8.
+    /// The zone depth after `below` is not a number from 0 to 8.
     Level,
     /// More text follows than the action takes.
     Rest,
@@ -117,14 +118,14 @@ pub enum Effect {
     Allow,
 }
 
-/// A rule: these members may, or must not, do this.
+/// An access rule, which allows or denies a set of actions to a set of members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
     /// Whether the rule allows or denies the actions.
     pub effect: Effect,
-    /// The members: all that match one of these; 1 to [`PATTERNS_MAX`].
+    /// The rule applies to members whose name matches any of these 1 to [`PATTERNS_MAX`] patterns.
     pub who: Vec<NamePattern>,
-    /// The actions: all that match one of these; 1 to [`PATTERNS_MAX`].
+    /// The rule applies to actions that match any of these 1 to [`PATTERNS_MAX`] patterns.
     pub what: Vec<ActionPattern>,
 }
 
@@ -211,7 +212,7 @@ impl Policy {
         if bytes.len() > POLICY_BYTES_MAX { Err(RuleError::TooMany) } else { Ok(policy) }
     }
 
-    /// The rules.
+    /// Returns the policy's access rules, in the order in which they are evaluated.
     #[must_use]
     pub fn rules(&self) -> &[Rule] {
         &self.rules

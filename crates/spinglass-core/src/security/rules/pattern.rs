@@ -9,7 +9,8 @@ use crate::security::identity::{SpiffeId, TrustDomain, is_segment};
 use crate::security::rules::RuleError;
 use crate::table::{DEPTH_MAX, ZonePath};
 
-/// The longest pattern, in bytes; it is encoded behind one byte of length.
+/// Maximum length of an access rule's pattern, in bytes, since it is encoded with a one-byte length
+/// prefix.
 pub const PATTERN_BYTES_MAX: usize = 255;
 
 /// Matches any one segment.
@@ -17,7 +18,8 @@ const ONE: &str = "*";
 /// Matches all segments that follow.
 const TAIL: &str = "**";
 
-/// Whether `text` matches segment by segment; a tail takes `tail_min` segments or more.
+/// Whether `text` matches `pattern` segment by segment. A trailing `**` matches `tail_min` or more
+/// segments.
 fn matches<'a>(
     pattern: impl Iterator<Item = &'a str>,
     mut text: impl Iterator<Item = &'a str>,
@@ -35,8 +37,8 @@ fn matches<'a>(
     text.next().is_none()
 }
 
-/// Checks that stars stand alone, that a tail is at the end, and that all other segments are
-/// `legal`.
+/// Checks that each wildcard is a whole segment, that `**` comes only last, and that all other
+/// segments satisfy `legal`.
 fn check<'a>(
     segments: impl Iterator<Item = &'a str>,
     legal: impl Fn(&str) -> bool,
@@ -54,7 +56,8 @@ fn check<'a>(
     Ok(())
 }
 
-/// Members, by name: `spiffe://example.org/usa/*/n1`, `spiffe://example.org/usa/**`.
+/// A pattern that matches members' SPIFFE IDs, such as `spiffe://example.org/usa/*/n1` or
+/// `spiffe://example.org/usa/**`.
 ///
 /// `*` is one segment; `**`, at the end, is one or more: every name ends with a node, so
 /// `spiffe://example.org/usa/**` matches all members in `/usa`, but not a node `usa` of the root.
@@ -66,7 +69,7 @@ pub struct NamePattern {
 }
 
 impl NamePattern {
-    /// Parses a pattern.
+    /// Parses a pattern of member names, such as `spiffe://example.org/usa/**`.
     ///
     /// # Errors
     /// The text is not a pattern.
@@ -90,7 +93,7 @@ impl NamePattern {
     }
 }
 
-/// Zones: `/`, `/usa`, `/usa/*`, `/usa/**`.
+/// A pattern that matches zone paths, such as `/`, `/usa`, `/usa/*` or `/usa/**`.
 ///
 /// `*` is one name; `**`, at the end, is any number, none included: `/usa/**` is `/usa` and every
 /// zone in it.
@@ -98,7 +101,7 @@ impl NamePattern {
 pub struct ZonePattern(Arc<str>);
 
 impl ZonePattern {
-    /// Parses a pattern.
+    /// Parses a pattern of zone paths, such as `/usa/**`.
     ///
     /// # Errors
     /// The text is not a pattern.
@@ -126,7 +129,7 @@ impl ZonePattern {
     }
 }
 
-/// Topics: `grid/ny`, `grid/*`, `grid/**`.
+/// A pattern that matches topic names in an access rule, such as `grid/ny`, `grid/*` or `grid/**`.
 ///
 /// A topic is any text; slashes separate its segments. `*` is one of them; `**`, at the end, is any
 /// number, none included: `grid/**` is `grid` and all below it.
@@ -134,7 +137,7 @@ impl ZonePattern {
 pub struct TopicPattern(Arc<str>);
 
 impl TopicPattern {
-    /// Parses a pattern.
+    /// Parses a pattern of topic names, such as `grid/**`.
     ///
     /// # Errors
     /// The text is not a pattern.
@@ -156,14 +159,15 @@ impl TopicPattern {
     }
 }
 
-/// Single words, such as attributes, functions and front ends: `load`, `net.*`, `*`.
+/// A pattern that matches the name of an attribute, function or front end, such as `load`, `net.*`
+/// or `*`.
 ///
 /// A star at the end stands for any rest, an empty one included.
 #[derive(Clone, PartialEq, Eq)]
 pub struct WordPattern(Arc<str>);
 
 impl WordPattern {
-    /// Parses a pattern.
+    /// Parses a single name with an optional trailing wildcard, such as `net.*`.
     ///
     /// # Errors
     /// The text is not a pattern.

@@ -43,8 +43,8 @@ const CHECKS_PER_ROUND: u32 = 32;
 const ANSWERS_PER_ROUND: u32 = 64;
 /// Maximum number of members whose certificates are asked for per round.
 const ASKED_PER_ROUND: usize = 128;
-/// Maximum number of strangers per round that are sent this member's certificate and asked for
-/// theirs. This bounds the datagrams that a holder of the group's key can make this member send.
+/// Maximum number of unknown peers per round with which this member starts a certificate exchange.
+/// This bounds the datagrams that a holder of the group key can make it send.
 const STRANGERS_PER_ROUND: u32 = 16;
 /// Rounds between two requests for renewed certificates: 3 s.
 const RENEWAL_ROUNDS: u32 = 32;
@@ -53,7 +53,7 @@ const CERTIFIERS_MAX: usize = 4096;
 /// Maximum number of refused chains remembered. When full, the oldest is forgotten.
 const REFUSED_MAX: usize = 256;
 
-/// A certified member, and its chain.
+/// A member's verified identity, with the certificate chain that proves it.
 #[derive(Debug)]
 pub(crate) struct Holder {
     pub(crate) certified: Certified,
@@ -65,7 +65,8 @@ struct Held {
     holder: Arc<Holder>,
     /// The round in which the certificate was last used.
     used: u32,
-    /// Whether a directive bans the member: then nothing that it signs or seals counts.
+    /// Whether a fleet-wide directive bans the member, in which case everything that it signs or
+    /// encrypts is rejected.
     is_banned: bool,
 }
 
@@ -85,13 +86,14 @@ pub(crate) struct Trust {
     held: BTreeMap<MemberId, Held>,
     /// Maximum number of chains held. When full, the least recently used is forgotten.
     held_max: usize,
-    /// The members held, by the hashes of their certificates.
+    /// Maps the hash of each cached certificate to its member's id.
     by_hash: BTreeMap<Hash, MemberId>,
     /// The hashes of refused chains.
     refused: VecDeque<Hash>,
-    /// The rules of the configuration.
+    /// The access rules from this member's local configuration, if any.
     policy: Option<Policy>,
-    /// The rules of a directive, which replace those of the configuration.
+    /// The access rules imposed by a signed fleet-wide directive, which override the locally
+    /// configured ones.
     imposed: Option<Policy>,
     /// The patterns of names that directives ban.
     banned: Vec<NamePattern>,
@@ -109,7 +111,8 @@ pub(crate) struct Trust {
 }
 
 impl Trust {
-    /// The state of a member whose own chain has been verified.
+    /// Creates the certificate cache and access rules of a member whose own chain has been
+    /// verified.
     pub(crate) fn new(
         own: (MemberId, Holder),
         policy: Option<Policy>,
@@ -140,7 +143,7 @@ impl Trust {
         trust
     }
 
-    /// Replaces this member's chain, and the rules of the configuration.
+    /// Replaces this member's own certificate chain and its locally configured access rules.
     ///
     /// # Errors
     /// The rules keep this member out; nothing has changed.
@@ -173,7 +176,7 @@ impl Trust {
 
     // --- chains
 
-    /// Takes in a chain from any sender. Returns whether it is new.
+    /// Verifies and caches a certificate chain received from any sender. Returns whether it is new.
     pub(crate) fn on_chain(
         &mut self,
         chain: Chain,
@@ -210,9 +213,8 @@ impl Trust {
         Ok(true)
     }
 
-    /// Verifies the chains in an answer to a query. Returns the members of those that are valid, or
-    /// were until they expired, but keeps none. Banned members and chains that are held already are
-    /// left out.
+    /// Verifies the certificate chains in a query response without caching them. Returns the
+    /// members whose chains are valid or merely expired, omitting banned members and cached chains.
     pub(crate) fn witness<'a>(
         &self,
         chains: impl Iterator<Item = &'a Chain>,
@@ -234,7 +236,8 @@ impl Trust {
         reported
     }
 
-    /// Checks a stranger's chain. Returns the stranger if it may join.
+    /// Verifies a joining member's certificate chain, and returns its identity if the access rules
+    /// let it join.
     ///
     /// # Errors
     /// The chain is not valid now, or its member may not join, or is banned.
@@ -276,8 +279,8 @@ impl Trust {
         }
     }
 
-    /// Returns a member if its certificate is valid at `wall_s`. That is the present or, for a row
-    /// that is signed only once, the time at which it was signed.
+    /// Returns a member's cached identity if its certificate is valid at `wall_s`: the current time
+    /// or, for a table row that is signed only once, the signing time.
     ///
     /// # Errors
     /// The certificate is missing or not valid then, or its member is banned.
@@ -323,8 +326,8 @@ impl Trust {
         shunned
     }
 
-    /// Applies a list of revocations. Returns the hash of its issuer's name, and the members held
-    /// until now that it revokes.
+    /// Applies a certificate revocation list. Returns the hash of its issuer's name, and the
+    /// members whose cached certificates it revokes.
     ///
     /// # Errors
     /// The list is not valid.
@@ -353,8 +356,8 @@ impl Trust {
         Ok((issuer, shunned))
     }
 
-    /// Verifies every chain anew, since the trusted roots have changed. Returns the members held
-    /// until now whose chains are refused.
+    /// Verifies all cached certificate chains again after the trusted roots change. Evicts those
+    /// that fail, and returns their members.
     pub(crate) fn recheck(&mut self, wall_s: u64, crypto: &mut dyn Crypto) -> Vec<MemberId> {
         // Chains that were refused may be valid now.
         self.refused.clear();
@@ -371,15 +374,15 @@ impl Trust {
         shunned
     }
 
-    /// A member's chain, if it is held.
+    /// Returns a member's verified identity and certificate chain, if cached.
     pub(crate) fn holder(&self, id: MemberId) -> Option<&Arc<Holder>> {
         self.held.get(&id).map(|held| &held.holder)
     }
 
     // --- asking
 
-    /// Whether a refusal is due to a certificate that should be asked for now: at once if none is
-    /// held, and every [`RENEWAL_ROUNDS`] if the one held has expired.
+    /// Whether a failed check calls for requesting the member's certificate now: at once if none is
+    /// cached, and every [`RENEWAL_ROUNDS`] if the cached one has expired.
     pub(crate) const fn is_wanting<T>(&self, checked: &Result<T, Reject>) -> bool {
         match checked {
             Err(Reject::Uncertified) => true,
@@ -388,8 +391,8 @@ impl Trust {
         }
     }
 
-    /// Whether a record names another certificate than the one held of its member, and it is time
-    /// to ask for the new one.
+    /// Whether a member's record refers to a certificate other than the cached one, and a request
+    /// for the new one is due.
     pub(crate) fn is_behind(&self, record: &MemberRecord) -> bool {
         let held = self.holder(record.id()).map(|holder| holder.certified.hash());
         held.is_some() && held != record.certificate && self.round.is_multiple_of(RENEWAL_ROUNDS)
@@ -402,7 +405,8 @@ impl Trust {
         }
     }
 
-    /// The requests to send: an address, and at most [`WHO_IS_MAX`] members.
+    /// Drains the pending certificate requests, each as the address to ask and at most
+    /// [`WHO_IS_MAX`] member ids.
     pub(crate) fn take_wanted(&mut self) -> Vec<(SocketAddr, Vec<MemberId>)> {
         let mut wanted = core::mem::take(&mut self.wanted);
         wanted.sort_unstable();
@@ -420,7 +424,8 @@ impl Trust {
         take_one(&mut self.answers_left)
     }
 
-    /// Whether one more stranger may be contacted in this round.
+    /// Uses up one of this round's certificate exchanges with unknown peers. Returns `false` if
+    /// none is left.
     pub(crate) const fn may_face_stranger(&mut self) -> bool {
         take_one(&mut self.strangers_left)
     }
@@ -445,8 +450,8 @@ fn verify_or_expired(
     }
 }
 
-/// Maximum bytes of this member's chain: with header, frame and tag it fits a datagram of this
-/// size, and a welcome.
+/// Returns the maximum size of this member's certificate chain. It must fit in a join handshake's
+/// reply and, with header, frame and tag, in `datagram_bytes`.
 pub(crate) const fn chain_bytes_max(datagram_bytes: usize) -> usize {
     let fits = datagram_bytes
         - LONG_HEADER_BYTES

@@ -14,7 +14,8 @@ use crate::security::rules::{Action, Decision, Policy};
 use crate::table::{Kind, RESERVED, UnverifiedRow};
 
 impl Trust {
-    /// Sets the rules of a directive; without any, those of the configuration apply.
+    /// Sets the access rules imposed by a fleet-wide directive. With `None`, the locally configured
+    /// rules apply again.
     pub(crate) fn impose(&mut self, imposed: Option<Policy>, crypto: &mut dyn Crypto) {
         if self.imposed != imposed {
             self.imposed = imposed;
@@ -22,13 +23,14 @@ impl Trust {
         }
     }
 
-    /// Notes that the rules have changed.
+    /// Bumps the change counter of the access rules, and resets the cached decisions on publishing.
     pub(super) fn note_rules(&mut self, crypto: &mut dyn Crypto) {
         self.rules_changes = self.rules_changes.wrapping_add(1);
         self.topics.heed(rules(&self.policy, &self.imposed), crypto);
     }
 
-    /// The rules in force, and the name by which they know this member.
+    /// Returns this member's certified name and the access rules in force, or `None` if there are
+    /// no rules.
     pub(crate) fn rules(&self) -> Option<(&SpiffeId, &Policy)> {
         let policy = rules(&self.policy, &self.imposed)?;
         Some((self.holder(self.own)?.certified.name(), policy))
@@ -39,8 +41,8 @@ impl Trust {
         self.rules_changes
     }
 
-    /// Decides by the rules in force. Without any, certified members may do everything but replace
-    /// the rules.
+    /// Decides whether the access rules let `holder` perform `action`. Without rules, certified
+    /// members may do everything except replace the rules.
     pub(crate) fn decide(&self, holder: &Holder, action: &Action<'_>) -> Decision {
         let name = holder.certified.name();
         let rules = match action {
@@ -72,7 +74,7 @@ impl Trust {
         may.map(|(id, _)| *id)
     }
 
-    /// Whether this member may do something itself.
+    /// Checks that the access rules let the local member perform `action`.
     ///
     /// # Errors
     /// The rules deny it.
@@ -82,8 +84,8 @@ impl Trust {
         if allowed { Ok(()) } else { Err(Denied { rule }) }
     }
 
-    /// Whether a record whose signature verified may be kept: its member is certified, for its
-    /// region, and may join.
+    /// Checks that a correctly signed member record may be stored: its key and region match a valid
+    /// certificate, and the access rules let the member join.
     ///
     /// # Errors
     /// The reason for the refusal.
@@ -124,8 +126,8 @@ impl Trust {
         if self.topics.may_publish(policy, who, topic, text) { Ok(()) } else { Err(Reject::Denied) }
     }
 
-    /// Whether this member may publish on a topic. If it does not know the topic's text, it decides
-    /// as a relay would.
+    /// Checks that this member may publish on a topic. If only the hash of the topic name is known,
+    /// it is enough that some rule could allow it.
     ///
     /// # Errors
     /// The rules deny it.
@@ -146,8 +148,8 @@ impl Trust {
         text.map_or(Err(Denied { rule: None }), |text| self.decide_own(&Action::Publish(text)))
     }
 
-    /// Whether this member may subscribe to a topic. If it does not know the topic's text, it may
-    /// only if there are no rules.
+    /// Checks that this member may subscribe to a topic. If only the hash of the topic name is
+    /// known, this succeeds only without access rules.
     ///
     /// # Errors
     /// The rules deny it.
@@ -159,12 +161,12 @@ impl Trust {
         }
     }
 
-    /// Notes that a topic's text has become known.
+    /// Clears the cached publish decisions after the name behind a topic's hash has become known.
     pub(crate) fn on_text(&mut self) {
         self.topics.forget_decisions();
     }
 
-    /// Whether a row may be taken in, as far as its issuer's certificate and the rules go.
+    /// Checks that the signer's certificate and the access rules permit a received table row.
     ///
     /// # Errors
     /// The reason for the refusal.
@@ -232,7 +234,8 @@ impl Trust {
     }
 }
 
-/// The time at which a row's issuer must have been certified, for the row to count.
+/// Returns the Unix time, in seconds, at which the signer's certificate must be valid for a table
+/// row to be accepted.
 fn counts_at(row: &UnverifiedRow<'_>, wall_s: u64) -> u64 {
     match row.kind() {
         // These rows are signed once, and must also count for agents that join after the issuer's
@@ -247,10 +250,10 @@ fn rules<'a>(own: &'a Option<Policy>, imposed: &'a Option<Policy>) -> Option<&'a
     imposed.as_ref().or(own.as_ref())
 }
 
-/// A denial by the policy.
+/// The error returned when the access policy forbids an action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Denied {
-    /// The rule that denies it, counted from 0; `None`: no rule allows it.
+    /// The zero-based index of the rule that denied the action, or `None` if no rule matched.
     pub rule: Option<usize>,
 }
 

@@ -15,15 +15,15 @@ use crate::security::crypto::Crypto;
 use crate::security::identity::SpiffeId;
 use crate::security::rules::{Action, ActionPattern, Effect, Policy, Rule};
 
-/// Decisions kept. When full, all are forgotten, and made again as they are needed.
+/// Maximum number of cached publish decisions. A full cache is cleared, and refilled on demand.
 const DECISIONS_MAX: usize = 16_384;
 
-/// Whether a rule's patterns match a topic whose text is not known.
+/// Whether an access rule's patterns match a topic that is known only by the hash of its name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum About {
     /// The patterns match the topic.
     This,
-    /// Some pattern with stars might.
+    /// A wildcard pattern might match, which cannot be decided without the topic name.
     Perhaps,
     /// The patterns do not match the topic.
     Other,
@@ -32,7 +32,7 @@ enum About {
 /// Decides which members may publish on a topic.
 #[derive(Debug, Default)]
 pub(super) struct Topics {
-    /// The topics that rules name without stars, by rule.
+    /// For each access rule, the ids of the topics that it names without wildcards.
     exact: Vec<Vec<TopicId>>,
     decisions: BTreeMap<(MemberId, TopicId), bool>,
 }
@@ -44,7 +44,7 @@ impl Topics {
         topics
     }
 
-    /// Replaces the policy.
+    /// Recomputes the topic ids that a new access policy names, and clears the cached decisions.
     pub(super) fn heed(&mut self, policy: Option<&Policy>, crypto: &mut dyn Crypto) {
         let rules = policy.map_or(&[][..], Policy::rules);
         let mut exact = |rule: &Rule| -> Vec<TopicId> {
@@ -55,13 +55,14 @@ impl Topics {
         self.forget_decisions();
     }
 
-    /// Forgets all decisions, since rules, certificates or known texts of topics have changed.
+    /// Clears the cached publish decisions, after a change of access rules, certificates or known
+    /// topic names.
     pub(super) fn forget_decisions(&mut self) {
         self.decisions.clear();
     }
 
-    /// Whether a member may publish on a topic. If its text is not known (`text` returns `None`):
-    /// whether some rule could allow it.
+    /// Whether a member may publish on a topic. If the topic name is unknown (`text` returns
+    /// `None`), returns whether some rule could allow it.
     pub(super) fn may_publish(
         &mut self,
         policy: &Policy,
@@ -84,7 +85,8 @@ impl Topics {
         allowed
     }
 
-    /// Whether some rule could allow a member to publish on a topic whose text is not known.
+    /// Whether some access rule could allow a member to publish on a topic that is known only by
+    /// the hash of its name.
     fn might_publish(&self, policy: &Policy, name: &SpiffeId, topic: TopicId) -> bool {
         let mut rules = policy.rules().iter().zip(&self.exact);
         let decides = |(rule, exact): (&Rule, &Vec<TopicId>)| {

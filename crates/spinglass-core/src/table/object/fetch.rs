@@ -13,11 +13,12 @@ use super::{BASE_BYTES_PER_ROUND, Failure, Intent, ObjectCx};
 use crate::time::Instant;
 use crate::wire::outbox::Content;
 
-/// Sources asked at once at most: further ones that answer are not needed.
+/// Maximum number of agents from which one object is downloaded in parallel. Further offers are
+/// ignored.
 const SOURCES_MAX: usize = 8;
-/// Number of sources at which the search for more ends.
+/// An object download stops searching for more sources once it has this many.
 const SOURCES_WANTED: usize = 3;
-/// Rounds between two searches for sources.
+/// Minimum number of rounds between two searches for agents that hold an object being downloaded.
 const SEEK_ROUNDS: u64 = 5;
 /// Maximum number of agents whose answer to a search is awaited. When full, the one asked first is
 /// forgotten.
@@ -28,7 +29,7 @@ const FORGERS_MAX: usize = 64;
 /// Rounds without any new piece after which the fetch is given up: half a minute by default.
 const GIVE_UP_ROUNDS: u32 = 300;
 
-/// The budget of all fetches in this round.
+/// The byte budget that all object downloads share in the current round.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Allowance {
     pub(super) round: u64,
@@ -51,7 +52,7 @@ pub(super) struct Fetch {
     pieces: BTreeMap<u32, Bytes>,
     /// Pieces to ask for again, since they did not come.
     again: BTreeSet<u32>,
-    /// The first of the pieces that were never asked for.
+    /// The index of the object's first chunk that has never been requested.
     next: u32,
     sources: Vec<Source>,
     sought: VecDeque<SocketAddr>,
@@ -153,7 +154,8 @@ impl Fetch {
         }
     }
 
-    /// Notes that another agent has the object. Only agents that were asked count.
+    /// Adds `from` as a download source after it reports having the object. Unsolicited reports are
+    /// ignored.
     pub(super) fn on_have(
         &mut self,
         from: SocketAddr,
@@ -190,7 +192,8 @@ impl Fetch {
         }
     }
 
-    /// The next piece to ask for: one that did not come, or else a new one.
+    /// Returns the index of the next chunk to request, preferring lost chunks to those never
+    /// requested.
     fn next_missing(&mut self) -> Option<u32> {
         if let Some(piece) = self.again.pop_first() {
             return Some(piece);
@@ -205,8 +208,8 @@ impl Fetch {
         self.sources.iter_mut().find(|source| source.address == address)
     }
 
-    /// Whether to verify and take a piece: it is from a source, and was either requested from it or
-    /// given up. Notes a source's other pieces as late.
+    /// Whether a received chunk should be verified and stored: it comes from a known source, and is
+    /// in flight from it or presumed lost. Records that source's other chunks as late.
     pub(super) fn admit(&mut self, from: SocketAddr, index: u32) -> bool {
         let is_given_up = self.again.contains(&index);
         let Some(source) = self.source(from) else { return false };
@@ -217,7 +220,7 @@ impl Fetch {
         is_awaited
     }
 
-    /// Takes in a piece that was verified.
+    /// Stores a verified chunk of the object, and credits its arrival to the source `from`.
     pub(super) fn take(&mut self, from: SocketAddr, index: u32, content: &[u8], now: Instant) {
         self.again.remove(&index);
         self.pieces.insert(index, Bytes::copy_from_slice(content));
@@ -227,7 +230,7 @@ impl Fetch {
         }
     }
 
-    /// Never asks `from` again, which sent a forged piece.
+    /// Bans `from` as a source for the rest of this download, because it sent a forged chunk.
     pub(super) fn refuse(&mut self, from: SocketAddr) {
         self.forgers.insert(from);
         self.drop_sources(|source| source.address == from);

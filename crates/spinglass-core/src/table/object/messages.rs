@@ -7,29 +7,30 @@ use super::name::ObjectName;
 use super::tree::HASH_BYTES;
 use crate::wire::{Malformed, Put, Reader};
 
-/// A request for pieces.
+/// A request for specific chunks (pieces) of an object, sent to an agent that holds it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Ask {
-    /// The object's name.
+    /// The root hash and size that identify the requested object.
     pub name: ObjectName,
     /// The pieces' indices, rising; 1 to [`ASK_PIECES_MAX`] of them.
     pub pieces: Vec<u32>,
 }
 
-/// A piece on its way, unverified.
+/// An unverified chunk (piece) of an object with its Merkle proof, borrowed from a received frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PieceRef<'a> {
-    /// The object's name.
+    /// The root hash and size that identify the object to which this chunk belongs.
     pub name: ObjectName,
     /// The piece's index, from 0.
     pub index: u32,
-    /// Hashes of the siblings on its way to the top of the tree.
+    /// The chunk's Merkle proof: the sibling hashes on the path from its leaf to the top of the
+    /// tree.
     pub path: &'a [u8],
-    /// The piece's bytes.
+    /// The object's data that this chunk carries.
     pub content: &'a [u8],
 }
 
-/// Parses a name alone: a search for an object, or its answer.
+/// Parses a frame body that holds only an object name, as a search for an object and its reply do.
 ///
 /// # Errors
 /// The body is not a name.
@@ -40,7 +41,7 @@ pub fn parse_name(body: &[u8]) -> Result<ObjectName, Malformed> {
 }
 
 impl Ask {
-    /// Reads a request.
+    /// Parses a request for an object's chunks from a frame body.
     ///
     /// # Errors
     /// The body is not a request.
@@ -61,7 +62,7 @@ impl Ask {
         if pieces.is_empty() { Err(Malformed) } else { Ok(Self { name, pieces }) }
     }
 
-    /// Appends the request.
+    /// Appends the wire encoding of this chunk request to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.name.encode(buffer);
         let mut next = 0;
@@ -73,7 +74,8 @@ impl Ask {
 }
 
 impl<'a> PieceRef<'a> {
-    /// Parses a piece: its path and content have the lengths that its name and index demand.
+    /// Parses an object chunk, checking that its Merkle proof and content have the lengths implied
+    /// by the object's size and the chunk's index.
     ///
     /// # Errors
     /// The body is not a piece.
@@ -87,7 +89,7 @@ impl<'a> PieceRef<'a> {
         if reader.is_empty() { Ok(Self { name, index, path, content }) } else { Err(Malformed) }
     }
 
-    /// Appends the piece as it was read.
+    /// Appends the wire encoding of this chunk and its Merkle proof to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.name.encode(buffer);
         buffer.put_varint(self.index.into());

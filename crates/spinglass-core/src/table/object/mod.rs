@@ -68,16 +68,17 @@ use store::Store;
 
 /// The largest object: 16 MiB, as the largest message.
 pub const OBJECT_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
-/// Bytes of a piece; the last one may be shorter. With the longest way up a tree it fits a datagram
-/// of 1,200 bytes.
+/// Size in bytes of an object's chunks (pieces); the last may be shorter. A chunk with the longest
+/// Merkle proof fits in a 1,200-byte datagram.
 pub const PIECE_BYTES: usize = 896;
 /// Maximum number of pieces per request.
 pub const ASK_PIECES_MAX: usize = 64;
 
-/// The part of either budget that remains under overload or congestion.
+/// The bytes per round that object downloads, and likewise uploads, may still use under overload or
+/// congestion.
 const BASE_BYTES_PER_ROUND: usize = 64 << 10;
 
-/// Fetches at once at most; further ones are refused until one has ended.
+/// Maximum number of concurrent object downloads. Further ones are refused until one ends.
 pub const FETCHES_MAX: usize = 16;
 /// Maximum number of failures remembered, for those that wait for an object. When full, the oldest
 /// is forgotten.
@@ -89,16 +90,18 @@ const SEEK_BYTES_MAX: usize = HEADER_BYTES_MAX
     + 2 * FRAME_HEADER_BYTES
     + 20;
 
-/// Levels of the largest object's tree above its pieces.
+/// The height of the largest object's Merkle tree, not counting the leaves.
 const DEPTH_MAX: usize =
     OBJECT_BYTES_MAX.div_ceil(PIECE_BYTES).next_power_of_two().trailing_zeros() as usize;
-/// The longest piece fits the default datagram.
+/// Asserts that a full object chunk with the longest Merkle proof fits in a datagram of the default
+/// size.
 const _: () = assert!(
     OVERHEAD_BYTES + FRAME_HEADER_BYTES + 16 + 4 + 3 + DEPTH_MAX * tree::HASH_BYTES + PIECE_BYTES
         <= 1200
 );
 
-/// Context in which objects handle one input.
+/// The clock, table, outbox and other node state that object transfer borrows while it processes
+/// one input.
 pub(crate) struct ObjectCx<'a> {
     pub(crate) now: Instant,
     /// Whether this member fails to keep up with its traffic.
@@ -110,14 +113,14 @@ pub(crate) struct ObjectCx<'a> {
     pub(crate) stats: &'a mut Stats,
 }
 
-/// A message to send.
+/// An outgoing control message of the object transfer protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Intent {
     /// Ask whether an agent has an object.
     Seek(ObjectName),
-    /// Say that this agent has it.
+    /// Reply to a search that this agent holds the object.
     Have(ObjectName),
-    /// Ask for pieces.
+    /// Request specific chunks of an object from an agent that holds it.
     Ask(Ask),
 }
 
@@ -128,12 +131,12 @@ pub enum ObjectState {
     Held(Bytes),
     /// The object is being fetched.
     Fetching {
-        /// Pieces that have come.
+        /// The number of the object's chunks received so far.
         come: u32,
-        /// Pieces in all.
+        /// The total number of chunks in the object.
         of: u32,
     },
-    /// The last attempt to fetch it failed.
+    /// The last attempt to download the object failed, for the given reason.
     Failed(Failure),
     /// The object is neither held nor being fetched.
     Absent,
@@ -142,11 +145,12 @@ pub enum ObjectState {
 /// Why an object was not fetched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Failure {
-    /// None of the agents asked has it.
+    /// None of the agents that were asked reported having the object.
     NotFound,
     /// Agents said that they have the object, but did not send it.
     NoAnswer,
-    /// The store has no room for it beside objects that must be kept.
+    /// The downloaded object does not fit in the local object store beside the objects that cannot
+    /// be evicted.
     StoreFull,
 }
 
@@ -168,19 +172,19 @@ impl fmt::Display for Failure {
 pub enum ObjectError {
     /// The object is larger than the limit.
     TooLarge {
-        /// The limit, in bytes.
+        /// The maximum size of an object, in bytes.
         limit: usize,
         /// The object's size, in bytes.
         got: usize,
     },
-    /// The store has no room for it beside objects that must be kept.
+    /// The object does not fit in the local object store beside the objects that cannot be evicted.
     StoreFull {
         /// Maximum bytes of the store, hashes included.
         limit: usize,
     },
     /// Too many objects are being fetched.
     Busy {
-        /// Fetches at once at most.
+        /// The maximum number of concurrent object downloads.
         limit: usize,
     },
     /// The agent has left, or has no table.
@@ -210,7 +214,8 @@ impl fmt::Display for ObjectError {
 
 impl core::error::Error for ObjectError {}
 
-/// The objects of one agent.
+/// Stores, downloads and serves an agent's objects: content-addressed values too large for a table
+/// row.
 #[derive(Debug)]
 pub struct Objects {
     config: ObjectsConfig,
@@ -218,7 +223,8 @@ pub struct Objects {
     fetches: BTreeMap<ObjectName, Fetch>,
     failures: VecDeque<(ObjectName, Failure)>,
     allowance: Allowance,
-    /// Exists only while others fetch from this agent.
+    /// The upload queues and budgets, allocated only while other agents download objects from this
+    /// one.
     server: Option<Box<Server>>,
     /// Counts changes of the objects held or being fetched.
     revision: u64,
@@ -302,7 +308,8 @@ impl Objects {
 
     // --- reads by the application
 
-    /// The state of an object.
+    /// Returns whether an object is held locally, is being downloaded, failed to download, or is
+    /// absent.
     #[must_use]
     pub fn state(&self, name: &ObjectName) -> ObjectState {
         if let Some(held) = self.store.find(name) {
@@ -321,13 +328,14 @@ impl Objects {
         self.revision
     }
 
-    /// Bytes of the objects held and of their trees.
+    /// Returns the total size, in bytes, of the stored objects and their Merkle trees.
     #[must_use]
     pub const fn held_bytes(&self) -> usize {
         self.store.bytes()
     }
 
-    /// Checks what must always hold. For tests and simulators.
+    /// Panics if the object store, a download or an upload queue is inconsistent or over its limit.
+    /// For tests and simulators.
     pub(crate) fn check_invariants(&self) {
         self.store.check_invariants();
         self.fetches.values().for_each(Fetch::check_invariants);
@@ -413,7 +421,7 @@ impl Objects {
         }
     }
 
-    /// Queues the pieces of a request, if their object is held.
+    /// Queues the requested chunks for sending to `to`, if this agent holds the object.
     pub(crate) fn on_ask(&mut self, to: SocketAddr, ask: &Ask, cx: &mut ObjectCx<'_>) {
         if self.store.find(&ask.name).is_some() && !self.server(cx.now).enqueue(to, ask, cx.now) {
             cx.stats.objects_over_budget += 1;
@@ -425,7 +433,8 @@ impl Objects {
         self.server.get_or_insert_with(|| Box::new(Server::new(self.config.serve_bytes_per_round)))
     }
 
-    /// Takes in a piece. Returns whether the object is complete.
+    /// Verifies and stores a received chunk of an object. The result shows whether the object is
+    /// now complete.
     ///
     /// # Errors
     /// The piece is forged.
@@ -466,7 +475,8 @@ impl Objects {
 
     // --- sending
 
-    /// Whether a message is still worth sending.
+    /// Whether a queued object message still applies: a search only while the object is missing,
+    /// and an offer only while it is held.
     pub(crate) fn is_due(&self, intent: &Intent) -> bool {
         match intent {
             Intent::Seek(name) => self.store.find(name).is_none(),
@@ -475,7 +485,8 @@ impl Objects {
         }
     }
 
-    /// The next fetcher in turn whose pieces wait, and whose path `is_ready` for one.
+    /// Picks, round-robin, the next downloader that has chunks queued and whose network path
+    /// `is_ready` for one.
     pub(crate) fn next_fetcher(
         &mut self,
         is_ready: impl Fn(SocketAddr) -> bool,
@@ -510,7 +521,8 @@ impl Objects {
         Some(piece)
     }
 
-    /// Appends a piece's body, if the object is held.
+    /// Appends an object's chunk and its Merkle proof to `buffer`. Does nothing if the object is
+    /// not held.
     pub(crate) fn put_piece(&self, name: &ObjectName, index: u32, buffer: &mut Vec<u8>) {
         let Some(held) = self.store.find(name) else { return };
         let from = (index as usize).saturating_mul(PIECE_BYTES).min(held.bytes.len());
@@ -523,12 +535,12 @@ impl Objects {
     }
 }
 
-/// Result of taking in a piece.
+/// The outcome of receiving one chunk of an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Come {
-    /// The piece was not expected.
+    /// The chunk was discarded, because no download was waiting for it.
     Nothing,
-    /// The piece was kept.
+    /// The chunk was verified and accepted, but the object is not yet available.
     Piece,
     /// The piece was the last one: the object is held.
     Whole,

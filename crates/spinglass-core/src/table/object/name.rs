@@ -15,7 +15,7 @@ use crate::wire::{Malformed, Put, Reader, varint_bytes};
 const PREFIX: &str = "object:";
 const HASH_DIGITS: usize = 32;
 
-/// The name of an object.
+/// The content address of an object: its Merkle root and its size.
 ///
 /// In a row it is text: `object:<root, 32 hexadecimal digits>:<bytes>`. Only small letters and
 /// numbers without leading zeros are valid.
@@ -32,7 +32,8 @@ impl ObjectName {
         if bytes as usize > OBJECT_BYTES_MAX { None } else { Some(Self { root, bytes }) }
     }
 
-    /// Parses a name.
+    /// Parses an object name of the form `object:<root hash>:<size>`. Returns `None` unless it is
+    /// canonical.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (digits, bytes) = text.strip_prefix(PREFIX)?.split_once(':')?;
@@ -57,13 +58,13 @@ impl ObjectName {
         value.as_text().and_then(Self::parse)
     }
 
-    /// The value with which a row names it.
+    /// Converts the object name to the text value by which a table row refers to the object.
     #[must_use]
     pub fn to_value(self) -> Value {
         Value::text(&self.to_string())
     }
 
-    /// The root of the object's hash tree, which covers its size.
+    /// Returns the root of the object's Merkle tree, into which the object's size is also hashed.
     #[must_use]
     pub const fn root(&self) -> Hash {
         self.root
@@ -82,13 +83,15 @@ impl ObjectName {
         if pieces == 0 { 1 } else { pieces }
     }
 
-    /// Levels of the object's tree above the pieces.
+    /// Returns the height of the object's Merkle tree, which is the number of hashes in a chunk's
+    /// proof.
     #[must_use]
     pub const fn depth(&self) -> usize {
         self.pieces().next_power_of_two().trailing_zeros() as usize
     }
 
-    /// Bytes of a piece. `None`: it has no such piece.
+    /// Returns the size in bytes of the object's chunk at `index`, or `None` if the index is out of
+    /// range.
     #[must_use]
     pub fn piece_bytes(&self, index: u32) -> Option<usize> {
         let before = PIECE_BYTES * index as usize;

@@ -12,9 +12,11 @@ use core::time::Duration;
 use super::{Ask, BASE_BYTES_PER_ROUND, ObjectName};
 use crate::time::Instant;
 
-/// Maximum number of fetchers whose pieces wait. The requests of further ones are refused.
+/// Maximum number of downloaders that may have object chunks queued. Requests from further ones are
+/// refused.
 const FETCHERS_MAX: usize = 1024;
-/// The pieces that may wait for a fetcher: its share of the first number, up to the second one.
+/// The number of queue slots for object chunks that is divided among all downloaders. Each gets at
+/// most `QUEUE_MAX`.
 const SHARED_PIECES: usize = 8 * FETCHERS_MAX;
 const QUEUE_MAX: usize = 2048;
 /// A piece that has waited for this long is dropped. Its fetcher has requested it again, or left.
@@ -28,7 +30,7 @@ pub(crate) struct Requested {
     pub(crate) since: Instant,
 }
 
-/// One part of a round's budget.
+/// A per-round byte budget for uploading objects, of which one downloader may use at most half.
 #[derive(Debug)]
 struct Budget {
     limit: usize,
@@ -41,7 +43,8 @@ impl Budget {
         Self { limit, left: limit, spent: BTreeMap::new() }
     }
 
-    /// Pays for a datagram, if the budget allows it.
+    /// Charges a datagram for `to` to the budget. Returns `false`, charging nothing, if it does not
+    /// fit.
     fn spend(&mut self, to: SocketAddr, bytes: usize) -> bool {
         let spent = self.spent.get(&to).copied().unwrap_or(0);
         let is_allowed = bytes <= self.left.min(self.limit / 2 - spent);
@@ -57,9 +60,9 @@ impl Budget {
 pub(super) struct Server {
     base: Budget,
     bulk: Budget,
-    /// None is empty.
+    /// The object chunks waiting to be sent, by downloader. Empty queues are removed.
     queues: BTreeMap<SocketAddr, VecDeque<Requested>>,
-    /// The fetcher whose turn was last.
+    /// The downloader served most recently, after which the round-robin resumes.
     last: Option<SocketAddr>,
 }
 
@@ -74,7 +77,8 @@ impl Server {
         }
     }
 
-    /// Renews the budgets, and drops old pieces. Returns whether any are left.
+    /// Resets the upload budgets, and drops chunks that were queued for too long. Returns whether
+    /// any chunks remain queued.
     pub(super) fn begin_round(&mut self, now: Instant) -> bool {
         (self.base, self.bulk) = (Budget::new(self.base.limit), Budget::new(self.bulk.limit));
         self.queues.retain(|_, queue| {
@@ -84,7 +88,8 @@ impl Server {
         !self.queues.is_empty()
     }
 
-    /// Pays for a datagram, if the budget allows it.
+    /// Charges a datagram to the bulk budget if `is_bulk_open`, falling back to the base budget.
+    /// Returns whether it fit.
     pub(super) fn spend(&mut self, to: SocketAddr, bytes: usize, is_bulk_open: bool) -> bool {
         is_bulk_open && self.bulk.spend(to, bytes) || self.base.spend(to, bytes)
     }
@@ -105,7 +110,8 @@ impl Server {
         })
     }
 
-    /// The next fetcher in turn whose pieces wait, and whose path `is_ready` for one.
+    /// Picks, round-robin, the next downloader that has chunks queued and whose network path
+    /// `is_ready` for one.
     pub(super) fn next_fetcher(
         &mut self,
         is_ready: impl Fn(SocketAddr) -> bool,
@@ -120,14 +126,15 @@ impl Server {
         self.queues.get(&to)?.front().copied()
     }
 
-    /// Removes a fetcher's first piece.
+    /// Removes the first chunk queued for the downloader `to`, and the queue itself if it becomes
+    /// empty.
     pub(super) fn pop(&mut self, to: SocketAddr) {
         if self.queues.get_mut(&to).is_some_and(|it| it.pop_front().is_some() && it.is_empty()) {
             self.queues.remove(&to);
         }
     }
 
-    /// Removes all of a fetcher's pieces.
+    /// Drops all chunks queued for the downloader `to`.
     pub(super) fn refuse(&mut self, to: SocketAddr) {
         self.queues.remove(&to);
     }
@@ -153,7 +160,7 @@ mod tests {
         SocketAddr::from(([127, 0, 0, 1], port))
     }
 
-    /// Requests 3,200 pieces.
+    /// Overfills the server's queue for the downloader at `port` by requesting 3,200 chunks.
     fn flood(server: &mut Server, port: u16) {
         let name = ObjectName::new(Hash([1; 16]), 16_000_000).unwrap();
         for first in (0..50).map(|request| request * 64) {
@@ -162,7 +169,8 @@ mod tests {
         }
     }
 
-    /// The bytes that a fetcher is granted, however many it wants.
+    /// Exhausts the upload budget for the downloader at `port`, and returns the bytes that it was
+    /// granted.
     fn granted(server: &mut Server, port: u16, is_bulk_open: bool) -> usize {
         let pieces = (0..).take_while(|_| server.spend(address(port), PIECE, is_bulk_open)).count();
         server.check_invariants();

@@ -9,19 +9,21 @@ use crate::time::Instant;
 
 /// The timeout of a piece until a round trip has been measured.
 const TIMEOUT_INITIAL: Duration = Duration::from_millis(300);
-/// Afterwards it is two round trips plus this, for the hosts' scheduling.
+/// Slack for host scheduling: once a round-trip time is known, a chunk times out after two round
+/// trips plus this margin.
 const TIMEOUT_MARGIN: Duration = Duration::from_millis(20);
-/// The longest time for which a source can hold up a piece.
+/// The upper limit on the timeout for a requested object chunk, including backoff.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3);
 /// The timeout doubles after this many in a row. A holder that has spent its budget is silent for
 /// the rest of its round, and a faster backoff would miss the next one.
 const TIMEOUTS_PER_DOUBLING: u32 = 4;
-/// The least time that an overtaken piece may be late.
+/// The minimum extra wait, to allow for reordering, before a chunk counts as lost because a later
+/// one arrived first.
 const REORDERING: Duration = Duration::from_millis(2);
 /// A source is dropped after this many timeouts in a row, and this long without a piece.
 const SILENCE: (u32, Duration) = (3, Duration::from_millis(900));
 
-/// A piece in flight.
+/// An object chunk that has been requested but has not yet arrived.
 #[derive(Debug, Clone, Copy)]
 struct Asked {
     index: u32,
@@ -36,14 +38,15 @@ pub(super) struct Source {
     /// Bytes requested in this round.
     pub(super) bytes_asked: usize,
     window: Window,
-    /// In the order of their requests.
+    /// The chunks requested from this source and not yet received, oldest request first.
     in_flight: VecDeque<Asked>,
-    /// Number of the oldest of them that a later piece has overtaken.
+    /// How many chunks at the front of `in_flight` have been overtaken by a chunk that was
+    /// requested later.
     overtaken: usize,
     next_request: Instant,
     last_piece: Instant,
     last_timeout: Instant,
-    /// Timeouts since the last piece.
+    /// The number of consecutive timeouts since a chunk last arrived from this source.
     timeouts: u32,
     /// Timeouts that proved premature since the last measured round trip. Each doubles the next.
     premature: u32,
@@ -109,7 +112,8 @@ impl Source {
         self.next_request = self.next_request.max(now - BURST) + self.window.interval();
     }
 
-    /// Notes a verified piece that was missing.
+    /// Records the arrival of a verified, previously missing chunk, and updates the congestion
+    /// window.
     pub(super) fn on_piece(&mut self, index: u32, now: Instant) {
         (self.last_piece, self.timeouts) = (now, 0);
         let Some(at) = self.in_flight().position(|asked| asked == index) else {
@@ -125,7 +129,8 @@ impl Source {
         }
     }
 
-    /// Notes a piece that is no longer in flight.
+    /// Records a chunk that arrived when it was no longer awaited, which marks the last timeout as
+    /// premature.
     pub(super) fn on_late_piece(&mut self) {
         self.premature += u32::from(core::mem::take(&mut self.is_timeout_open));
     }

@@ -13,7 +13,7 @@ use super::tree::Tree;
 /// Maximum number of objects held, of any size. When full, the one fetched first is dropped.
 const OBJECTS_MAX: usize = 4096;
 
-/// Objects by name.
+/// A size-limited local cache of complete objects, keyed by content address.
 #[derive(Debug)]
 pub(crate) struct Store {
     held: BTreeMap<ObjectName, Held>,
@@ -21,11 +21,11 @@ pub(crate) struct Store {
     kept: BTreeSet<ObjectName>,
     bytes: usize,
     bytes_max: usize,
-    /// Number of objects stored so far: shows which came first.
+    /// A counter of insertions, which orders the objects for oldest-first eviction.
     came: u64,
 }
 
-/// An object and its tree.
+/// A stored object's contents and its Merkle tree.
 #[derive(Debug)]
 pub(crate) struct Held {
     pub(crate) bytes: Bytes,

@@ -6,7 +6,7 @@ use super::*;
 use crate::id::MemberId;
 use crate::security::crypto::{Domain, Epoch, Hash, LinkKey, PublicKey, Salt, Signature};
 
-/// Cryptography that can only hash: a checksum by domain.
+/// A test stub of `Crypto` that implements only hashing, as a domain-separated checksum.
 #[derive(Debug)]
 pub(crate) struct Checksum;
 

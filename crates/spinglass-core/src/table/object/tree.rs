@@ -13,15 +13,15 @@ use crate::wire::Put as _;
 
 pub(crate) const HASH_BYTES: usize = 16;
 
-/// All hashes of an object.
+/// The Merkle tree over an object's chunks, which lets each chunk be verified on its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tree {
-    /// The leaves first; the last level is the topmost node.
+    /// The hashes on each level of the Merkle tree, from the leaves up to the single top node.
     levels: Vec<Vec<Hash>>,
 }
 
 impl Tree {
-    /// The tree over `bytes`.
+    /// Splits `bytes` into chunks and builds the Merkle tree over them.
     #[must_use]
     pub fn of(bytes: &[u8], crypto: &mut dyn Crypto) -> Self {
         let mut pieces: Vec<&[u8]> = bytes.chunks(PIECE_BYTES).collect();
@@ -41,13 +41,14 @@ impl Tree {
         Self { levels }
     }
 
-    /// The root for an object of this many bytes.
+    /// Computes the object's root hash from the tree's top node and the object's size, `bytes`.
     pub fn root(&self, bytes: u32, crypto: &mut dyn Crypto) -> Hash {
         let top = self.levels.last().and_then(|level| level.first());
         root(bytes, top.copied().unwrap_or_default(), crypto)
     }
 
-    /// Appends the hashes of the siblings on a piece's way to the top.
+    /// Appends the Merkle proof of chunk `index` to `buffer`: the sibling hashes from its leaf
+    /// upwards.
     pub fn put_path(&self, index: u32, buffer: &mut Vec<u8>) {
         let below_top = self.levels.len().saturating_sub(1);
         for (above, level) in self.levels.iter().take(below_top).enumerate() {

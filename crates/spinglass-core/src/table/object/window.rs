@@ -14,28 +14,33 @@ use crate::time::Instant;
 
 /// Smallest window: later pieces must be in flight to reveal a loss.
 pub(super) const PIECES_MIN: u32 = 4;
-/// Largest window: 3.7 MB of content per round trip.
+/// The largest congestion window of an object download, in chunks: 3.7 MB of content per round
+/// trip.
 pub(super) const PIECES_MAX: u32 = 4096;
-/// Initial window. It covers the longest text of a function.
+/// The initial congestion window of an object download, in chunks. It is enough for the longest SQL
+/// text of a summary function.
 const PIECES_INITIAL: u32 = 8;
-/// The interval between pieces at the floor: 400 per second.
+/// The interval between chunks at the minimum download rate (400 per second), below which loss and
+/// jitter cannot push the congestion window.
 const FLOOR_INTERVAL: Duration = Duration::from_micros(2500);
 /// Queueing delay above which the window shrinks. Long paths add 1/16 of their round trip.
 const DELAY_TARGET: Duration = Duration::from_millis(4);
-/// Queueing delay above which the floor does not apply.
+/// The queueing delay above which the congestion window may shrink below its usual minimum rate.
 const DELAY_LONG: Duration = Duration::from_millis(30);
 /// If the delay stays above the target for this long although the window is at its floor, the path
 /// may have changed. Its round trip is then measured anew, with nothing else in flight.
 const REBASE_AFTER: Duration = Duration::from_secs(5);
-/// Samples needed to judge the delay, unless the window is smaller.
+/// The number of round-trip samples needed to estimate the queueing delay, or the window size if
+/// that is smaller.
 const SAMPLES_MIN: u32 = 8;
-/// A request covers about this much time at the current rate. Hosts' timers are not much finer.
+/// One request asks for about this much time's worth of chunks at the current rate, since host
+/// timers are not much finer.
 pub(super) const BURST: Duration = Duration::from_millis(2);
 /// Maximum pieces per request: they fit one offloaded send.
 const BATCH_MAX: u32 = 48;
 const _: () = assert!(BATCH_MAX as usize <= super::ASK_PIECES_MAX);
 
-/// Times from a request to its piece.
+/// Round-trip time estimates, measured from requesting an object chunk to receiving it.
 #[derive(Debug, Clone, Copy)]
 struct Rtt {
     min: Duration,
@@ -62,13 +67,15 @@ impl Period {
 #[derive(Debug)]
 pub(super) struct Window {
     pieces: u32,
-    /// The next increase, if it is less than half of the window.
+    /// The number of chunks by which the congestion window grows next, subject to a cap of half the
+    /// window.
     step: u32,
     rtt: Option<Rtt>,
     /// The queueing delay of the last period.
     delay: Duration,
     period: Period,
-    /// The last reduction. Earlier requests say nothing about the current window.
+    /// When the congestion window was last reduced. Losses and delays of earlier requests do not
+    /// adjust it again.
     reduced: Instant,
     /// When the delay was last on target, or the window above its floor.
     unconstrained: Instant,
@@ -90,7 +97,7 @@ impl Window {
         }
     }
 
-    /// The pieces that may be in flight.
+    /// Returns how many object chunks may currently be in flight from this source.
     pub(super) fn pieces(&self) -> u32 {
         if self.is_draining { self.batch() } else { self.pieces }
     }
@@ -109,7 +116,7 @@ impl Window {
         self.rtt.map_or(Duration::ZERO, |rtt| rtt.smoothed * 4 / (5 * self.pieces))
     }
 
-    /// Pieces per request.
+    /// Returns how many chunks to ask for in one request, given the current window and rate.
     pub(super) fn batch(&self) -> u32 {
         if self.rtt.is_none() {
             return self.pieces;
@@ -142,8 +149,8 @@ impl Window {
         }
     }
 
-    /// Notes the arrival of a retry. It is no sample, but a long series of retries must not
-    /// preserve the delay of a queue that has drained.
+    /// Lowers the queueing delay estimate when a retried chunk arrives quickly. A retry is no valid
+    /// round-trip sample, but a run of retries must not preserve a stale delay.
     pub(super) fn on_retried_piece(&mut self, asked: Instant, now: Instant) {
         if let Some(rtt) = self.rtt {
             self.delay = self.delay.min(now.since(asked).saturating_sub(rtt.min));
@@ -178,7 +185,8 @@ impl Window {
         }
     }
 
-    /// Lowers the window, but not below the floor. A window that is below it approaches it.
+    /// Reduces the congestion window to `pieces`, but not below its floor. A window already below
+    /// the floor grows towards it.
     fn reduce(&mut self, pieces: u32, now: Instant) {
         self.pieces = pieces.max(self.floor().min(self.pieces + self.pieces / 4));
         (self.step, self.reduced, self.period) = (1, now, Period::new(now));

@@ -17,7 +17,7 @@ const KEPT_FOR: Duration = Duration::from_secs(8);
 const KEPT_MAX: usize = 256;
 const KEPT_BYTES_MAX: usize = 4 << 20;
 
-/// The answers.
+/// A bounded cache of query responses whose fragments the requesters may still fetch.
 #[derive(Debug, Default)]
 pub(super) struct Kept {
     answers: VecDeque<Answer>,
@@ -60,7 +60,7 @@ impl Kept {
         self.answers.iter().filter(is_its).count()
     }
 
-    /// Forgets an answer that has arrived.
+    /// Removes a cached query response once its requester no longer needs it.
     pub(super) fn forget(&mut self, asker: MemberId, number: u64) {
         if let Some(at) = self.position(asker, number)
             && let Some(answer) = self.answers.remove(at)
@@ -69,7 +69,8 @@ impl Kept {
         }
     }
 
-    /// Pieces of an answer, of `piece_bytes` each, and their destination. `None`: it is not kept.
+    /// Returns the requester's address and the selected fragments, of `piece_bytes` each, of a
+    /// cached query response. Returns `None` if it is not cached.
     pub(super) fn pieces(
         &self,
         (asker, number): (MemberId, u64),

@@ -15,48 +15,51 @@ use core::time::Duration;
 use crate::table::ZonePath;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Maximum bytes of a question's SQL: with its asker's record it fits a datagram of 1,200 bytes.
+/// Maximum length of a fleet query's SQL, in bytes, so that it fits in a 1,200-byte datagram with
+/// the requester's member record.
 pub const SQL_BYTES_MAX: usize = 768;
 /// Maximum time to wait for an answer; longer times are cut to this.
 pub const WITHIN_MAX: Duration = Duration::from_secs(60);
 /// Maximum bytes of an answer, over all its pieces. Results that do not fit are left out, and the
 /// answer says so.
 pub const ANSWER_BYTES_MAX: usize = 256 << 10;
-/// Maximum bytes of a piece: with its sender's record it fits a datagram of 1,200 bytes.
+/// Maximum size of one fragment of a query response, so that it fits in a 1,200-byte datagram with
+/// the sender's member record.
 pub const PIECE_BYTES_MAX: usize = 900;
 /// Maximum number of pieces of an answer: enough for the longest one, even with small datagrams.
 pub const PIECES_MAX: u16 = 1024;
-/// Maximum number of pieces per request.
+/// Maximum number of query response fragments that one `Fetch` message may request.
 pub const FETCH_MAX: usize = 16;
 
-/// The frames' types.
+/// The wire type codes of the four frames of the fleet query protocol.
 pub(crate) const ASK: u8 = 20;
 pub(crate) const HEARD: u8 = 21;
 pub(crate) const PIECE: u8 = 22;
 pub(crate) const FETCH: u8 = 23;
 
-/// A message about a question.
+/// A message of the protocol by which agents query zones whose tables they do not hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Message {
-    /// A question.
+    /// Asks the receiver for a zone's rows, or to run a query over the zone's hosts.
     Ask(Arc<Ask>),
-    /// The question has arrived, and others are being asked.
+    /// Acknowledges the query with this id, while its receiver is still waiting for other agents.
     Heard(u64),
-    /// A piece of its answer.
+    /// Carries one fragment of a query's response.
     Piece(Piece),
-    /// A request for pieces.
+    /// Requests fragments of a query's response.
     Fetch(Fetch),
 }
 
-/// A question.
+/// A request to another agent for a zone's rows, or for the result of a SQL query over the zone's
+/// hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ask {
-    /// The asker's number for the question.
+    /// The id that the requester chose for this query, which replies repeat.
     pub number: u64,
     /// The zone that the question is about.
     pub zone: ZonePath,
-    /// Minimum number of names, 1 or more, that the path of the agent asked shares with the zone's.
-    /// It rises with each hop, so that no question goes in circles.
+    /// How many leading segments (at least 1) the receiver's zone path must share with `zone`. It
+    /// rises with each hop, which prevents forwarding loops.
     pub depth: u8,
     /// How long the asker waits, at most [`WITHIN_MAX`].
     pub within_ms: u32,
@@ -64,30 +67,30 @@ pub struct Ask {
     pub sql: Option<String>,
 }
 
-/// A piece of an answer.
+/// One datagram-sized fragment of a query's response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Piece {
-    /// The question's number.
+    /// The id of the query that this fragment answers.
     pub number: u64,
     /// The piece's index, from 0.
     pub index: u16,
-    /// The number of pieces.
+    /// The total number of fragments in the query's response.
     pub count: u16,
     /// The piece's content: 1 to [`PIECE_BYTES_MAX`] bytes.
     pub bytes: Vec<u8>,
 }
 
-/// A request for pieces.
+/// A request for missing fragments of a query's response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fetch {
-    /// The question's number.
+    /// The id of the query whose response fragments are requested.
     pub number: u64,
     /// The pieces' indices, rising; at most [`FETCH_MAX`]. If empty, the answer need not be kept.
     pub indices: Vec<u16>,
 }
 
 impl Message {
-    /// The frame's type.
+    /// Returns the wire type code of the frame that carries this message.
     #[must_use]
     pub(crate) const fn kind(&self) -> u8 {
         match self {
@@ -98,7 +101,7 @@ impl Message {
         }
     }
 
-    /// Reads the body of a frame of one of the four types.
+    /// Parses a query protocol message from the body of a frame of type `kind`.
     ///
     /// # Errors
     /// The body is not such a message.
@@ -115,7 +118,7 @@ impl Message {
         if reader.is_empty() { Ok(message) } else { Err(Malformed) }
     }
 
-    /// Appends the frame's body.
+    /// Appends this message's wire encoding, without the frame header, to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         match self {
             Self::Ask(ask) => {

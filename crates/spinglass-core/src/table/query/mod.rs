@@ -74,27 +74,32 @@ const OTHERS_MAX: usize = 64;
 /// Maximum number of questions of one other agent that are under way, or whose answers it may still
 /// fetch; further ones are refused.
 const PER_ASKER_MAX: usize = 32;
-/// Zones asked at once for one question; the others wait for their turn.
+/// Maximum number of zones to which one query is forwarded concurrently. Further zones are queued.
 const SUBQUERIES_MAX: usize = 32;
-/// Bytes of pieces that wait for the rest of their answers; when full, a piece is dropped, and will
-/// be asked for again.
+/// Maximum total bytes of partly reassembled query responses. Beyond it, fragments are dropped and
+/// requested again later.
 const ASSEMBLY_BYTES_MAX: usize = 8 << 20;
-/// Maximum number of certificate chains checked per answer: rows of further strangers are left out.
+/// Maximum number of certificate chains verified per query response. Rows from further unknown
+/// signers are omitted.
 const CHAINS_MAX: usize = 256;
-/// Pieces of an answer that are sent without a request: a small answer needs no more.
+/// The number of leading fragments of a query response that are sent unrequested, so that a small
+/// response needs no extra round trip.
 const FIRST_PIECES: u16 = 8;
 /// Maximum bytes of pieces sent per second. Further pieces are not sent, and will be asked for
 /// again.
 const BYTES_PER_SECOND: usize = 512 << 10;
-/// Maximum steps of one question over the rows held here: at most 40 ms on a slow machine.
+/// Maximum number of SQL evaluation steps that one query may spend on the local rows: at most 40 ms
+/// on a slow machine.
 const STEPS_MAX: u32 = 1_000_000;
-/// Maximum steps of all questions of others per second: when spent, questions are refused.
+/// Maximum number of SQL evaluation steps per second for all queries from other agents. Beyond it,
+/// queries are refused.
 const STEPS_PER_SECOND: u32 = 5_000_000;
-/// Quarters of its own time that an agent gives to those it asks. The rest is for the way back, and
-/// for reporting the results that came in time.
+/// A subquery's timeout, in quarters of the parent query's remaining time. The rest is reserved for
+/// the return trip and for reporting partial results.
 const QUARTERS_GIVEN: u32 = 3;
 
-/// Context in which questions handle one input.
+/// The clock, table, outbox and other node state that the query protocol borrows while it processes
+/// one input.
 pub(crate) struct QueryCx<'a> {
     pub(crate) now: Now,
     pub(crate) own: SocketAddr,
@@ -107,15 +112,17 @@ pub(crate) struct QueryCx<'a> {
     pub(crate) paths: &'a mut PathTable,
 }
 
-/// Questions of this agent and of others.
+/// The state of all fleet queries in progress at this agent, whether started locally or received
+/// from other agents.
 #[derive(Debug)]
 pub struct Queries {
-    /// The next number for a question. It starts at random, so that a restart repeats none.
+    /// The counter from which query ids are allocated. It starts at a random value, so that ids are
+    /// not reused after a restart.
     next: u64,
     searches: BTreeMap<u64, Search>,
     answers: VecDeque<(QuestionId, Answer)>,
     kept: Kept,
-    /// Bytes of a datagram that a message about questions may fill.
+    /// The maximum size, in bytes, of a query protocol message within one datagram.
     capacity: usize,
     /// Start of the current second's budgets.
     second: Instant,
@@ -125,7 +132,8 @@ pub struct Queries {
 }
 
 impl Queries {
-    /// `capacity`: bytes of a frame's body that fit a datagram beside its sender's record.
+    /// Creates an empty query state. `capacity` is the largest frame body, in bytes, that fits in a
+    /// datagram with the sender's member record.
     pub(crate) fn new(capacity: usize, mut rng: Prng, now: Instant) -> Self {
         Self {
             next: rng.next_u64(),
@@ -142,7 +150,8 @@ impl Queries {
 
     // --- questions of the application
 
-    /// Starts a question.
+    /// Starts a fleet query for the local application, and returns the id under which `poll_answer`
+    /// will yield its answer.
     ///
     /// # Errors
     /// The SQL is not a query or is too long, or too many questions are under way.
@@ -171,7 +180,7 @@ impl Queries {
         Ok(id)
     }
 
-    /// The next answer that has come.
+    /// Removes and returns the answer to the next completed local query, if any.
     pub(crate) fn poll_answer(&mut self) -> Option<(QuestionId, Answer)> {
         self.answers.pop_front()
     }
@@ -185,7 +194,8 @@ impl Queries {
         self.searches.values().map(due).min()
     }
 
-    /// Takes the steps that are due.
+    /// Finishes queries whose deadline has passed, and sends the due subqueries and retries of the
+    /// others.
     pub(crate) fn on_due(&mut self, cx: &mut QueryCx<'_>) {
         let now = cx.now.monotonic;
         let ids: Vec<u64> = self.searches.keys().copied().collect();
@@ -200,7 +210,8 @@ impl Queries {
 
     // --- messages from others
 
-    /// Handles a message about a question, either the sender's or this agent's.
+    /// Processes a peer's query message: runs its query, serves response fragments, or records its
+    /// reply to one of this agent's subqueries.
     ///
     /// # Errors
     /// The answer is malformed, or holds a row that its issuer did not sign.
@@ -259,7 +270,8 @@ impl Queries {
         }
     }
 
-    /// Whether there is room for one more question of an agent.
+    /// Whether another query from `asker` fits within the concurrency limits and the evaluation
+    /// budget.
     fn has_capacity_for(&self, asker: MemberId, now: Instant) -> bool {
         let askers = self.searches.values().filter_map(|search| match search.asker {
             Asker::Member { id, .. } => Some(id),
@@ -307,7 +319,8 @@ impl Queries {
         }
     }
 
-    /// Takes over a whole answer. If it fails the checks, its sender counts as having refused.
+    /// Verifies a subquery's reassembled response and merges it into query `id`. An invalid
+    /// response counts as a refusal by its sender.
     fn on_report(
         &mut self,
         id: u64,
@@ -369,8 +382,8 @@ impl Queries {
 
     // --- searches
 
-    /// Searches the rows held here, and asks other agents for the rest. Returns the search's
-    /// number, which may be done already, and the steps that it took.
+    /// Runs a query over the local rows, and sends subqueries for the other zones. Returns the
+    /// query's id and the evaluation steps used; it may already be finished.
     fn begin(&mut self, mut search: Search, steps: u32, cx: &mut QueryCx<'_>) -> (u64, u32) {
         let mut taken = 0;
         match cx.table.route(&search.zone) {
@@ -480,7 +493,7 @@ impl Queries {
         }
     }
 
-    /// Sends an answer that only gives the reason why there is none, and does not keep it.
+    /// Sends a single-fragment error response to a query, without caching it for retransmission.
     fn answer_at_once(&mut self, to: SocketAddr, number: u64, found: Found, cx: &mut QueryCx<'_>) {
         let bytes = Report { reach: Reach::default(), found }.bytes();
         let Some(left) = self.bytes_left.checked_sub(bytes.len()) else { return };
@@ -500,7 +513,8 @@ impl Queries {
         if capacity < SQL_BYTES_MAX { capacity } else { SQL_BYTES_MAX }
     }
 
-    /// Checks what must always hold. For tests and simulators.
+    /// Panics if too many queries or subqueries are in progress, or a finished query is still
+    /// tracked. For tests and simulators.
     pub fn check_invariants(&self) {
         assert!(self.searches.len() <= OWN_MAX + OTHERS_MAX);
         for search in self.searches.values() {
@@ -581,5 +595,5 @@ fn checked_rows(
     Ok(checked)
 }
 
-/// A silent zone is noticed well before the asker gives up.
+/// Asserts that an unresponsive zone is detected well within the maximum query timeout.
 const _: () = assert!(SIGN_WAIT.as_millis() * 16 < WITHIN_MAX.as_millis());

@@ -10,11 +10,11 @@ use spinglass_summary::{Name, Row, SqlError};
 use super::report::Reach;
 use crate::table::{Excerpt, ZonePath};
 
-/// Identifies a question of this agent.
+/// Identifies a fleet query started by this agent, so that its answer can be matched to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QuestionId(pub u64);
 
-/// A question about a zone.
+/// An application's request for a zone's rows, or for a SQL query over the zone's hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Question {
     /// The zone that the question is about.
@@ -27,10 +27,10 @@ pub struct Question {
     pub within: Duration,
 }
 
-/// The answer to a question.
+/// The result of a fleet query, together with how complete and how fresh it is.
 #[derive(Debug, Clone)]
 pub struct Answer {
-    /// The result.
+    /// The rows that the query found, or the reason why it failed.
     pub outcome: Outcome,
     /// The zones that the answer covers, and its age.
     pub reach: Reach,
@@ -57,10 +57,11 @@ impl Answer {
     }
 }
 
-/// The result of a question.
+/// The result of a fleet query: a zone's table, the matching hosts, or the reason for a failure.
 #[derive(Debug, Clone)]
 pub enum Outcome {
-    /// A zone: its verified rows, the functions there, and their summary.
+    /// The requested zone's verified rows, its summary functions, and the summary that they
+    /// compute.
     Zone(Excerpt),
     /// The result of a query over hosts.
     Hosts {
@@ -73,7 +74,7 @@ pub enum Outcome {
     NoSuchZone(ZonePath),
     /// No agent on the way to the zone answered in time.
     Silence,
-    /// The agent asked speaks an older SQL.
+    /// The queried agent could not parse the query, because it supports only an older SQL dialect.
     NotUnderstood,
 }
 
@@ -84,14 +85,14 @@ pub enum AskError {
     Sql(SqlError),
     /// The SQL does not fit a datagram.
     TooLong {
-        /// Bytes that the question may have.
+        /// The maximum length of the query's SQL, in bytes.
         limit: usize,
-        /// Bytes that the question has.
+        /// The actual length of the query's SQL, in bytes.
         got: usize,
     },
     /// Too many questions are under way.
     Busy {
-        /// Questions at once.
+        /// The maximum number of concurrent queries that this agent may start.
         limit: usize,
     },
     /// The member has left, or has no table.

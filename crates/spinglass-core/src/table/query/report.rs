@@ -17,8 +17,8 @@ use crate::security::identity::Chain;
 use crate::table::{ROW_BYTES_MAX, UnverifiedRow, ZonePath};
 use crate::wire::{Malformed, Put, Reader};
 
-/// Maximum bytes of a report beside its result: a number of 10 bytes, three of 5, two single bytes,
-/// and a path.
+/// Upper bound on the size of a query response's header: one 10-byte and three 5-byte varints, two
+/// single bytes, and a zone path.
 const HEAD_BYTES_MAX: usize = 128;
 /// Maximum bytes of the results in one report.
 pub(super) const FOUND_BYTES_MAX: usize = ANSWER_BYTES_MAX - HEAD_BYTES_MAX;
@@ -26,16 +26,17 @@ pub(super) const FOUND_BYTES_MAX: usize = ANSWER_BYTES_MAX - HEAD_BYTES_MAX;
 /// The reach of an answer: the zones that it covers, and its age.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reach {
-    /// Age of the oldest row in it, in milliseconds: since its holder received it, transit
-    /// included. It is never understated.
+    /// An upper bound on the age of the answer's oldest row, in milliseconds since the answering
+    /// agent received it, including transit time.
     pub age_ms: u64,
-    /// Zones about which another agent was asked, at all levels.
+    /// The number of zones to which the query was forwarded, summed over all hops.
     pub asked: u32,
     /// The queried zones that answered.
     pub answered: u32,
     /// Zones that were not asked, because their summaries prove that they have no results.
     pub ruled_out: u32,
-    /// Whether something was left out because it did not fit, or because rows took too many steps.
+    /// Whether the result was truncated, because it exceeded the size limit or the budget of SQL
+    /// evaluation steps.
     pub is_cut: bool,
 }
 
@@ -52,7 +53,7 @@ impl Reach {
         self.silent() == 0 && !self.is_cut
     }
 
-    /// Adds the reach of another agent's answer, except its age.
+    /// Adds a subquery's zone counts and truncation flag to these, leaving the age unchanged.
     pub(super) const fn add(&mut self, other: &Self) {
         self.asked = self.asked.saturating_add(other.asked);
         self.answered = self.answered.saturating_add(other.answered);
@@ -64,18 +65,19 @@ impl Reach {
 /// An answer in its wire form; nothing in it is verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
-    /// The zones that it covers, and its age.
+    /// How many zones the response covers, and the age of its oldest row.
     pub reach: Reach,
-    /// The result.
+    /// The rows that the query found, or the reason why it failed.
     pub found: Found,
 }
 
-/// The result, in its wire form.
+/// The payload of a query response as sent between agents: unverified rows, or the reason for a
+/// failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Found {
     /// A zone's rows and functions.
     Rows {
-        /// The age of each in milliseconds, and its bytes as signed.
+        /// Each table row's age in milliseconds, and its signed encoding.
         rows: Vec<(u64, Vec<u8>)>,
         /// In certified mode, the certificate chains of the signers.
         chains: Vec<Chain>,
@@ -91,7 +93,7 @@ pub enum Found {
 }
 
 impl Report {
-    /// Reads a report.
+    /// Parses a reassembled query response, without verifying its signatures.
     ///
     /// # Errors
     /// The bytes are not a report.
@@ -125,7 +127,7 @@ impl Report {
         Ok(Self { reach: Reach { age_ms, asked, answered, ruled_out, is_cut }, found })
     }
 
-    /// Appends the report.
+    /// Appends the query response's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         let Reach { age_ms, asked, answered, ruled_out, is_cut } = self.reach;
         buffer.put_varint(age_ms);
@@ -157,7 +159,7 @@ impl Report {
         }
     }
 
-    /// The report's bytes.
+    /// Encodes the query response into a new buffer.
     pub(super) fn bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         self.encode(&mut bytes);

@@ -21,33 +21,35 @@ const ROW_EXTRA_BYTES: usize = 12;
 /// The party that waits for the answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asker {
-    /// This agent's own user.
+    /// The local application, with the id of its query.
     Own(QuestionId),
-    /// Another agent, with its number for the question.
+    /// A remote agent, with its address and the id that it chose for the query.
     Member { id: MemberId, to: SocketAddr, number: u64 },
 }
 
-/// Why nothing can be found.
+/// The reason why a fleet query failed as a whole.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Failure {
     NoSuchZone(ZonePath),
     NotUnderstood,
 }
 
-/// A question under way.
+/// A fleet query in progress: its partial results and outstanding subqueries.
 #[derive(Debug)]
 pub(super) struct Search {
     pub(super) asker: Asker,
     pub(super) zone: ZonePath,
-    /// `None`: the question is for the zone's own rows.
+    /// The SQL query to run over the zone's hosts, or `None` if the zone's table rows were
+    /// requested.
     pub(super) query: Option<Query>,
     pub(super) began: Instant,
     pub(super) due: Instant,
-    /// Zones to ask about once others have answered.
+    /// Zones still to be queried, which wait because the limit of concurrent subqueries is reached.
     pub(super) waiting: VecDeque<Target>,
     pub(super) subqueries: Vec<Subquery>,
     pub(super) failure: Option<Failure>,
-    /// Ages, here and of rows, are as of the time when the search began.
+    /// The coverage and age of the results so far. Ages, here and in `rows`, are as of the start of
+    /// the query.
     reach: Reach,
     hosts: Vec<(Value, Row)>,
     rows: Vec<AgedRow>,
@@ -86,14 +88,15 @@ impl Search {
 
     // --- zones to ask
 
-    /// Asks the next zone on the way to the one searched.
+    /// Queues a subquery to the representatives in `row`, whose zone is the next hop towards the
+    /// queried zone.
     pub(super) fn go_toward(&mut self, row: &TableRow, own: SocketAddr) {
         let depth = row.zone().depth() + 1;
         self.enter(row, self.zone.clone(), depth, own);
     }
 
-    /// Searches the rows held here of a zone on the path, and asks about each child zone that its
-    /// summary can't rule out. Returns the steps that it took.
+    /// Runs the query over the local table, and queues a subquery for each child zone that its
+    /// summary cannot rule out. Returns the evaluation steps used.
     pub(super) fn search_table(&mut self, table: &Table, own: SocketAddr, steps: u32) -> u32 {
         let Some(query) = self.query.clone() else {
             self.rows = table.excerpt_rows(&self.zone);
@@ -136,12 +139,12 @@ impl Search {
 
     // --- answers
 
-    /// A zone does not answer.
+    /// Counts one zone as queried but unanswered.
     pub(super) const fn on_silent(&mut self) {
         self.reach.asked = self.reach.asked.saturating_add(1);
     }
 
-    /// A zone has answered.
+    /// Counts one zone as having answered, and adds the zone counts from its response.
     pub(super) fn on_answer(&mut self, reach: &Reach) {
         self.reach.add(&Reach { asked: 1, answered: 1, ..Reach::default() });
         self.reach.add(reach);
@@ -178,7 +181,8 @@ impl Search {
         self.rows = rows.into_iter().map(aged).collect();
     }
 
-    /// The age that something had when the search began; 0 if it is younger.
+    /// Converts an age from a subquery's response into the age at the start of this query,
+    /// saturating at 0.
     fn as_of_beginning(&self, age_ms: u64, since: Instant, now: Instant) -> u64 {
         let arrived = age_ms.saturating_add(ms_between(since, now));
         arrived.saturating_sub(ms_between(self.began, now))
@@ -217,7 +221,7 @@ impl Search {
         }
     }
 
-    /// The answer for this agent's user.
+    /// Finishes the query, and converts its results into an answer for the local application.
     pub(super) fn into_answer(mut self, now: Instant) -> Answer {
         self.close(now);
         let nobody = self.reach.answered == 0 && self.reach.silent() > 0;
@@ -248,7 +252,8 @@ impl Search {
         self.reach.is_cut = true;
     }
 
-    /// The answer for another agent.
+    /// Finishes the query, and converts its results into a response for the remote agent that
+    /// asked.
     pub(super) fn into_report(mut self, now: Instant, trust: Option<&Trust>) -> Report {
         self.close(now);
         let found = match (self.failure.take(), &self.query) {

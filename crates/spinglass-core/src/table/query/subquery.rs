@@ -14,13 +14,14 @@ use crate::table::ZonePath;
 use crate::time::Instant;
 use crate::transport::PathTable;
 
-/// The least time to wait for a reaction before another contact is asked. A contact evaluates the
-/// question first, and this is short beside the time that the asker waits.
+/// The minimum time to wait for a reply to a subquery before trying another contact. It allows for
+/// evaluating the query, and is short relative to the overall timeout.
 pub(super) const SIGN_WAIT: Duration = Duration::from_millis(400);
-/// Questions without any reaction after which a zone counts as silent: at 10 % loss each way, this
-/// happens to one live zone in half a million.
+/// The number of unanswered attempts after which a zone counts as unresponsive. At 10 % loss each
+/// way, this misjudges one live zone in half a million.
 const MISSES_MAX: u32 = 8;
-/// Unanswered questions after which a contact that has reacted before is given up.
+/// The number of unanswered retries after which a subquery abandons a contact that had acknowledged
+/// it.
 const CONFIRMED_MISSES_MAX: u32 = 3;
 
 /// A zone to ask about, and the contacts that may know.
@@ -28,42 +29,44 @@ const CONFIRMED_MISSES_MAX: u32 = 3;
 pub(super) struct Target {
     /// The zone that the question is about.
     pub(super) zone: ZonePath,
-    /// Names of its path that every contact shares.
+    /// The number of leading path segments that every contact's region has in common with `zone`.
     pub(super) depth: u8,
     /// The addresses to ask; never empty.
     pub(super) contacts: Vec<SocketAddr>,
 }
 
-/// A zone that is being asked.
+/// The state of a query forwarded to one zone: the current contact, the retries, and the response
+/// fragments received.
 #[derive(Debug)]
 pub(super) struct Subquery {
     pub(super) target: Target,
-    /// The number of the question to the current contact.
+    /// The query id used with the current contact, by which its replies are matched.
     pub(super) number: u64,
     contact: usize,
     is_confirmed: bool,
-    /// Whether a contact has reacted to the question of this number.
+    /// Whether any contact has replied under the current query id.
     has_reaction: bool,
     /// Messages sent since the last reaction of any contact.
     misses: u32,
-    /// When the question of this number was first asked. It bounds the age of the answer.
+    /// When the subquery was first sent under its current id. This bounds the transit time added to
+    /// the response's age.
     pub(super) since: Instant,
     /// When the wait for a reaction began; `None` before the first question.
     waiting_since: Option<Instant>,
     pieces: BTreeMap<u16, Vec<u8>>,
     count: u16,
-    /// One more than the last piece that was asked for.
+    /// The index after the last response fragment that was requested.
     window: u16,
 }
 
-/// Result of taking in a piece.
+/// The outcome of receiving one fragment of a query response.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Taken {
     /// The piece was there already, or belongs to another answer.
     Surplus,
     /// The piece was kept. More pieces come without a request.
     Kept,
-    /// The piece was kept. These pieces should be asked for.
+    /// The fragment was stored, and the fragments with these indices should be requested next.
     Wants(Vec<u16>),
     /// The piece was the last one: the whole answer.
     Whole(Vec<u8>),
@@ -72,9 +75,9 @@ pub(super) enum Taken {
 /// Next step of a subquery that is due.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Ask, or ask again.
+    /// Send or resend the query to the current contact.
     Ask,
-    /// Ask for pieces.
+    /// Request the response fragments with these indices.
     Fetch(Vec<u16>),
     /// Give up: no contact answers.
     GiveUp,
@@ -102,7 +105,8 @@ impl Subquery {
         self.target.contacts.get(self.contact).copied()
     }
 
-    /// When the next step is due. A path that is measured meanwhile lengthens the wait.
+    /// Returns when the subquery should next be sent or retried. A round-trip time measured in the
+    /// meantime may extend the timeout.
     pub(super) fn due(&self, paths: &PathTable) -> Instant {
         let timeout = |address: &SocketAddr| Some(paths.rtt(*address)?.timeout());
         let others = || self.target.contacts.iter().filter_map(timeout).min();
@@ -111,12 +115,13 @@ impl Subquery {
         self.waiting_since.map_or(self.since, |since| since + wait)
     }
 
-    /// Whether a reaction is overdue.
+    /// Whether at least one request has gone unanswered since a contact last replied.
     pub(super) const fn has_missed(&self) -> bool {
         self.misses > 0
     }
 
-    /// Whether a reaction from an address counts. The first contact to react is kept.
+    /// Whether to accept a reply from `from`. The first of the zone's contacts to reply becomes the
+    /// only accepted one.
     pub(super) fn accepts(&mut self, from: SocketAddr) -> bool {
         let position = self.target.contacts.iter().position(|contact| *contact == from);
         if let Some(position) = position.filter(|_| !self.has_reaction) {
@@ -125,18 +130,19 @@ impl Subquery {
         self.contact() == Some(from)
     }
 
-    /// Bytes of the pieces that wait for others.
+    /// Returns the total size, in bytes, of the response fragments buffered for reassembly.
     pub(super) fn bytes(&self) -> usize {
         self.pieces.values().map(Vec::len).sum()
     }
 
-    /// Notes that the contact has the question.
+    /// Records that the contact acknowledged the subquery, and restarts the retry timer.
     pub(super) fn on_heard(&mut self, now: Instant) {
         (self.is_confirmed, self.has_reaction, self.misses) = (true, true, 0);
         self.waiting_since = Some(now);
     }
 
-    /// Takes a piece in.
+    /// Buffers a response fragment. Returns the reassembled response if it is complete, or any
+    /// fragments to request next.
     pub(super) fn on_piece(&mut self, piece: Piece, first_window: u16, now: Instant) -> Taken {
         if self.count == 0 {
             (self.count, self.window) = (piece.count, first_window.min(piece.count));
@@ -159,7 +165,8 @@ impl Subquery {
         Taken::Kept
     }
 
-    /// The first pieces that have not come; they count as asked for.
+    /// Returns the indices of up to `FETCH_MAX` missing response fragments, and marks them as
+    /// requested.
     fn missing(&mut self) -> Vec<u16> {
         let is_missing = |index: &u16| !self.pieces.contains_key(index);
         let missing: Vec<_> = (0..self.count).filter(is_missing).take(FETCH_MAX).collect();
@@ -167,8 +174,8 @@ impl Subquery {
         missing
     }
 
-    /// Decides the next step when the wait for a reaction is over. `next_number` is for a new
-    /// contact.
+    /// Decides after a timeout whether to resend the query, request missing fragments or give up.
+    /// `next_number` is a fresh query id for a change of contact.
     pub(super) fn on_due(&mut self, next_number: u64, now: Instant) -> Next {
         self.waiting_since = Some(now);
         if self.misses >= MISSES_MAX {
@@ -182,7 +189,8 @@ impl Subquery {
         if self.pieces.is_empty() { Next::Ask } else { Next::Fetch(self.missing()) }
     }
 
-    /// Leaves a contact that refused, or whose answer failed the checks, at the next due time.
+    /// Makes the next retry go to another contact, after the current one refused the query or sent
+    /// an invalid response.
     pub(super) fn on_refused(&mut self) {
         self.is_confirmed = false;
         self.pieces.clear();

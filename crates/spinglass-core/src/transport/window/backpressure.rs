@@ -8,14 +8,16 @@ use crate::transport::{FlowId, Subtree};
 use crate::wire::frame::PacketKind;
 
 impl Window {
-    /// The size of a stream's next burst. It shares the window with the others that wait.
+    /// Returns how many bytes a stream may send in its next burst: its share of the congestion
+    /// window among the queued flows.
     pub(in crate::transport) fn burst_bytes(&self, stream: StreamId) -> u64 {
         let others = self.queue.flows().filter(|(id, _)| id.stream != stream);
         let flows = if self.credit.is_local { 0 } else { others.count() as u64 };
         (self.bbr.window() / (flows + 1)).max(self.datagram)
     }
 
-    /// Whether a stream's packets wait here for long enough to keep the path busy.
+    /// Whether this path should apply backpressure to a stream: its backlog exceeds `FULL_TIME` of
+    /// sending, or too many flows are queued.
     pub(in crate::transport) fn is_full(&self, stream: StreamId, now: Instant) -> bool {
         let backlog = self.queue.backlog(&FlowId::new(stream, PacketKind::Spread));
         let is_crowded = self.queue.flows().len() >= FLOWS_FULL && !stream.topic.is_for_all();
@@ -32,7 +34,8 @@ impl Window {
         self.fresh_reports(now).filter(move |report| is_recent && report.subtree.blocked > 0)
     }
 
-    /// The subscribers that get a stream through the receiver, which can have no more than `most`.
+    /// Estimates how many subscribers, at most `most`, get a stream through this path's receiver,
+    /// and how many of them are blocked by congestion.
     ///
     /// Without a fresh report, the last one on a stream of the same sender stands in. But a stream
     /// that waits here may have more subscribers than that, and a request will soon ask for them.

@@ -6,18 +6,20 @@ use super::{REQUEST_INTERVAL, Window};
 use crate::time::Instant;
 use crate::transport::flight::Sample;
 
-/// The datagrams that a path must have delivered since its last loss. A lost fragment costs up to
-/// 64 packets, so under 2 % are lost that way at any rate of random loss.
+/// The number of datagrams that a path must deliver without loss before packet batches are sent as
+/// fragments. A lost fragment costs up to 64 packets, so this keeps such losses under 2 % at any
+/// random loss rate.
 const CLEAN_DATAGRAMS: u64 = 4096;
 /// The datagrams that a short path must have delivered before it uses fragments, if it has never
 /// lost any.
 const FIRST_DATAGRAMS: u64 = 256;
-/// The time for which an invitation holds. A released agent may take the receiver's place.
+/// How long a receiver's request for fragmented packet batches stays valid. It expires because an
+/// agent of an older release may take over the address.
 const INVITATION_TTL: Duration = REQUEST_INTERVAL;
 
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    /// Whether the last acknowledgment has invited fragments.
+    /// Whether the receiver's last acknowledgment asked for packet batches to be sent as fragments.
     is_invited: bool,
     has_lost: bool,
     clean_bytes: u64,
@@ -32,7 +34,8 @@ impl Record {
 }
 
 impl Window {
-    /// Notes whether the answer to a request invites fragments.
+    /// Records whether the receiver asked for fragmented packet batches, if acknowledgment request
+    /// `number` is still outstanding.
     pub(in crate::transport) fn on_invitation(&mut self, number: u64, is_invited: bool) {
         if self.flight.is_open(number) {
             self.fragments.is_invited = is_invited;

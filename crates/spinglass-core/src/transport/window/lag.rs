@@ -14,24 +14,27 @@ use crate::wire::frame::PacketKind;
 
 /// The queueing delay from which a receiver lags.
 const LAG_TIME: Duration = Duration::from_millis(10);
-/// The bytes that may be outstanding for any time, so that jitter does not slow a light stream.
+/// A receiver never counts as lagging with at most this many bytes outstanding, so that jitter does
+/// not slow a light stream.
 const LAG_BYTES: u64 = 256 << 10;
 /// Replaces `LAG_BYTES` for a receiver whose socket has overflowed lately.
 const SMALL_SOCKET_LAG_BYTES: u64 = LAG_BYTES / 4;
-/// A request follows this many bytes at the latest.
+/// Maximum bytes sent on a path between two acknowledgment requests.
 pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
-/// The delay from which a receiver has stalled.
+/// The extra acknowledgment delay beyond which a receiver counts as stalled.
 const STALL_TIME: Duration = Duration::from_millis(100);
 /// A receiver that keeps answering is too slow to forward once it is behind by this many bytes.
 const SLOW_BYTES: u64 = 6 * LAG_BYTES;
 /// The time for which a receiver is expected to stall, be slow or overflow again.
 const RECORD_TTL: Duration = Duration::from_secs(10);
-/// The time for which one that has fallen behind has an assistant.
+/// How long a receiver that has fallen behind is asked to delegate part of its forwarding to
+/// another member.
 const BEHIND_TTL: Duration = Duration::from_secs(2);
-/// The time constant of a mean rate.
+/// The time constant of the moving average of a path's send rate.
 const RATE_TIME: Duration = Duration::from_millis(500);
 
-/// How a receiver has kept up lately.
+/// A receiver's recent history of stalls, slowness and socket overflows, which decides whether it
+/// is fit to forward packets.
 #[derive(Debug, Default)]
 pub(super) struct Record {
     stalled_until: Instant,
@@ -40,7 +43,8 @@ pub(super) struct Record {
     behind_until: Instant,
     overflowed_until: Instant,
     last_forwarded: Instant,
-    /// The mean rate of its data, and the same when it fell behind, in bytes per second.
+    /// The average send rate to the receiver, in bytes per second. `unassisted_rate` is the rate at
+    /// which it fell behind.
     rate: u64,
     unassisted_rate: u64,
     /// When the receiver would have processed all data at the rate at which it fell behind.
@@ -48,7 +52,7 @@ pub(super) struct Record {
 }
 
 impl Record {
-    /// Counts data that leaves after a `pause`.
+    /// Updates the average send rate with `bytes` sent after an idle time of `pause`.
     pub(super) fn on_sent(&mut self, bytes: u64, pause: Duration, now: Instant) {
         let expired = rate_of(bytes_in(pause.min(RATE_TIME), self.rate), RATE_TIME);
         self.rate = self.rate.saturating_sub(expired) + rate_of(bytes, RATE_TIME);
@@ -84,15 +88,17 @@ impl Window {
             && !self.is_silent(now)
     }
 
-    /// Whether a wait for an answer is that of a paused receiver. Unless data piles up meanwhile,
-    /// repairs serve its children well enough; and on a narrow link, a queue is no sign of a pause.
+    /// Whether an acknowledgment delay of `wait` means that the receiver is paused. This requires a
+    /// backlog, as repairs otherwise serve its children well enough; on a slow link, a queue alone
+    /// does not count.
     fn is_stall(&self, wait: Duration) -> bool {
         let has_backlog = self.is_far_ahead() || self.credit.is_local && !self.queue.is_empty();
         has_backlog && wait > 2 * self.bbr.smoothed_rtt().unwrap_or_default() + STALL_TIME
     }
 
-    /// Takes an acknowledgment. Loss does not make one late, so that shows a pause for certain. A
-    /// receiver that `is_busy` may also fall behind the majority, which holds the publisher back.
+    /// Detects from a late acknowledgment that the receiver has stalled, since loss cannot delay
+    /// one. A receiver that `is_busy` may also be marked as lagging the majority that paces the
+    /// publisher.
     pub(super) fn note_stall(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
         let wait = sample.rtt.saturating_sub(2 * (self.bbr.min_rtt() + self.bbr.socket_delay));
         let (until, is_link_full) = (now + RECORD_TTL, self.bbr.is_limiting(now));
@@ -114,7 +120,8 @@ impl Window {
         }
     }
 
-    /// Notes that new packets come for the path. If it lags, their publisher has not waited for it.
+    /// Records that new packets are to be forwarded on this path. A lagging receiver is marked as
+    /// behind, since the publisher has not slowed for it.
     pub(in crate::transport) fn note_lag(&mut self, socket_delay: Duration, now: Instant) {
         self.lag.last_forwarded = now;
         if self.outstanding() > 2 * self.lag_bytes()
@@ -138,12 +145,14 @@ impl Window {
         now < self.lag.unassisted_until
     }
 
-    /// Whether packets have come for the path lately.
+    /// Whether packets were forwarded to this receiver recently, which makes it a child in a
+    /// multicast tree.
     pub(in crate::transport) fn is_child(&self, now: Instant) -> bool {
         now.since(self.lag.last_forwarded) < BEHIND_TTL && self.lag.last_forwarded > Instant::START
     }
 
-    /// Prepares an unused path for a stream that its receiver has been getting from another member.
+    /// Opens an idle path's congestion window for a stream of `rate` bytes per second, which
+    /// another member has been forwarding to the receiver.
     pub(in crate::transport) fn take_over(&mut self, rate: u64, now: Instant) {
         if !self.is_child(now) && !self.was_narrow(now) {
             self.credit.grant(self.bbr.start_at(rate));
@@ -156,7 +165,8 @@ impl Window {
         flows.filter_map(|(_, flow)| flow.packets.front()).any(|it| now.since(it.since) > time)
     }
 
-    /// Notes that an answer shows the receiver's link to be too narrow for forwarding.
+    /// Marks the receiver's link as too slow for forwarding, for `RECORD_TTL`, if acknowledgment
+    /// request `number` is still outstanding.
     pub(in crate::transport) fn note_narrow(&mut self, number: u64, now: Instant) {
         if self.flight.is_open(number) {
             self.lag.narrow_until = now + RECORD_TTL;
@@ -171,8 +181,9 @@ impl Window {
         now < self.lag.slow_until
     }
 
-    /// Whether the receiver was paused lately, or probably is now. A new path does not know its
-    /// loss yet, so it also goes by whether `most_miss_answers`.
+    /// Whether the receiver was paused recently, or probably is now. Overdue acknowledgments do not
+    /// count if most paths lose them too (`most_miss_answers`), since a new path has no loss
+    /// estimate.
     pub(in crate::transport) fn has_stalled(
         &self,
         most_miss_answers: impl Fn() -> bool,

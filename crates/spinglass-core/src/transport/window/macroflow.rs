@@ -15,13 +15,14 @@ impl Window {
         self.timeouts > 1
     }
 
-    /// Whether the path has lost much, and still answers.
+    /// Whether the path has notable loss, although its receiver has acknowledged something
+    /// recently.
     pub(in crate::transport) fn answers_with_loss(&self, now: Instant) -> bool {
         self.loss.is_notable() && now.since(self.last_ack()) < ABSENCE
     }
 
-    /// Reports the requests that have timed out. A very full link lets too few acknowledgments pass
-    /// to show its loss.
+    /// Adds newly timed-out acknowledgment requests to the shared loss estimate, since a badly
+    /// congested link delivers too few acknowledgments to reveal its loss.
     pub(super) fn report_timeouts(&mut self, common: &mut Loss, now: Instant) {
         let timeouts = self.flight.requests_before(now - self.ack_timeout());
         let timeouts = if self.shares_link(now) { timeouts } else { 0 };
@@ -31,7 +32,8 @@ impl Window {
         }
     }
 
-    /// Reports an acknowledgment, without the requests that have timed out before it.
+    /// Adds an acknowledgment to this path's loss estimate and, if the path is lossy, to the shared
+    /// one, excluding requests already counted as timeouts.
     pub(super) fn report_loss(&mut self, sample: &Sample, common: &mut Loss) {
         // A released agent counts no bytes.
         let delivered = if self.has_acks { sample.delivered } else { sample.acknowledged };

@@ -27,7 +27,8 @@ use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort};
 use crate::wire::outbox::Envelope;
 
-/// The pacer lets a burst of this duration pass, and releases a queue in steps of the second one.
+/// The pacer allows a burst of this much time's worth of data, and drains a queue in steps of
+/// `STEP_TIME`.
 const BURST_TIME: Duration = Duration::from_millis(10);
 const STEP_TIME: Duration = Duration::from_millis(2);
 /// Requests for an acknowledgment per window. Light traffic has one per interval at most.
@@ -36,17 +37,19 @@ const REQUESTS_PER_WINDOW_MIN: u64 = 3;
 const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 /// The least wait before a request is repeated. It doubles up to [`REQUEST_INTERVAL`].
 const RETRY_MIN: Duration = Duration::from_millis(5);
-/// Beyond a local network, it is also the time that a datagram takes, up to this one.
+/// Cap on the minimum gap between acknowledgment requests on a non-local path, which is otherwise
+/// the time to transmit one datagram.
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
 /// A path counts as congested for this time after packets have waited for it.
 pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
-/// A congested path's packets are listed in a request within this time, or within a quarter of a
-/// round trip.
+/// The longest wait before a congested path's sent packets are listed in an acknowledgment request,
+/// unless a quarter of the round trip is longer.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
-/// The share of unanswered requests from which a path is lossy: 14 % are lost each way, or the way
-/// back is full. Acknowledgments must not keep it full (RFC 5690).
+/// The fraction of unanswered acknowledgment requests above which a path is lossy. It means 14 %
+/// loss each way, or a congested return path, which acknowledgments must not keep congested (RFC
+/// 5690).
 const LOSSY_PPM: u64 = 260_000;
-/// Credit returns this many times as slowly while an acknowledgment is overdue.
+/// The factor by which the refill of a path's send credit slows while an acknowledgment is overdue.
 const OVERDUE_SLOWDOWN: u32 = 8;
 /// A path is silent if nothing was acknowledged for this time and four round trips.
 const SILENCE: Duration = Duration::from_secs(1);
@@ -54,40 +57,49 @@ const SILENCE: Duration = Duration::from_secs(1);
 /// probability, or `RETRIES_CERTAIN` requests have failed.
 const SILENCE_CHANCE_PPM: u64 = 100;
 const RETRIES_CERTAIN: u32 = 12;
-/// After this time without an answer, a path says more about its member than about the link.
+/// After this long without an acknowledgment, the peer is presumed absent, and its path no longer
+/// counts as evidence about the shared link.
 pub(super) const ABSENCE: Duration = RTT_MAX.saturating_mul(2);
 /// For how long packets wait for a silent path: its receiver may only be paused.
 const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
-/// A flow that needs this long to leave holds its publisher back.
+/// A flow whose backlog takes longer than this to send applies backpressure to its publisher.
 const FULL_TIME: Duration = Duration::from_millis(25);
-/// Direct datagrams may wait for as long, or this many of them.
+/// The number of unicast datagrams that may always be queued for a path, even if sending them takes
+/// longer than `FULL_TIME`.
 const DIRECT_DATAGRAMS: u64 = 2;
 /// Urgent packets need no credit while less than this many datagrams are in flight.
 const URGENT_DATAGRAMS: u64 = 2;
 /// The datagrams that a connection may have in flight before the estimates justify more.
 const CONNECTION_DATAGRAMS: u64 = 5;
-/// From this many waiting flows on, all streams are held back.
+/// The number of flows queued for one path at which it applies backpressure to all non-urgent
+/// streams.
 const FLOWS_FULL: usize = 64;
-/// A flow that needs this long to leave, and has so many datagrams, is too long.
+/// A flow is over its queue limit if its backlog takes longer than this to send, and also exceeds
+/// `QUEUE_DATAGRAMS`.
 const QUEUE_TIME: Duration = Duration::from_secs(2);
 const QUEUE_DATAGRAMS: u64 = 32;
-/// The time that a publisher has to stop, beside two round trips.
+/// The grace period, on top of two round trips, for a publisher to react to backpressure before its
+/// excess packets are dropped.
 const STOP_TIME: Duration = Duration::from_millis(250);
-/// The further time for which a burst may grow: its publisher's pace starts slowly.
+/// The extra time for which a burst's backlog may grow without drops, since a publisher's send rate
+/// ramps up slowly.
 const BURST_TIME_MAX: Duration = Duration::from_secs(5);
-/// For how long a repair may wait, beside a round trip. Then another member is asked for it.
+/// How long, on top of one round trip, a retransmission may stay queued. After that, the receiver
+/// asks another member for it.
 const REPAIR_TIME: Duration = Duration::from_millis(200);
 /// For how long after the last data a receiver is asked whether its subscribers are still blocked.
 /// Then its report expires, so no receiver can stop a publisher for good.
 const POLL_TIME: Duration = Duration::from_secs(10);
-/// The interval of these questions is this part of the time for which they have been blocked.
+/// A receiver with blocked subscribers is polled at an interval of the time that they have been
+/// blocked, divided by this number.
 const POLL_PART: u32 = 8;
 /// The time after which a path that has carried data is forgotten.
 pub(super) const PATH_TTL: Duration = Duration::from_secs(60);
-/// Maximum number of streams whose subtrees are known. When full, the oldest report is forgotten.
+/// Maximum number of streams per path for which the receiver's subscriber counts are kept. When
+/// full, the oldest report is dropped.
 const REPORTS_MAX: usize = FLOWS_FULL;
 
-/// Data that has left.
+/// Describes data that was just sent on a path, for congestion accounting.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Sent {
     pub(crate) bytes: u64,
@@ -97,26 +109,30 @@ pub(crate) struct Sent {
     pub(crate) has_waited: bool,
 }
 
-/// The source of a flow, as far as it decides how much of the flow may wait.
+/// The properties of a stream's publisher that determine how much of the stream a path may queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Publisher {
     pub(crate) rtt: Duration,
-    /// Whether its receivers fetch what is dropped, so that dropping saves the path nothing.
+    /// Whether the stream's receivers request every dropped packet again, so that dropping saves no
+    /// bandwidth.
     pub(crate) is_reliable: bool,
 }
 
-/// A receiver's report on the subscribers behind it.
+/// A receiver's report of how many subscribers get a stream through it, and how many of them are
+/// blocked by congestion.
 #[derive(Debug, Clone, Copy)]
 struct Report {
     stream: StreamId,
     subtree: Subtree,
     at: Instant,
-    /// Since when all its reports on this stream have had blocked subscribers.
+    /// The time since which every report from the receiver on this stream has shown blocked
+    /// subscribers.
     blocked_since: Instant,
 }
 
 impl Report {
-    /// When to ask whether they still are. The interval grows with the time that they have been.
+    /// Returns when to ask the receiver whether its subscribers are still blocked. The interval
+    /// grows the longer they have been blocked.
     fn poll_at(&self) -> Instant {
         self.at + (self.at.since(self.blocked_since) / POLL_PART).min(REQUEST_INTERVAL)
     }
@@ -144,28 +160,33 @@ pub(super) struct Window {
     has_data: bool,
     /// Whether data has left since the last essential gossip. They take turns if credit is low.
     is_turn_of_gossip: bool,
-    /// Whether this member's paths lost much, as of the last round.
+    /// Whether the loss across all of this member's non-local paths was high in the last round.
     is_loss_common: bool,
     /// The round trip of the last acknowledgment.
     latest_rtt: Option<Duration>,
-    /// The time up to which the pacing rate is spent.
+    /// The time until which earlier sends have used up the pacing allowance.
     paced_until: Instant,
-    /// Whether data waits for the pacer alone. Time that passes unused is then the host's delay.
+    /// Whether only pacing holds queued data back. Unused send time is then due to host scheduling,
+    /// and may be made up.
     awaits_pacer: bool,
-    /// Whether a request waits for the pacer.
+    /// Whether an acknowledgment request is due, but deferred until the paced data before it has
+    /// been transmitted.
     owes_request: bool,
     /// Requests that were repeated since the last acknowledgment, and when the first one was.
     retries: u32,
     first_retry: Instant,
-    /// The open requests that have timed out, as of the last round, unless its member is absent.
+    /// The number of outstanding acknowledgment requests that had timed out as of the last round; 0
+    /// if the peer is presumed absent.
     timeouts: usize,
-    /// Whether data waited for its link at the last acknowledgment.
+    /// Whether data was queued for this non-local path when the last acknowledgment arrived.
     was_full: bool,
-    /// The share of recent requests that got no answer, apart from silences.
+    /// The fraction of recent acknowledgment requests that went unanswered, in parts per million,
+    /// excluding outages.
     unanswered_ppm: u64,
-    /// Whether the receiver knows the request. Released agents answer only the probe beside it.
+    /// Whether the receiver supports acknowledgment requests. Agents of older releases answer only
+    /// the accompanying probe.
     pub(super) has_acks: bool,
-    /// The oldest first.
+    /// The receiver's latest subscriber counts for each stream, oldest report first.
     reports: Vec<Report>,
     /// The stream that was sent last.
     stream: Option<StreamId>,
@@ -206,7 +227,8 @@ impl Window {
         }
     }
 
-    /// Prepares for data. The first begins after a pause, whatever gossip has preceded it.
+    /// Resets BBR when the path first carries data, and treats the path as idle until then,
+    /// regardless of earlier gossip.
     pub(super) fn begin_data(&mut self, now: Instant) {
         if !core::mem::replace(&mut self.has_data, true) {
             self.bbr = Bbr::new(self.datagram, now);
@@ -214,7 +236,8 @@ impl Window {
         }
     }
 
-    /// Whether data is in flight on a path that has got a first window, and needs credit.
+    /// Whether this non-local path has been granted send credit for an initial window, and has
+    /// bytes in flight.
     pub(super) const fn uses_grant(&self) -> bool {
         self.credit.is_granted() && !self.credit.is_local && self.flight.bytes() > 0
     }
@@ -227,7 +250,8 @@ impl Window {
         &self.bbr
     }
 
-    /// Takes the time for which the next acknowledgment has waited in this member's socket.
+    /// Sets the estimate of how long the next acknowledgment has waited in this member's own
+    /// receive socket.
     pub(super) const fn set_socket_delay(&mut self, delay: Duration) {
         self.bbr.socket_delay = delay;
     }
@@ -261,7 +285,8 @@ impl Window {
         self.bbr.smoothed_rtt().unwrap_or(RTT_INITIAL).min(RTT_MAX)
     }
 
-    /// Bytes that the window and the credit admit. A few urgent datagrams need no credit.
+    /// Returns how many bytes both the congestion window and the send credit allow now. A few
+    /// urgent datagrams need no credit.
     fn room(&self) -> u64 {
         let credit = match self.available(Class::Essential) {
             0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
@@ -276,24 +301,27 @@ impl Window {
         self.queue.next().is_some_and(is_urgent) || self.directs.is_urgent()
     }
 
-    /// The flow that is sent next, unless a direct datagram is.
+    /// Returns the multicast flow to send next, or `None` if none is queued or a unicast datagram
+    /// goes first.
     pub(super) fn next_flow(&self) -> Option<FlowId> {
         self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
-    /// Whether gossip may leave. It needs credit, but does not wait for BBR.
+    /// Whether gossip of this class may be sent now. It needs send credit, but is exempt from BBR's
+    /// window and pacing.
     pub(super) fn admits_gossip(&self, class: Class) -> bool {
         let is_turn_of_data =
             class == Class::Essential && self.has_waiting_data() && !self.is_turn_of_gossip;
         self.available(class) > if is_turn_of_data { self.datagram } else { 0 }
     }
 
-    /// The next waiting gossip that may leave.
+    /// Dequeues the next gossip message of this class, if the send credit allows it.
     pub(super) fn pop_gossip(&mut self, class: Class) -> Option<Envelope> {
         self.admits_gossip(class).then(|| self.gossip.pop(class))?
     }
 
-    /// Counts gossip. Returns whether a request for an acknowledgment must go with it.
+    /// Charges sent gossip to the path's send credit and bytes in flight. Returns whether to attach
+    /// an acknowledgment request.
     pub(super) fn on_gossip(&mut self, class: Class, bytes: u64, now: Instant) -> bool {
         self.flight.on_gossip(bytes, class);
         self.overload.on_sent(bytes, self.datagram);
@@ -313,7 +341,8 @@ impl Window {
         if is_overdue && !self.credit.is_local { self.flight.bytes() } else { 0 }
     }
 
-    /// Bytes that may leave now. If there are any, the last datagram may exceed them.
+    /// Returns how many bytes the congestion window, send credit and pacing allow now. If positive,
+    /// the last datagram may exceed it.
     pub(super) fn allowance(&self, now: Instant) -> u64 {
         let room = self.room();
         let Some(rate) = self.bbr.pacing_rate() else { return room };
@@ -321,7 +350,7 @@ impl Window {
         room.min(bytes_in(time, rate).max(u64::from(!time.is_zero())))
     }
 
-    /// The time whose bytes may leave at once.
+    /// Returns how much unused time at the pacing `rate` may be spent in one burst.
     ///
     /// For a light stream they are a datagram at least, so that its small packets do not wait for
     /// each other. A backlog gets no such minimum, since the shortest queues lose the second of two
@@ -341,9 +370,9 @@ impl Window {
         !self.queue.is_empty() || !self.directs.is_empty()
     }
 
-    /// Bytes of direct datagrams that would leave now or soon, for a connection that has so many
-    /// `in_flight`. It does not get the spare window of a light path: unlike a burst of packets, it
-    /// would keep that full.
+    /// Returns how many more unicast bytes a connection with `in_flight` bytes outstanding could
+    /// send now or soon. This excludes the spare window kept for bursts on a light path, which a
+    /// connection would keep full.
     pub(super) fn direct_room(&self, traffic: Traffic, in_flight: u64, now: Instant) -> u64 {
         let soon = bytes_in(FULL_TIME, self.bbr.bandwidth()).max(DIRECT_DATAGRAMS * self.datagram);
         let waiting = self.directs.bytes_of(traffic);
@@ -352,7 +381,8 @@ impl Window {
         room.min(most.saturating_sub(in_flight))
     }
 
-    /// Counts data. Returns whether a request for an acknowledgment must follow it.
+    /// Charges sent data to the path's pacer, congestion window and send credit. Returns whether an
+    /// acknowledgment request must follow.
     pub(super) fn on_sent(
         &mut self,
         Sent { bytes, stream, has_waited }: Sent,
@@ -392,8 +422,8 @@ impl Window {
         if self.is_lossy() { REQUEST_INTERVAL / 2 } else { LIST_INTERVAL.max(self.rtt() / 4) }
     }
 
-    /// When the last data has passed the link. An earlier request would wait for it there, or be
-    /// dropped by a short queue.
+    /// Estimates when the data sent so far will have cleared the bottleneck link. An earlier
+    /// acknowledgment request would queue behind it, or be dropped.
     fn link_free_at(&self) -> Instant {
         match self.credit.is_local {
             true => Instant::START,
@@ -401,8 +431,8 @@ impl Window {
         }
     }
 
-    /// Whether one in so many `parts` of the window has left since the last request, or so much of
-    /// the credit that the answer may come too late.
+    /// Whether to request an acknowledgment: since the last request, 1/`parts` of the congestion
+    /// window has been sent, or so much that the send credit may run out before the reply.
     fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
@@ -411,9 +441,9 @@ impl Window {
                 && (unrequested >= window / parts || is_overdue)
     }
 
-    /// Notes that a request leaves. Returns the stream that it names: one whose subscribers are
-    /// blocked, if no data has been sent since the last request. The streams that wait here take
-    /// turns with the one that was sent last, which would otherwise hide them.
+    /// Records a sent acknowledgment request, and returns the stream that it asks about. If nothing
+    /// was sent since the last request, one with blocked subscribers is preferred. Otherwise queued
+    /// streams rotate with the last one sent, so that none is overlooked.
     pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
         let is_poll = self.flight.unrequested() == 0;
         let blocked = self.blocked_reports(now).min_by_key(|it| it.poll_at()).filter(|_| is_poll);
@@ -427,7 +457,8 @@ impl Window {
         stream
     }
 
-    /// Takes an acknowledgment. Returns the sample, and the number of packets that were dropped.
+    /// Updates the path's congestion state from an acknowledgment. Returns the sample, and the
+    /// number of queued packets dropped as stale after an outage.
     pub(super) fn on_ack(
         &mut self,
         answer: Answer,
@@ -495,7 +526,7 @@ impl Window {
         self.latest_rtt.is_some()
     }
 
-    /// Whether the path's receiver has answered, and is not silent.
+    /// Whether the receiver has acknowledged at least once, and has not since become unresponsive.
     pub(super) fn answers(&self, now: Instant) -> bool {
         self.has_answered() && !self.is_silent(now)
     }
@@ -504,8 +535,9 @@ impl Window {
         now < self.congested_until
     }
 
-    /// Notes that the receiver has sent something. A full link may then have lost its answers,
-    /// which is no outage. Only so many are excused: the path may have failed in one direction.
+    /// Postpones declaring an outage when other traffic arrives from the receiver, since congestion
+    /// may have lost its acknowledgments. This holds for a limited number of retries, as the path
+    /// may have failed one way.
     pub(super) fn on_activity(&mut self, now: Instant) {
         if (1..RETRIES_CERTAIN).contains(&self.retries)
             && !self.credit.is_local
@@ -521,7 +553,8 @@ impl Window {
             && !self.does_loss_explain_retries()
     }
 
-    /// Whether loss alone may have cost all the missing answers. A full link loses them in runs.
+    /// Whether packet loss, rather than an outage, could explain all missing acknowledgments. A
+    /// saturated link loses many in a row.
     fn does_loss_explain_retries(&self) -> bool {
         let chance =
             || (0..=self.retries).fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION);
@@ -556,7 +589,8 @@ impl Window {
         self.queue.push(id, port, queued, Limit { bytes, grace: STOP_TIME + 2 * rtt, burst_time })
     }
 
-    /// Begins a round, so much `time` after the last. Returns whether its state is still needed.
+    /// Refills the send credit, updates the loss state and expires queued gossip, `time` after the
+    /// last round. Returns whether the path's state is still needed.
     pub(super) fn on_round(
         &mut self,
         time: Duration,
@@ -606,7 +640,8 @@ impl Window {
         self.queue.expire(forwarded, repairs)
     }
 
-    /// Whether nothing waits here, and no subscriber behind the receiver is blocked.
+    /// Whether the path needs no attention: nothing is queued or awaiting confirmation, and no
+    /// downstream subscriber is blocked.
     pub(super) fn is_clear(&self, now: Instant) -> bool {
         !self.has_waiting_data()
             && !self.owes_request
@@ -616,7 +651,8 @@ impl Window {
             && self.blocked_reports(now).next().is_none()
     }
 
-    /// Whether much is lost, here or on all paths together.
+    /// Whether this non-local path loses many acknowledgments, or the loss across all paths is
+    /// high.
     pub(super) const fn is_lossy(&self) -> bool {
         !self.credit.is_local && (self.is_loss_common || self.unanswered_ppm > LOSSY_PPM)
     }
@@ -628,7 +664,7 @@ impl Window {
             && self.flight.waiting_since().is_none_or(|it| now.since(it) < ABSENCE)
     }
 
-    /// Whether data waits for credit.
+    /// Whether data is queued while the path has no send credit left.
     pub(super) fn is_starved(&self) -> bool {
         self.has_waiting_data() && self.available(Class::Essential) == 0
     }
@@ -642,7 +678,8 @@ impl Window {
         }
     }
 
-    /// The next step of a path that is not clear.
+    /// Decides whether a path with pending work should now send data, request an acknowledgment, or
+    /// wait.
     pub(super) fn poll(&mut self, now: Instant) -> Step {
         if self.owes_request {
             let at = self.link_free_at();
@@ -723,7 +760,7 @@ fn is_urgent(flow: FlowId) -> bool {
 pub(super) enum Step {
     /// Send about this many bytes of a flow.
     Send(FlowId, u64),
-    /// Send the first direct datagram.
+    /// Send the unicast datagram at the front of the path's queue.
     SendDirect,
     /// Ask for an acknowledgment.
     Request,
@@ -781,7 +818,8 @@ mod tests {
         Queued::new(0, crate::multicast::Held::filled(0, 1_000), now)
     }
 
-    /// The receiver's own data fills the way back, which loses all acknowledgments for two seconds.
+    /// Simulates a receiver whose own traffic congests the return path, so that all acknowledgments
+    /// are lost for two seconds.
     #[test]
     fn requests_for_urgent_data_do_not_back_off_while_the_receiver_sends() {
         let requests = |is_active| {
@@ -823,7 +861,8 @@ mod tests {
         assert_eq!(window.subtree(stream, 5, now + 2 * POLL_TIME).subscribers, 1);
     }
 
-    /// The receiver answers late, out of order or never, and reports any counts.
+    /// Simulates a receiver that acknowledges late, out of order or never, and reports arbitrary
+    /// byte counts.
     #[test]
     fn arbitrary_acks_never_grow_the_window_by_more_than_was_sent() {
         for seed in 0..200 {

@@ -8,12 +8,14 @@ use crate::transport::overload::LinkOverload;
 
 /// The share of unanswered requests from which lost acknowledgments often leave a window full.
 const UNANSWERED_NOTABLE_PPM: u64 = 50_000;
-/// How often the wait for an acknowledgment doubles: at most, and while random loss explains it.
+/// Maximum number of times that the acknowledgment timeout doubles. `DOUBLINGS_UNDER_LOSS` applies
+/// instead while random loss explains the timeouts.
 const DOUBLINGS_MAX: u32 = 8;
 const DOUBLINGS_UNDER_LOSS: u32 = 1;
 
 impl Window {
-    /// Takes an acknowledgment as evidence. The loss of a host that `is_busy` is none.
+    /// Feeds an acknowledgment to the path and link overload detectors. Loss is ignored while a
+    /// host `is_busy`.
     pub(super) fn test_overload(
         &mut self,
         sample: &Sample,
@@ -33,21 +35,23 @@ impl Window {
             && !self.latest_rtt.is_some_and(|rtt| self.credit.is_queued(rtt));
     }
 
-    /// Bytes that may leave: the credit, or an advance while the loss is random.
+    /// Returns how many bytes of this class may be sent: the send credit, or a larger allowance for
+    /// essential traffic while loss appears random.
     pub(super) fn available(&self, class: Class) -> u64 {
         let has_advance = self.is_loss_random && class == Class::Essential;
         let advance = if has_advance { self.overload.advance() } else { 0 };
         self.credit.available(class).max(advance.saturating_sub(self.flight.essential_bytes()))
     }
 
-    /// The backoff of a repeated request. Under random loss it would only stall the path.
+    /// Returns the backoff exponent for repeating an acknowledgment request. It stays low under
+    /// random loss, where backing off would only stall the path.
     pub(super) fn doublings(&self, now: Instant) -> u32 {
         let is_explained = (self.loses_acks() || self.is_way_back_full()) && !self.is_silent(now);
         self.retries.min(if is_explained { DOUBLINGS_UNDER_LOSS } else { DOUBLINGS_MAX })
     }
 
-    /// Whether urgent data waits only because acknowledgments are lost on their way back. Its
-    /// credit shows that the path delivers, and its receiver has sent since the last request.
+    /// Whether urgent data is held up only by acknowledgments lost on a congested return path:
+    /// ample send credit shows that data arrives, and the receiver has sent since the last request.
     fn is_way_back_full(&self) -> bool {
         self.has_urgent_data()
             && self.credit.available(Class::Essential) > self.bbr.window()
@@ -64,8 +68,8 @@ impl Window {
         self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
     }
 
-    /// Whether its packets wait for those, and not for the link. Other members can then repair
-    /// them without harm. A path that has had few answers goes by whether `others_lose_acks`.
+    /// Whether queued packets are held up by lost acknowledgments rather than by bandwidth, so that
+    /// other members can safely repair them. A path with few samples relies on `others_lose_acks`.
     pub(in crate::transport) fn awaits_lost_acks(
         &self,
         others_lose_acks: impl Fn() -> bool,

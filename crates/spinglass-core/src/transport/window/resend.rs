@@ -9,11 +9,13 @@ use crate::transport::unconfirmed::Unconfirmed;
 use crate::transport::{FlowId, Queued, Run};
 use crate::wire::frame::PacketKind;
 
-/// A request may overtake the packets of this part of a round trip, up to [`BURST_TIME`].
+/// The reordering window, within which an acknowledgment request may overtake packets, is the round
+/// trip divided by this, up to [`BURST_TIME`].
 const REORDERING_PARTS: u32 = 8;
 
 impl Window {
-    /// On a local network, packets mostly wait for hosts. BBR finds out if it is a link instead.
+    /// Whether queueing on this path may be due to a link. On a local network it is usually due to
+    /// slow hosts, unless BBR finds a bottleneck.
     fn may_congest(&self, now: Instant) -> bool {
         !self.credit.is_local || self.bbr.is_limiting(now)
     }
@@ -24,8 +26,8 @@ impl Window {
         Some(&self.unconfirmed).filter(|it| resends && !it.is_empty())
     }
 
-    /// Keeps forwarded packets that have left without waiting. The path may turn out to be
-    /// congested.
+    /// Retains packets that were forwarded without queueing, so that they can be resent if the path
+    /// turns out to be congested.
     pub(in crate::transport) fn keep(
         &mut self,
         stream: StreamId,
@@ -37,7 +39,8 @@ impl Window {
         }
     }
 
-    /// Removes the first packets of a flow, which have left. Returns their bytes.
+    /// Dequeues the first `count` packets of a flow after they were sent, and returns their size in
+    /// bytes.
     pub(in crate::transport) fn pop(&mut self, flow: FlowId, count: usize, now: Instant) -> u64 {
         let (before, is_kept) =
             (self.queue.bytes(), flow.kind() == PacketKind::Spread && self.may_congest(now));
@@ -54,7 +57,8 @@ impl Window {
         before - self.queue.bytes()
     }
 
-    /// The packets that a request lists. One that `is_attached` to the last cannot overtake it.
+    /// Returns the packet ranges to list in acknowledgment request `number`. A request that
+    /// `is_attached` to the last packet cannot overtake it, so it may list that too.
     pub(in crate::transport) fn list(
         &mut self,
         number: u64,
@@ -70,7 +74,8 @@ impl Window {
         }
     }
 
-    /// Resends the packets that an answer misses. Returns how many are dropped instead.
+    /// Requeues the packets that an acknowledgment reports as missing. Returns how many were
+    /// dropped instead.
     pub(in crate::transport) fn resend(
         &mut self,
         number: u64,

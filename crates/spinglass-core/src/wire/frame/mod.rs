@@ -22,29 +22,30 @@ use crate::wire::{Malformed, Put as _, Reader};
 
 /// Bytes before a frame's body.
 pub const FRAME_HEADER_BYTES: usize = 3;
-/// Maximum number of topics in a request for texts.
+/// Maximum number of topic ids in one request to resolve ids to topic names.
 pub const WHAT_TOPIC_MAX: usize = 16;
-/// Maximum number of members in a request for records.
+/// Maximum number of member ids in one request for those members' signed records or certificates.
 pub const WHO_IS_MAX: usize = 16;
 
 // --- frames whose bodies are written in place, at the moment of sending
 
-/// The kind of a packet frame.
+/// Whether a frame carries a packet's initial multicast or a retransmission.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PacketKind {
-    /// Dissemination.
+    /// A new packet in its initial multicast to subscribers.
     Spread,
-    /// Repair.
+    /// A packet retransmitted to a member that missed it.
     Repair,
 }
 
-/// The members of its region to which the receiver of a new packet forwards it.
+/// Specifies to which members of its region the receiver of a new packet must forward it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Role {
     /// The receiver forwards to its children in the packet's tree.
     #[default]
     Forwarder = 0,
-    /// The receiver forwards nothing, since it has a substitute.
+    /// The receiver does not forward the packet within its region, because another member does so
+    /// in its place.
     Leaf = 1,
     /// The receiver forwards to its children and its siblings, in place of their parent.
     Substitute = 2,
@@ -65,7 +66,8 @@ pub(crate) enum Data<'a> {
     Fragment(Fragment<'a>),
 }
 
-/// The data of a datagram that has no other frame.
+/// Parses a datagram's payload that consists of exactly one new packet or fragment. Returns `None`
+/// for anything else.
 pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
     let mut reader = Reader::new(frames);
     let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
@@ -97,17 +99,19 @@ pub(crate) fn put_packet_with(
     put(kind, buffer, body);
 }
 
-/// Appends a digest or tail frame, whose body `body` writes.
+/// Appends a frame that lists held packets, with its body written by `body`. `is_tail` marks it as
+/// announcing the newest packets of idle streams.
 pub fn put_digest(is_tail: bool, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(if is_tail { TAIL } else { DIGEST }, buffer, body);
 }
 
-/// Appends a record frame, whose body `record` writes.
+/// Appends a frame that holds a member's signed record (key, address and region), which `record`
+/// writes.
 pub fn put_record(record: impl FnOnce(&mut Vec<u8>), buffer: &mut Vec<u8>) {
     put(RECORD, buffer, record);
 }
 
-/// Appends a row, as its issuer signed it.
+/// Appends a frame that holds a membership table row, exactly as its publisher signed it.
 pub fn put_row(row: &[u8], buffer: &mut Vec<u8>) {
     put(ROW, buffer, |buffer| buffer.put(row));
 }
@@ -122,12 +126,14 @@ pub fn put_piece(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(PIECE, buffer, body);
 }
 
-/// Appends a packet that is half of a proof, which `body` writes.
+/// Appends a frame that holds one of two conflicting packets which prove equivocation. `body`
+/// writes the packet.
 pub fn put_exhibit(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(EXHIBIT, buffer, body);
 }
 
-/// Appends a row that is half of a proof, or a list of members, which `body` writes.
+/// Appends a frame that holds either a table row as evidence of equivocation, or a list of proven
+/// equivocators. `body` writes the content.
 pub fn put_proven(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(PROVEN, buffer, body);
 }
@@ -151,9 +157,10 @@ pub(crate) fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>
 /// datagrams name it, and it soon changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplyPort {
-    /// The port.
+    /// The UDP port on the requester's host to which replies should be sent.
     pub port: NonZeroU16,
-    /// Whether the member has met the receiver; if not, the answers must introduce the receiver.
+    /// Whether the requester already has the receiver's member record. If not, replies must include
+    /// it.
     pub has_met: bool,
 }
 
@@ -175,12 +182,13 @@ impl ReplyPort {
     }
 }
 
-/// The time of the host that answers a probe, uncorrected.
+/// The uncorrected wall-clock time that a host reports when it answers a probe, used to estimate
+/// clock skew.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeReport {
-    /// The probe's number.
+    /// The id of the probe that this time report answers.
     pub number: u64,
-    /// In milliseconds since the Unix epoch.
+    /// The responder's wall-clock time, in milliseconds since the Unix epoch.
     pub wall_ms: u64,
 }
 
@@ -197,7 +205,8 @@ impl TimeReport {
     }
 }
 
-/// The records sent in one datagram fit the default size, beside its header and tag.
+/// Asserts that a full batch of member records fits in a default-size datagram, with its header and
+/// authentication tag.
 const _: () = assert!(RECORDS_PER_DATAGRAM * (crate::members::RECORD_BYTES_MAX + 3) <= 1200 - 60);
 
 #[doc(hidden)]

@@ -37,10 +37,10 @@ macro_rules! frames {
         others { $($others:tt)* }
     ) => {
         $(pub(crate) const $number: u8 = $value;)*
-        /// The types in the table.
+        /// The wire type codes of all frames declared in the macro's `rows` table.
         const ROWS: &[u8] = &[$($value),*];
 
-        /// A frame.
+        /// One parsed protocol message from a decrypted datagram.
         #[derive(Debug, Clone)]
         pub(crate) enum Frame<'a> {
             $($(#[$doc])* $name($body),)*
@@ -56,7 +56,7 @@ macro_rules! frames {
                 }
             }
 
-            /// Appends the frame as it was read; nothing for an unknown one.
+            /// Appends the frame's wire encoding to `buffer`. Frames of unknown type write nothing.
             pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
                 match self {
                     $(Self::$name(body) => put($number, buffer, |buffer| body.encode(buffer)),)*
@@ -75,21 +75,22 @@ frames! {
         REPAIR = 2: Repair(PacketRef<'a>),
         /// The packets that the sender of the datagram holds.
         DIGEST = 3: Digest(Digest),
-        /// A digest of streams that went quiet.
+        /// Announces the newest packets of streams that have gone idle, so that receivers can
+        /// detect losses at the end.
         TAIL = 4: Tail(Digest),
-        /// A request for packets.
+        /// A request to retransmit missing packets.
         SOLICIT = 5: Solicit(Solicit),
-        /// A member's record.
+        /// A member's signed statement of its key, address and region, not yet verified.
         RECORD = 6: Record(UnverifiedRecord) by parse_record,
         /// A request for these members' records.
         WHO_IS = 7: WhoIs(Vec<MemberId>),
-        /// Numbers for each level of the sender's table; equal ones mean equal rows.
+        /// Hashes of each zone table that the sender holds. Equal hashes mean equal rows.
         TABLE_DIGEST = 9: TableDigest(TableDigest),
-        /// The sender's rows of one level.
+        /// The keys and versions of the rows that the sender holds in part of a zone's table.
         INVENTORY = 10: Inventory(Inventory),
-        /// A request for rows.
+        /// A request for the membership table rows with the listed keys.
         WANT = 11: Want(Want),
-        /// A row.
+        /// A signed membership table row, not yet verified.
         ROW = 12: Row(UnverifiedRow<'a>),
         /// Asks whether the receiver is alive, with a number of the sender's choice.
         PROBE = 13: Probe(u64),
@@ -97,7 +98,7 @@ frames! {
         ANSWER = 14: Answer(u64),
         /// A request to probe an agent or a zone, which the sender suspects.
         DOUBT = 15: Doubt(RowKey),
-        /// Accusations of one agent, unverified.
+        /// Observers' reports that one agent is unresponsive, not yet verified.
         ACCUSATIONS = 16: Accusations(Verdict),
         /// Asks whether the receiver has an object.
         SEEK = 24: Seek(ObjectName) by object::parse_name,
@@ -113,17 +114,17 @@ frames! {
         WHOSE = 30: Whose(Vec<MemberId>),
         /// A request for an epoch's key, unverified.
         KEY_ASK = 31: KeyAsk(KeyAsk),
-        /// The epoch's key.
+        /// Delivers the requested generation (epoch) of the group key.
         KEY_GIVE = 32: KeyGive(KeyGive),
         /// The port for answers to the frames that follow in the datagram.
         REPLY_PORT = 34: ReplyPort(ReplyPort),
-        /// Asks how the sender is reached.
+        /// A connectivity check that asks how the sender can be reached over the network.
         PATH_QUESTION = 38: PathQuestion(PathQuestion),
-        /// The answer to a path question.
+        /// The reply to a connectivity check (`PathQuestion`).
         PATH_ANSWER = 39: PathAnswer(PathAnswer),
-        /// A request for these topics' texts.
+        /// A request to resolve the listed topic ids to topic names.
         WHAT_TOPIC = 40: WhatTopic(Vec<TopicId>),
-        /// A topic's text.
+        /// A topic's name, from which the receiver can derive its id.
         TOPIC = 41: Topic(&'a str),
         /// The time of the host that answers a probe.
         TIME = 42: Time(TimeReport),
@@ -131,59 +132,65 @@ frames! {
         PACE_ASK = 43: PaceAsk(PaceAsk),
         /// The answer to a request for pace feedback.
         PACE_REPORT = 44: PaceTell(PaceReport),
-        /// Bytes of the host for one other member, unverified.
+        /// A signed unicast payload from the embedding application for one member, not yet
+        /// verified.
         DIRECT = 49: Direct(SignedDirect<'a>),
-        /// A newcomer's request for the live rows from some place on.
+        /// A joining agent's request for the page of live table rows that starts at this cursor.
         LIST = 50: List(Cursor),
-        /// The keys of the rows that answer it.
+        /// The keys of the table rows sent in reply to a `List` request.
         PAGE = 51: Page(Page),
-        /// Asks how much data has arrived.
+        /// Asks the receiver to acknowledge how many bytes it has received, for congestion control.
         ACK_REQUEST = 52: AckRequest(AckRequest),
         /// The answer to a request for an acknowledgment.
         ACK = 53: Ack(Ack),
-        /// Bytes of the host for one other member, which the host authenticates.
+        /// An unsigned unicast payload for one member, which the embedding application must
+        /// authenticate itself.
         UNSIGNED = 54: Unsigned(&'a [u8]),
         /// A new packet, which its receiver does not forward within its region.
         SPREAD_TO_LEAF = 55: SpreadToLeaf(PacketRef<'a>),
         /// A new packet, which its receiver also forwards to its siblings.
         SPREAD_TO_SUBSTITUTE = 56: SpreadToSubstitute(PacketRef<'a>),
-        /// A part of a run of new packets.
+        /// One fragment of a batch of consecutive new packets, which are sent without per-packet
+        /// proofs.
         FRAGMENT = 57: Fragment(Fragment<'a>),
         /// A new packet, which its receiver also forwards to its later siblings.
         SPREAD_TO_ASSISTANT = 58: SpreadToAssistant(PacketRef<'a>),
-        /// A message of the host about paths, unverified.
+        /// A signed signalling message from the embedding application about network paths to a
+        /// peer, not yet verified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
     }
     others {
-        /// A message about a query.
+        /// A fleet query, its acknowledgment, a fragment of its response, or a request for
+        /// fragments.
         Query(Message),
         /// Announces the sender to all that receive it; never answered.
         Announce,
         /// Half of a proof that a member equivocated.
         Exhibit(ExhibitRef<'a>),
-        /// Members against which the sender holds proofs, or asks for them.
+        /// Lists the members against which the sender holds, or requests, proofs of equivocation.
         Proven(Proven),
         /// Asks for a stream's earlier position, or reports it.
         Position(Position),
         /// A probe for jumbo datagrams, or its acknowledgment.
         Mtu(MtuFrame),
-        /// A frame, or a kind of row, of a later version.
+        /// A frame type or row kind from a newer protocol version, which the receiver skips.
         Unknown,
     }
 }
 
 // The types of the other frames; those of queries are 20 to 23.
 const ANNOUNCE: u8 = 28;
-/// A packet that is half of a proof.
+/// The type code of a frame that holds one of two conflicting packets which prove equivocation.
 pub(super) const EXHIBIT: u8 = 36;
-/// A row that is half of a proof, or members with proofs.
+/// The type code of a frame that holds a table row as evidence of equivocation, or a list of proven
+/// equivocators.
 pub(super) const PROVEN: u8 = 37;
 pub(crate) const POSITION_REQUEST: u8 = 45;
 pub(crate) const POSITION_RESPONSE: u8 = 46;
 pub(crate) const MTU_PROBE: u8 = 47;
 pub(crate) const MTU_ACK: u8 = 48;
 
-/// The types that are not in the table.
+/// The frame type codes that are parsed by hand rather than through the `frames!` table.
 const OTHERS: [u8; 11] = [
     query::ASK,
     query::ASK + 1,
@@ -260,7 +267,8 @@ pub(crate) fn split<'a>(reader: &mut Reader<'a>) -> Result<(u8, &'a [u8]), Malfo
     Ok((kind, reader.bytes(length.into())?))
 }
 
-/// Bodies that are a plain value.
+/// Wire encoding for frame bodies that consist of one simple value, such as a number or a list of
+/// ids.
 trait Plain<'a>: Sized {
     fn parse(body: &'a [u8]) -> Result<Self, Malformed>;
     fn encode(&self, buffer: &mut Vec<u8>);
@@ -298,7 +306,7 @@ impl Plain<'_> for RowKey {
     }
 }
 
-/// Members, at most [`WHO_IS_MAX`].
+/// Encodes a frame body as a sequence of at most [`WHO_IS_MAX`] member ids.
 impl Plain<'_> for Vec<MemberId> {
     fn parse(body: &[u8]) -> Result<Self, Malformed> {
         parse_names(body, WHO_IS_MAX, MemberId)
@@ -309,7 +317,7 @@ impl Plain<'_> for Vec<MemberId> {
     }
 }
 
-/// Topics, at most [`WHAT_TOPIC_MAX`].
+/// Encodes a frame body as a sequence of at most [`WHAT_TOPIC_MAX`] topic ids.
 impl Plain<'_> for Vec<TopicId> {
     fn parse(body: &[u8]) -> Result<Self, Malformed> {
         parse_names(body, WHAT_TOPIC_MAX, TopicId)
@@ -320,7 +328,7 @@ impl Plain<'_> for Vec<TopicId> {
     }
 }
 
-/// A topic's text.
+/// Encodes a frame body as a non-empty topic name in UTF-8.
 impl<'a> Plain<'a> for &'a str {
     fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
         let text = core::str::from_utf8(body).map_err(|_| Malformed)?;
@@ -332,7 +340,7 @@ impl<'a> Plain<'a> for &'a str {
     }
 }
 
-/// Reads names up to the end, at most `most`.
+/// Parses all of `body` as a sequence of `N`-byte ids, and fails if there are more than `most`.
 fn parse_names<const N: usize, T>(
     body: &[u8],
     most: usize,
@@ -353,7 +361,7 @@ fn parse_record(body: &[u8]) -> Result<UnverifiedRecord, Malformed> {
 }
 
 impl Frame<'_> {
-    /// Whether its datagram counts as gossip for its sender's window.
+    /// Whether congestion control accounts for a datagram with this frame as gossip.
     pub(crate) const fn is_gossip(&self) -> bool {
         use Frame::{Digest, Row, Solicit, TableDigest, Tail};
         matches!(self, Digest(_) | Tail(_) | Solicit(_) | TableDigest(_) | Row(_))

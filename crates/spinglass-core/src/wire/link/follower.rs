@@ -11,10 +11,11 @@
 
 use crate::security::crypto::Epoch;
 
-/// Rounds for which others must use a newer key: 2 s. A member that only tries that key has had an
-/// answer under the older one by then.
+/// The number of rounds (2 s) for which peers must use a newer group key before this member
+/// switches. By then, a peer that merely tried that key has had a reply under the older one.
 const NEWER_ROUNDS: u32 = 20;
-/// Rounds without the newer key after which the count begins anew.
+/// If no peer uses the newer group key for this many rounds, the wait of `NEWER_ROUNDS` before
+/// switching to it restarts.
 const NEWER_SILENT_MAX: u32 = 100;
 /// Rounds that a lone member waits for an answer before it tries the next of its keys: 5 s.
 const TRY_ROUNDS: u32 = 50;
@@ -42,8 +43,8 @@ impl Follower {
         });
     }
 
-    /// The epoch to change to in this round, if any. `next` finds the next epoch that there is a
-    /// key for.
+    /// Returns the group key epoch to switch to in this round, if any. `next` finds the next epoch
+    /// whose key this member has.
     pub(super) fn on_round(
         &mut self,
         (round, own): (u32, Epoch),

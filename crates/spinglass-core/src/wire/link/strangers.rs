@@ -13,25 +13,26 @@ use crate::security::crypto::Epoch;
 
 /// Maximum number of refused datagrams examined in a round: more are a flood, which proves nothing.
 const CHECKS_PER_ROUND: u32 = 16;
-/// Maximum number of boots remembered. When full, the one seen in the fewest rounds is forgotten.
+/// Maximum number of senders of undecryptable datagrams that are tracked. When full, the one seen
+/// in the fewest rounds is evicted.
 const BOOTS_MAX: usize = 16;
-/// The number of rounds in which datagrams of a boot must have come, and the rounds from the first
-/// to the last, before it is reported: some 5 s. By then, a newcomer with a certificate has got the
-/// group's key, and members have changed to the next key.
+/// A sender is reported once its undecryptable datagrams have arrived in this many rounds, spanning
+/// `SPAN_MIN` rounds (about 5 s). By then, a join handshake or key change would have finished.
 const ROUNDS_MIN: u32 = 3;
 const SPAN_MIN: u32 = 50;
-/// Rounds without a datagram after which a boot is forgotten: a minute.
+/// The number of rounds of silence (a minute) after which a sender of undecryptable datagrams is no
+/// longer tracked.
 const SILENT_MAX: u32 = 600;
 
 /// A member that sends under a key that this one does not have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stranger {
-    /// The address that the stranger's datagrams come from.
+    /// The source address of the datagrams that could not be decrypted.
     pub address: SocketAddr,
-    /// The epoch that the datagrams name.
+    /// The group key generation (epoch) given in the undecryptable datagrams' headers.
     pub epoch: Epoch,
-    /// Whether this member has a key for that epoch, and so the stranger is of another group. If
-    /// not, one of the two may have a newer or older key of the same group that the other lacks.
+    /// Whether this member holds a different key for the same epoch, so that the sender belongs to
+    /// another fleet. Otherwise the two may just be at different stages of a key rotation.
     pub is_of_another_group: bool,
 }
 
@@ -96,14 +97,15 @@ impl Strangers {
         self.seen.push(Seen { stranger, boot, counter, first: round, last: round, rounds: 1 });
     }
 
-    /// Forgets a boot: one of its datagrams was opened.
+    /// Stops tracking a sender as having the wrong key, because one of its datagrams was decrypted.
     pub(super) fn understand(&mut self, boot: BootName) {
         if !self.seen.is_empty() {
             self.seen.retain(|seen| seen.boot != boot);
         }
     }
 
-    /// The members that keep sending, as of this round.
+    /// Returns the senders whose datagrams have been undecryptable for long enough to report, as of
+    /// `round`.
     pub(super) fn persistent(&self, round: u32) -> impl Iterator<Item = Stranger> + '_ {
         let is_persistent = move |seen: &&Seen| {
             let is_there = round.saturating_sub(seen.last) <= SILENT_MAX;

@@ -2,41 +2,43 @@
 
 use alloc::boxed::Box;
 
-/// Counters below the highest one that are still distinguished. They must cover the datagrams that
-/// wait in a socket's receive buffer while another socket is read: 4 MiB / 576 B.
+/// The size of a full replay window, in datagram counters. It must cover the datagrams that wait in
+/// one socket's receive buffer while another is read: 4 MiB / 576 B.
 const WINDOW_COUNTERS: u64 = 8192;
 /// The highest counter: counters have 48 bits.
 const COUNTER_MAX: u64 = (1 << 48) - 1;
 const WINDOW_WORDS: usize = (WINDOW_COUNTERS / 64) as usize;
-/// Counters below the highest one that are distinguished for a boot that has sent little, to save
-/// memory in a member that gossips with thousands of others.
+/// The size of the compact replay window, in counters, used for peers that have sent little. It
+/// saves memory in a member that gossips with thousands of others.
 const SMALL_WINDOW_COUNTERS: u64 = u128::BITS as u64;
-/// Datagrams after which a boot gets a full window.
+/// The number of datagrams from a peer after which its compact replay window is upgraded to a full
+/// one.
 const SMALL_WINDOW_DATAGRAMS: u8 = 64;
 
-/// The counters of a boot that were seen, in as few bits as possible. Everything below the window
-/// counts as seen.
+/// A sliding replay window that records which of a sender's datagram counters were seen. Counters
+/// below the window count as seen.
 #[derive(Debug)]
 pub enum Window {
-    /// For a boot that has sent little.
+    /// A compact 128-counter replay window, for a peer that has sent few datagrams.
     Small {
         /// One above the highest counter seen.
         end: [u8; 6],
-        /// Number of datagrams that came.
+        /// The number of datagrams received so far, which decides when to upgrade to a full replay
+        /// window.
         datagrams: u8,
-        /// The counters below the end, the highest in the lowest bit; in little-endian order.
+        /// A little-endian bitmap of the counters seen, where bit 0 stands for the highest.
         bits: [u8; 16],
     },
-    /// For a boot that has sent much.
+    /// A full-size, heap-allocated replay window, for a peer that has sent many datagrams.
     Large(Box<Large>),
 }
 
-/// A full window.
+/// A full-size replay window, which tracks a sender's last 8,192 datagram counters.
 #[derive(Debug)]
 pub struct Large {
     /// One above the highest counter seen.
     end: u64,
-    /// Bit `counter % WINDOW_COUNTERS`, for counters in the window.
+    /// A circular bitmap in which bit `counter % WINDOW_COUNTERS` is set if that counter was seen.
     words: [u64; WINDOW_WORDS],
     /// Counters below this, which were too old for the small window, count as seen.
     floor: u64,

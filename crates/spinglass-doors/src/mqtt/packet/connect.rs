@@ -22,7 +22,7 @@ const USER_NAME: u8 = 0x80;
 
 /// A CONNECT packet, not yet authenticated.
 pub(crate) struct Login {
-    /// The request for the broker, without user and rights.
+    /// The connection request to pass to the broker. The user and its rights are not filled in yet.
     pub(crate) connect: Connect,
     pub(crate) user: Option<String>,
     pub(crate) password: Option<Vec<u8>>,

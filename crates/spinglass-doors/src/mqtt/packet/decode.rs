@@ -10,18 +10,18 @@ use super::{ALIAS_MAX, Fault, Packet, Subscribe, Version, kind};
 /// The most filters in one SUBSCRIBE or UNSUBSCRIBE.
 const FILTERS_MAX: usize = 65_536;
 
-/// The reason codes that the standard defines for each packet.
+/// The reason codes that MQTT 5 allows in PUBACK and PUBREC.
 const PUBACK_CODES: &[u8] = &[0x00, 0x10, 0x80, 0x83, 0x87, 0x90, 0x91, 0x97, 0x99];
 const PUBREL_CODES: &[u8] = &[0x00, 0x92];
 const DISCONNECT_CODES: &[u8] =
     &[0x00, 0x04, 0x80, 0x81, 0x82, 0x83, 0x90, 0x93, 0x94, 0x95, 0x96, 0x97, 0x98, 0x99];
 
-/// A fixed header.
+/// The fixed header of an MQTT packet: its type, flags and length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) kind: u8,
     flags: u8,
-    /// The size of the header itself.
+    /// The size of the fixed header in bytes.
     pub(crate) size: usize,
     /// The size of the packet, with the header.
     pub(crate) packet_size: usize,

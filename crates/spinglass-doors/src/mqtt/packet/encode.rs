@@ -45,7 +45,8 @@ impl<'a> From<&'a Delivery> for Outgoing<'a> {
 pub(crate) struct Encoder {
     pub(crate) version: Version,
     pub(super) size_max: u32,
-    /// Whether acknowledgements may have reason strings.
+    /// Whether acknowledgements may carry reason strings (the client's Request Problem
+    /// Information).
     pub(super) wants_problems: bool,
 }
 
@@ -54,7 +55,8 @@ impl Encoder {
         Self { version, size_max: u32::MAX, wants_problems: true }
     }
 
-    /// A successful CONNACK. Returns whether it fits.
+    /// Appends a successful CONNACK to `out`. Returns `false` if it exceeds the client's Maximum
+    /// Packet Size.
     pub(crate) fn accept(self, out: &mut Vec<u8>, accepted: &Accepted<'_>) -> bool {
         let mut properties = Vec::new();
         put_number(&mut properties, id::RECEIVE_MAXIMUM, RECEIVE_MAX.to_be_bytes());
@@ -77,7 +79,8 @@ impl Encoder {
         )
     }
 
-    /// A CONNACK that refuses the client, if its version has a code for the fault.
+    /// Appends a CONNACK that refuses the client, or nothing if the client's MQTT version has no
+    /// code for `fault`.
     pub(crate) fn refuse(self, out: &mut Vec<u8>, fault: &Fault) {
         let reason = match fault.reason {
             Reason::ShuttingDown => Reason::ServerUnavailable,
@@ -90,14 +93,16 @@ impl Encoder {
         }
     }
 
-    /// DISCONNECT, which a server of 3.1.1 does not send.
+    /// Appends a DISCONNECT that reports `fault`. Does nothing in MQTT 3.1.1, where servers do not
+    /// send DISCONNECT.
     pub(crate) fn disconnect(self, out: &mut Vec<u8>, fault: &Fault) {
         if self.version == Version::V5 {
             self.reply(out, kind::DISCONNECT, &[fault.reason as u8], Some(fault), &[]);
         }
     }
 
-    /// PUBACK, PUBREC or PUBCOMP. The short form fits wherever CONNACK did.
+    /// Appends a PUBACK, PUBREC or PUBCOMP. Without a reason code it needs no size check, as it is
+    /// no larger than the CONNACK already sent.
     pub(crate) fn ack(self, out: &mut Vec<u8>, kind: u8, id: u16, fault: Option<&Fault>) {
         let [high, low] = id.to_be_bytes();
         match fault.filter(|_| self.version == Version::V5) {
@@ -106,7 +111,7 @@ impl Encoder {
         }
     }
 
-    /// PUBREL, given whether the packet id is in use.
+    /// Appends a PUBREL. In MQTT 5, it reports an unknown packet id if `is_known` is false.
     pub(crate) fn release(self, out: &mut Vec<u8>, id: u16, is_known: bool) {
         let has_code = !is_known && self.version == Version::V5;
         out.extend_from_slice(&[kind::PUBREL << 4 | 0b0010, 2 + u8::from(has_code)]);
@@ -114,7 +119,8 @@ impl Encoder {
         out.extend(has_code.then_some(Reason::UnknownPacketId as u8));
     }
 
-    /// SUBACK, with the reason string of the first refusal.
+    /// Appends a SUBACK with one code per filter, and the reason string of the first refused
+    /// filter.
     pub(crate) fn suback(self, out: &mut Vec<u8>, id: u16, results: &[Result<u8, Fault>]) {
         let code = |result: &Result<u8, Fault>| match result {
             Ok(qos) => *qos,
@@ -126,7 +132,7 @@ impl Encoder {
         self.reply(out, kind::SUBACK, &id.to_be_bytes(), fault, &codes);
     }
 
-    /// UNSUBACK, given whether each subscription existed.
+    /// Appends an UNSUBACK. In MQTT 5, it reports for each filter whether the subscription existed.
     pub(crate) fn unsuback(self, out: &mut Vec<u8>, id: u16, existed: &[bool]) {
         let existed = if self.version == Version::V5 { existed } else { &[] };
         let codes: Vec<u8> =
@@ -138,7 +144,8 @@ impl Encoder {
         out.extend_from_slice(&[kind::PINGRESP << 4, 0]);
     }
 
-    /// A PUBLISH up to its payload, which the caller appends. Returns whether the packet fits.
+    /// Appends a PUBLISH without its payload, which the caller appends. Returns `false` if the
+    /// packet is too large for the client.
     pub(crate) fn publish(self, out: &mut Vec<u8>, outgoing: &Outgoing<'_>) -> bool {
         let Message { topic, payload, .. } = outgoing.message;
         let Ok(topic_length) = u16::try_from(topic.len()) else { return false };
@@ -172,7 +179,8 @@ impl Encoder {
         }
     }
 
-    /// Appends a packet up to its payload, if the whole packet fits.
+    /// Appends a packet's header, fields and properties, but not its payload. Returns `false` and
+    /// appends nothing if the whole packet would be too large.
     fn start(
         self,
         out: &mut Vec<u8>,

@@ -28,7 +28,7 @@ pub(crate) enum Reason {
 }
 
 impl Reason {
-    /// A failure with this code.
+    /// Creates a `Fault` with this reason code and `text` as its reason string.
     pub(crate) fn because(self, text: impl Into<Cow<'static, str>>) -> Fault {
         Fault { reason: self, text: text.into() }
     }

@@ -37,7 +37,7 @@ pub(super) mod kind {
     pub(crate) const DISCONNECT: u8 = 14;
 }
 
-/// A version of the protocol.
+/// The MQTT version that a client speaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Version {
     V311,
@@ -53,10 +53,10 @@ impl Version {
     }
 }
 
-/// A packet of a connected client.
+/// A decoded MQTT packet that a client sends after CONNECT.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Packet {
-    /// The topic is empty if the alias replaces it.
+    /// A PUBLISH packet. The message's topic is empty if the topic alias replaces it.
     Publish {
         message: Message,
         id: Option<u16>,

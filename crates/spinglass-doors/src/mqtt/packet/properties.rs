@@ -34,7 +34,8 @@ pub(super) mod id {
     pub(crate) const PACKET_SIZE_MAXIMUM: u8 = 0x27;
 }
 
-/// The places where a client sends properties.
+/// The packet, or the will of a CONNECT, in which MQTT 5 properties appear. It determines which
+/// properties are valid.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Place {
     Connect,
@@ -63,7 +64,8 @@ pub(super) struct Properties {
 }
 
 impl Properties {
-    /// Reads a length and the properties; in 3.1.1, nothing.
+    /// Reads a length-prefixed block of properties. In MQTT 3.1.1, which has none, reads nothing
+    /// and returns the defaults.
     pub(super) fn read(
         reader: &mut Reader<'_>,
         version: Version,
@@ -139,7 +141,8 @@ impl Properties {
         Ok(())
     }
 
-    /// A message with these properties. It owns its payload, so a queue never pins a read buffer.
+    /// Builds a broker message with these properties. The payload is copied, so that a queued
+    /// message never keeps a read buffer alive.
     pub(super) fn into_message(
         self,
         topic: &str,

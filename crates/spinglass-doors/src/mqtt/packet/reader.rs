@@ -19,7 +19,7 @@ pub(super) fn varint(bytes: &[u8]) -> Result<Option<(usize, usize)>, Fault> {
     Ok(None)
 }
 
-/// The size of a value's shortest encoding.
+/// The number of bytes in the shortest encoding of `value` as a variable byte integer.
 pub(super) const fn varint_size(value: usize) -> usize {
     (value | 1).ilog2() as usize / 7 + 1
 }
@@ -29,7 +29,8 @@ pub(super) fn check_minimal(value: usize, size: usize) -> Result<(), Fault> {
     Malformed.unless(size == varint_size(value), "a variable byte integer is padded")
 }
 
-/// Subscribers may disconnect when they receive these, so no publisher may send them.
+/// Whether `it` is a control character or a Unicode noncharacter. Subscribers may disconnect on
+/// receiving one, so publishers must not send them.
 fn is_disallowed(it: char) -> bool {
     it.is_control() || matches!(it, '\u{FDD0}'..='\u{FDEF}') || u32::from(it) & 0xFFFE == 0xFFFE
 }

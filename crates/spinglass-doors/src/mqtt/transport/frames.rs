@@ -102,7 +102,8 @@ impl Frames {
         Reason::ProtocolError.because("invalid WebSocket frame").into()
     }
 
-    /// The answer to the latest ping, if it is due.
+    /// Returns the pong frame for the latest unanswered ping, if any, and marks that ping as
+    /// answered.
     pub(super) fn take_pong(&mut self) -> Option<Vec<u8>> {
         self.ping.take().map(|payload| control_frame(Control::Pong, &payload))
     }

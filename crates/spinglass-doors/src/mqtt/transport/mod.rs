@@ -40,7 +40,7 @@ const TLS_HANDSHAKE: u8 = 0x16;
 trait Socket: AsyncRead + AsyncWrite + Send {}
 impl<T: AsyncRead + AsyncWrite + Send> Socket for T {}
 
-/// The stream of one connection.
+/// The byte stream of one MQTT connection: TCP or TLS, with or without WebSocket framing.
 pub(super) struct Transport {
     socket: Pin<Box<dyn Socket>>,
     is_tls: bool,
@@ -49,9 +49,11 @@ pub(super) struct Transport {
     pub(super) is_foreign_page: bool,
     frames: Option<Box<Frames>>,
     output: Output,
-    /// Reported by the next read, after the data that preceded it.
+    /// A WebSocket close or framing error, held until the next read so that the data before it is
+    /// delivered first.
     read_end: Option<End>,
-    /// Reported at the end of the input, which may still hold packets.
+    /// The error of a failed write. It is reported only when the input ends, as unread input may
+    /// still hold packets.
     write_error: Option<io::ErrorKind>,
 }
 
@@ -181,7 +183,8 @@ impl Transport {
         self.output.push(batch);
     }
 
-    /// Ready when no output is left.
+    /// Writes the queued output and any pending WebSocket pong. Ready when all is written or a
+    /// write has failed.
     pub(super) fn poll_write(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         while !self.is_broken() {
             let result = ready!(self.output.poll_write(cx, self.socket.as_mut()));

@@ -9,7 +9,8 @@ use bytes::{Buf as _, Bytes};
 
 use super::Socket;
 
-/// Smaller payloads are cheaper to copy than to write as a slice of their own.
+/// The smallest payload that is shared instead of copied. Smaller ones are cheaper to copy than to
+/// write as a separate slice.
 const SHARED_BYTES_MIN: usize = 2048;
 /// The most slices in one write.
 const SLICES_MAX: usize = 80;
@@ -58,7 +59,7 @@ impl Output {
         self.chunks.extend(chunks.into_iter().chain([tail.into()]).filter(|it| !it.is_empty()));
     }
 
-    /// Writes and flushes everything.
+    /// Writes all queued chunks to `socket` and flushes it.
     pub(super) fn poll_write(
         &mut self,
         cx: &mut Context<'_>,

@@ -6,7 +6,8 @@ use tokio_tungstenite::tungstenite::handshake::server::{Request, create_response
 
 use crate::http::Origin;
 
-/// The largest request. Browsers add the host's cookies.
+/// The maximum size of a WebSocket upgrade request. It leaves room for the cookies that browsers
+/// add.
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 const SUBPROTOCOL: &str = "mqtt";
 
@@ -26,11 +27,12 @@ impl Rejection {
     }
 }
 
-/// An accepted request.
+/// An accepted WebSocket upgrade request, with the HTTP response to send.
 pub(super) struct Upgrade {
     pub(super) request_size: usize,
     pub(super) response: Vec<u8>,
-    /// Whether the request comes from a page that is neither of loopback nor of an allowed origin.
+    /// Whether the request comes from a web page whose origin is neither loopback nor on the
+    /// allowed list.
     pub(super) is_foreign_page: bool,
 }
 

@@ -2,7 +2,8 @@
 
 use rusqlite::{Connection, Result, params};
 
-/// Each category: its letter, its description, and its words.
+/// PostgreSQL's keywords by category: the category's code letter, its description, and its keywords
+/// separated by spaces.
 const WORDS: [(&str, &str, &str); 4] = [
     (
         "R",
@@ -70,7 +71,7 @@ const NEED_AS: &str = "array as char character create day except fetch filter fo
     having hour intersect into isnull limit minute month notnull offset on order over overlaps \
     precision returning second to union varying where window with within without year";
 
-/// Fills the table behind the function.
+/// Fills `pg_catalog.pg_keywords`, the table that backs `pg_get_keywords()`.
 pub(super) fn fill(connection: &Connection) -> Result<()> {
     let mut insert =
         connection.prepare("INSERT INTO pg_catalog.pg_keywords VALUES (?1, ?2, ?3, ?4, ?5)")?;

@@ -25,7 +25,7 @@ const ENDS: [&str; 12] = [
     "using",
     "offset",
 ];
-/// Keywords between tables.
+/// Join keywords, which must not be mistaken for the alias of the preceding table.
 const BETWEEN: [&str; 8] = ["cross", "full", "inner", "join", "left", "natural", "outer", "right"];
 
 /// A table that a statement names, and its alias.
@@ -97,8 +97,8 @@ pub(super) fn attribute(column: &str, statement: &[Token], shapes: &[Shape]) -> 
     has_attributes(table).then(|| name.to_ascii_lowercase())
 }
 
-/// The tables for a single statement: the shared ones, with columns for the `missing` attributes
-/// that it names, and for those of the agent's own row that only its transaction has set.
+/// Returns the shared table definitions with extra columns for one statement: the `missing`
+/// attributes that it names, and those that its transaction has set in the agent's own row.
 pub(super) fn widened(
     shapes: &Arc<Vec<Shape>>,
     statement: &[Token],

@@ -40,7 +40,8 @@ impl Worker {
         self.prefetch(&Vec::from_iter(patterns));
     }
 
-    /// The notice about an unknown column, if the statement reads items.
+    /// The notice that `column` is not a known field of the `items` table. `None` if the statement
+    /// does not read that table.
     pub(super) fn missing_field(&self, job: &Job, column: &str) -> Option<String> {
         if !reads_items(&job.statement) {
             return None;
@@ -53,7 +54,8 @@ impl Worker {
         Some(format!("{column:?} is not a known field: it is NULL in rows that lack it"))
     }
 
-    /// Ignores errors: the statement reports them if it needs the rows.
+    /// Fetches the items of the topics that match `patterns` ahead of the statement. Ignores
+    /// errors, which the statement reports if it needs the rows.
     fn prefetch(&self, patterns: &[String]) {
         let within = self.desk.run().items_deadline.saturating_duration_since(Instant::now());
         if self.desk.live.shapes().is_ok() {
@@ -62,7 +64,8 @@ impl Worker {
     }
 }
 
-/// Whether a statement names the table, as opposed to a column or a `WITH` query of that name.
+/// Whether a statement reads the `items` table, as opposed to a column or a `WITH` query of that
+/// name.
 fn reads_items(statement: &[Token]) -> bool {
     let is_items = |token: &Token| token.is_name() && token.bare() == "items";
     let is_defined = statement.windows(3).any(|it| {
@@ -73,7 +76,8 @@ fn reads_items(statement: &[Token]) -> bool {
         && Columns::of(statement, &[shape(&[])]).get("publisher_id").is_some()
 }
 
-/// The texts and parameters that `topic` is compared with, and whether by `LIKE`.
+/// Finds the string literals and parameters that the `topic` column is compared with, each with
+/// whether the comparison is `LIKE`.
 fn topic_operands(statement: &[Token]) -> Vec<(&Token, bool)> {
     let is_value = |token: &Token| matches!(token.kind, Kind::Text | Kind::Parameter);
     let is_topic = |token: &Token| token.is_name() && token.bare() == "topic";

@@ -12,14 +12,14 @@ use serde_json::Value as Json;
 use super::{text, user};
 use crate::sql::types::{items, text_of};
 
-/// Types of whole numbers: the cast's function, PostgreSQL's name and the range.
+/// The integer types: the name of the cast function, PostgreSQL's name for the type, and its range.
 const WHOLE: [(&str, &str, RangeInclusive<i64>); 4] = [
     ("pg_int2", "smallint", -0x8000..=0x7fff),
     ("pg_int4", "integer", -0x8000_0000..=0x7fff_ffff),
     ("pg_int8", "bigint", i64::MIN..=i64::MAX),
     ("pg_oid", "oid", -0x8000_0000..=0xffff_ffff),
 ];
-/// The first whole number, as a float, that is no `i64`.
+/// 2^63, the smallest float that is too large for an `i64`.
 const WHOLE_END: f64 = 9_223_372_036_854_775_808.0;
 /// The words that PostgreSQL accepts as booleans, each with its shortest abbreviation.
 const TRUTHS: [(&str, usize, bool); 8] = [
@@ -113,7 +113,8 @@ fn no_cast(from: &str, to: &str) -> Error {
     user(format!("cannot cast type {from} to {to}"))
 }
 
-/// Casts to a whole number. Of a float in the middle of two numbers, the even one is the result.
+/// Casts `value` to the integer type `of`, and fails outside `range`. Floats are rounded to
+/// nearest, ties to even.
 fn whole(value: ValueRef<'_>, of: &str, range: &RangeInclusive<i64>) -> Result<Cell> {
     let number = match value {
         ValueRef::Null => return Ok(Cell::Null),
@@ -159,7 +160,8 @@ fn float(value: ValueRef<'_>, of: &str) -> Result<Option<f64>> {
     })
 }
 
-/// `pg_numeric(x [, precision, scale])`.
+/// Implements `pg_numeric(x [, precision, scale])`, the cast to `numeric`: rounds to `scale`
+/// digits, and fails if `precision` is exceeded.
 fn numeric(context: &Context<'_>) -> Result<Option<f64>> {
     let Some(number) = float(context.get_raw(0), "numeric")? else { return Ok(None) };
     if context.len() < 3 {
@@ -173,7 +175,8 @@ fn numeric(context: &Context<'_>) -> Result<Option<f64>> {
     Ok(Some(number))
 }
 
-/// Rounds the decimal form of a number, a half away from zero.
+/// Rounds `number` to `scale` decimal places, based on its decimal representation. Ties round away
+/// from zero.
 fn rounded(number: f64, scale: i32) -> f64 {
     let Ok(places) = usize::try_from(scale) else {
         let unit = 10_f64.powi(scale.saturating_neg());
@@ -191,7 +194,7 @@ fn rounded(number: f64, scale: i32) -> f64 {
     format!("{more:.places$}").parse().unwrap_or(more)
 }
 
-/// Parses a boolean. Any beginning of `true` will do.
+/// Parses a boolean as PostgreSQL does, accepting unambiguous prefixes such as `t` for `true`.
 fn truth(text: &str) -> Option<bool> {
     let text = text.trim().to_ascii_lowercase();
     let is_word =

@@ -32,7 +32,8 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     Ok(())
 }
 
-/// Whether the first of two arguments is to be taken instead of the second.
+/// Whether argument `at` beats argument `best` as the result of `greatest` or `least`. NULL never
+/// wins.
 fn is_better(
     context: &Context<'_>,
     (at, best): (usize, usize),

@@ -8,7 +8,7 @@ use rusqlite::{Connection, Result};
 
 use super::{text, user};
 
-/// The most bytes in a pattern.
+/// The maximum length of a `LIKE` or `ILIKE` pattern, in bytes.
 const PATTERN_BYTES_MAX: usize = 1000;
 
 /// Registers the functions behind SQLite's operators: `like` and, for `ILIKE`, `match`.

@@ -11,7 +11,7 @@ type OfOne = (&'static str, fn(f64) -> f64);
 /// A function of two numbers: its name and its implementation.
 type OfTwo = (&'static str, fn(f64, f64) -> f64);
 
-/// Functions of one number.
+/// The one-argument math functions to register in SQLite.
 const OF_ONE: [OfOne; 9] = [
     ("ceil", f64::ceil),
     ("ceiling", f64::ceil),
@@ -23,7 +23,7 @@ const OF_ONE: [OfOne; 9] = [
     ("cbrt", f64::cbrt),
     ("trunc", f64::trunc),
 ];
-/// Functions of two numbers.
+/// The two-argument math functions to register in SQLite.
 const OF_TWO: [OfTwo; 2] = [("pow", f64::powf), ("power", f64::powf)];
 
 pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> {
@@ -60,7 +60,8 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
     })
 }
 
-/// Writes a number of bytes in the largest unit that has at least ten, with a half rounded up.
+/// Formats a byte count for `pg_size_pretty`, in the largest unit in which it is at least 10.
+/// Halves round up.
 fn size(bytes: i64) -> String {
     if bytes.unsigned_abs() < 10 * 1024 {
         return format!("{bytes} bytes");

@@ -25,8 +25,8 @@ enum Thing {
     Float(f64),
 }
 
-/// Registers the functions, and the collation `times`, by which a column of times compares with any
-/// text that is a time.
+/// Registers the date and time functions, and the `times` collation, which compares strings
+/// chronologically.
 pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     let at = Arc::clone(desk);
     connection.create_collation("times", move |one, other| compared(one, other, &at))?;
@@ -100,7 +100,7 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     })
 }
 
-/// Computes a function's result. No argument is NULL.
+/// The implementation of a SQL date or time function. It is called only if no argument is NULL.
 type Of = fn(&Context<'_>, &Clock) -> Result<Cell>;
 
 fn casts(function: &impl Fn(&str, i32, Of) -> Result<()>) -> Result<()> {
@@ -170,8 +170,8 @@ fn casts(function: &impl Fn(&str, i32, Of) -> Result<()>) -> Result<()> {
     })
 }
 
-/// Compares two texts as times or intervals. If only one of them is a time, the other is recorded,
-/// and the statement fails.
+/// Implements the `times` collation: compares two strings as timestamps or intervals. If only one
+/// is a timestamp, records the other so that the statement fails.
 fn compared(one: &str, other: &str, desk: &Desk) -> Ordering {
     if one == other {
         return Ordering::Equal;
@@ -247,14 +247,16 @@ fn thing(context: &Context<'_>, at: usize, clock: &Clock) -> Result<Thing> {
     })
 }
 
-/// Converts an operand next to a time or an interval: a text without a unit counts seconds.
+/// Reinterprets a numeric string as an interval in seconds, for addition or subtraction with a
+/// timestamp or an interval.
 fn seconds(thing: Thing, context: &Context<'_>, at: usize) -> Thing {
     let is_text = matches!(context.get_raw(at), ValueRef::Text(_));
     let span = text(context, at).filter(|_| is_text).and_then(|text| Span::parse(&text));
     span.map_or(thing, Thing::Span)
 }
 
-/// Computes a sum, a difference, a product or a quotient.
+/// Applies `operator` (`+`, `-`, `*` or `/`) to two SQL arguments, which may be timestamps, dates,
+/// intervals or numbers.
 fn reckoned(operator: &str, context: &Context<'_>, clock: &Clock) -> Result<Cell> {
     use Thing::{Float, Int, Moment as At, Span as For};
     let (mut left, mut right) = (thing(context, 0, clock)?, thing(context, 1, clock)?);
@@ -322,7 +324,8 @@ const fn number(thing: Thing) -> f64 {
     }
 }
 
-/// Computes with two numbers as SQLite does.
+/// Applies an arithmetic operator to two numbers as SQLite does: integer overflow gives a float,
+/// and division by zero gives NULL.
 fn plainly(left: Thing, operator: &str, right: Thing) -> Cell {
     if let (Thing::Int(left), Thing::Int(right)) = (left, right) {
         let whole = match operator {
@@ -376,7 +379,7 @@ fn binned(context: &Context<'_>, clock: &Clock) -> Result<Cell> {
     checked_cell(micros.map(Moment::At))
 }
 
-/// The time of day.
+/// Returns the time of day of `moment` in the session's time zone, as text.
 fn of_day(moment: Moment, clock: &Clock) -> Result<Cell> {
     let local = moment.to_local(clock).filter(|it| it.is_finite()).ok_or_else(out_of_range)?;
     let date = local.to_date(clock).ok_or_else(out_of_range)?;

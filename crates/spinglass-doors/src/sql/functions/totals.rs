@@ -12,7 +12,8 @@ struct Total {
     is_mean: bool,
 }
 
-/// Registers the functions under names that only the translation uses.
+/// Registers the interval aggregates `pg_sum` and `pg_avg`, which only the translation from
+/// PostgreSQL to SQLite calls.
 pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> {
     connection.create_aggregate_function("pg_sum", 1, flags, Total { is_mean: false })?;
     connection.create_aggregate_function("pg_avg", 1, flags, Total { is_mean: true })

@@ -14,19 +14,19 @@ use super::{
 
 /// The most tokens in the first bound of a BETWEEN.
 const BOUND_MAX: usize = 50;
-/// The most tokens in an operand whose type is inferred: a statement may have many such operands
-/// that overlap.
+/// The maximum number of tokens in an operand whose type is inferred. It bounds the work, as a
+/// statement may have many overlapping operands.
 const OPERAND_MAX: usize = 500;
-/// The most places of parameters from which types are inferred.
+/// The maximum number of parameter occurrences in a statement that type inference examines.
 const TRIES_MAX: usize = 2 * PARAMETERS_MAX;
 /// Operators that compare two values of the same type.
 const COMPARES: [&str; 7] = ["=", "<>", "!=", "<", ">", "<=", ">="];
-/// Operators and keywords between a value and a text that describes what to find in it.
+/// Pattern-matching and JSON operators and keywords, whose right operand is always a string.
 const FINDS: [&str; 10] =
     ["~", "~*", "!~", "!~*", "->", "->>", "like", "ilike", "escape", "similar"];
 /// Functions whose arguments all have the same type.
 const ALIKE: [&str; 4] = ["coalesce", "greatest", "least", "nullif"];
-/// The types that a cast may give to a parameter, in addition to those of columns.
+/// Further type names that a cast may give to a parameter, although no column has these types.
 const MORE: [(&str, Type); 5] = [
     ("uuid", Type::UUID),
     ("inet", Type::INET),
@@ -35,17 +35,19 @@ const MORE: [(&str, Type); 5] = [
     ("timetz", Type::TIMETZ),
 ];
 
-/// A statement, with the parentheses and CASEs around its tokens.
+/// A statement prepared for type inference: its tokens, the column types, and the parenthesis or
+/// `CASE` that encloses each token.
 pub(super) struct Context<'a> {
     statement: &'a [Token],
     columns: &'a Columns<'a>,
     /// For each token, the index of the innermost parenthesis or CASE that contains it.
     around: Vec<Option<usize>>,
-    /// The last operand whose type was inferred, by its end: all items of a list ask for the same.
+    /// Caches the type of the most recent left operand, because every item of an `IN` list looks up
+    /// the same one.
     last: RefCell<Option<Operand>>,
 }
 
-/// An operand's type. The operand ends before the token at `end`.
+/// The cached type of the operand that ends just before token index `end`.
 struct Operand {
     end: usize,
     knows_columns: bool,
@@ -71,7 +73,8 @@ impl<'a> Context<'a> {
         Self { statement, columns, around: around.collect(), last: RefCell::default() }
     }
 
-    /// The place of a token, with the parentheses that contain nothing else.
+    /// The token range of the value at index `at`, widened over any redundant parentheses around
+    /// it.
     pub(super) fn place(&'a self, at: usize) -> Place<'a> {
         let mut place = Place { context: self, knows_columns: true, from: at, to: at + 1 };
         let groups = |before: Option<&Token>| {
@@ -87,11 +90,13 @@ impl<'a> Context<'a> {
     }
 }
 
-/// The place of a parameter or a text in a statement.
+/// The token range of a parameter or a string literal, whose type is inferred from the surrounding
+/// tokens.
 #[derive(Clone, Copy)]
 pub(super) struct Place<'a> {
     context: &'a Context<'a>,
-    /// Whether the types of columns are known.
+    /// Whether inference may use the types of table columns. If false, it treats them all as
+    /// unknown.
     knows_columns: bool,
     /// The index of the first token.
     from: usize,
@@ -108,7 +113,8 @@ impl<'a> Place<'a> {
         self.context.statement.get(self.to + more)
     }
 
-    /// The type of an operand of another expression.
+    /// Infers the type of a neighbouring operand. `None` if it is unknown, or if the operand has
+    /// more than `OPERAND_MAX` tokens.
     fn type_of(&self, operand: &[Token]) -> Option<Type> {
         let columns = if self.knows_columns { self.context.columns } else { &|_: &str| None };
         if operand.len() > OPERAND_MAX { None } else { of_expression(operand, columns) }
@@ -137,12 +143,13 @@ impl<'a> Place<'a> {
         self.type_of(operand_after(near, 0))
     }
 
-    /// The same place, if no column's type were known.
+    /// Returns a copy that infers types as if no column's type were known.
     pub(super) fn without_columns(self) -> Self {
         Self { knows_columns: false, ..self }
     }
 
-    /// The type that the context implies.
+    /// Infers the type of this parameter or literal from the cast, keyword, comparison or
+    /// arithmetic around it.
     pub(super) fn of(&self) -> Option<Type> {
         if self.is_cast() {
             return self.cast();
@@ -170,7 +177,7 @@ impl<'a> Place<'a> {
         self.after(0).is_some_and(|it| it.is_operator("::"))
     }
 
-    /// The type in the cast that follows.
+    /// The target type of the `::` cast that follows this parameter or literal.
     pub(super) fn cast(&self) -> Option<Type> {
         let rest = self.context.statement.get(self.to + 1..)?;
         let more = ["precision", "varying", "with", "without", "time", "zone"];
@@ -208,7 +215,8 @@ impl<'a> Place<'a> {
         if is_text && is_type { named(std::slice::from_ref(word)) } else { None }
     }
 
-    /// Whether this is an operand of its own, and not a part of an arithmetic expression.
+    /// Whether this parameter or literal is a complete operand, rather than part of a larger
+    /// expression such as a sum.
     pub(super) fn is_whole(&self) -> bool {
         let continues = |it: &Token| {
             let is_sign = it.kind == Kind::Operator && !COMPARES.contains(&&*it.text);
@@ -218,7 +226,7 @@ impl<'a> Place<'a> {
             && !self.after(0).is_some_and(continues)
     }
 
-    /// The type of the values that this is compared with.
+    /// The type of the expression that this parameter or literal is compared with.
     pub(super) fn compared(&self) -> Option<Type> {
         let compares = |token: Option<&Token>| {
             token.is_some_and(|it| it.kind == Kind::Operator && COMPARES.contains(&&*it.text))
@@ -296,7 +304,8 @@ impl<'a> Place<'a> {
         self.type_of(other)
     }
 
-    /// The type that an operand of an arithmetic expression has.
+    /// Infers the type of this parameter or literal from the other operand of an adjacent
+    /// arithmetic operator.
     fn reckoned(&self) -> Option<Type> {
         let reckons = |token: Option<&Token>| {
             token.is_some_and(|it| it.kind == Kind::Operator && it.text != "||")
@@ -339,7 +348,8 @@ pub(in super::super) fn parameters(
     types
 }
 
-/// Texts that are compared with times, and so must be times.
+/// Collects the string literals that are compared with or cast to timestamps, and so must parse as
+/// timestamps.
 pub(in super::super) fn times(statement: &[Token], columns: &Columns<'_>) -> Vec<String> {
     let context = Context::new(statement, columns);
     let texts = statement.iter().enumerate().filter(|(_, token)| token.kind == Kind::Text);
@@ -350,8 +360,8 @@ pub(in super::super) fn times(statement: &[Token], columns: &Columns<'_>) -> Vec
     times.map(|(_, text)| text.bare()).collect()
 }
 
-/// The parameters and texts that an UPDATE assigns as they are, with the names of their columns.
-/// `values` is the query for the new values, `SELECT $1 AS "name", .. FROM self`.
+/// Finds the parameters and string literals that an `UPDATE` assigns directly, as token index and
+/// column name. `values` is the query for the new values, `SELECT $1 AS "name", .. FROM self`.
 pub(in super::super) fn assigned(values: &[Token]) -> Vec<(usize, String)> {
     let lone = at_depth_0(values).filter_map(|(at, token)| {
         let before = values.get(at.checked_sub(1)?)?;

@@ -12,8 +12,8 @@ use super::Columns;
 use super::context::{Context, Place, assigned};
 use super::truths::with_truths;
 
-/// Replaces texts that are compared with numbers, truth values or arrays with such values, and
-/// writes truth values that become texts as `true` and `false`.
+/// Converts string literals that are compared with numbers, booleans or arrays to that type, and
+/// makes booleans that are converted to text read `true` or `false`.
 ///
 /// # Errors
 /// A text can't be read as the type that the other side has. If the other side is a column, the
@@ -45,7 +45,8 @@ fn compared(text: &Token, place: Place<'_>) -> Result<Token, PgError> {
     }
 }
 
-/// Checks a text before a cast. An array and a UUID get their usual form; SQLite casts the rest.
+/// Validates a string literal against the type that it is cast to. Normalizes arrays and UUIDs, and
+/// leaves other conversions to SQLite.
 fn cast(text: &Token, place: Place<'_>) -> Result<Token, PgError> {
     let Some(of) = place.cast().filter(|of| *of == Type::UUID || is_converted(of)) else {
         return Ok(text.clone());
@@ -64,7 +65,8 @@ fn is_converted(of: &Type) -> bool {
     is_plain || element_of(of).is_some()
 }
 
-/// A text as a value of this type. `None` if it can't be read.
+/// Converts a string literal to a literal token of type `of`. `None` if it does not parse as that
+/// type.
 fn value(text: &Token, of: &Type) -> Option<Token> {
     let number = |number: String| Token::new(Kind::Number, number);
     Some(match parameter(text.bare().as_bytes(), of, false)? {
@@ -83,9 +85,9 @@ fn value(text: &Token, of: &Type) -> Option<Token> {
     })
 }
 
-/// Gives texts that an UPDATE assigns to columns the types of the columns. Texts that can't be read
-/// as such stay texts, since an attribute may have any type. `values` is the query for the new
-/// values.
+/// Converts the string literals that an `UPDATE` assigns to the types of their columns. One that
+/// does not parse stays a string, as an attribute may have any type. `values` is the query for the
+/// new values.
 pub(in super::super) fn with_assigned_texts(values: &[Token], columns: &Columns<'_>) -> Vec<Token> {
     let mut values = values.to_vec();
     // From the end, so that no index changes before its turn.

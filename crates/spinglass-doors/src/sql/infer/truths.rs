@@ -18,21 +18,21 @@ const LISTS: [&str; 8] = [
     "json_object",
     "jsonb_agg",
 ];
-/// Types of texts.
+/// The names of PostgreSQL's string types.
 const TEXTS: [&str; 6] = ["bpchar", "char", "character", "name", "text", "varchar"];
 
-/// The form in which a truth value leaves SQLite's numbers.
+/// How to render a boolean, which SQLite stores as 0 or 1, when it is converted to text or JSON.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
     /// The word `true`, as in a cast to text.
     Text,
-    /// `t`, as `concat` writes it.
+    /// The letter `t` or `f`, as PostgreSQL's `concat` renders booleans.
     Letter,
-    /// `true`, in a list or another JSON value.
+    /// A JSON `true` or `false`, for use in an array or another JSON value.
     Json,
 }
 
-/// The form that truth values have as arguments of a function. `None` if they stay numbers.
+/// How to render the boolean arguments of `function`. `None` if they stay 0 or 1.
 fn form(function: &Token) -> Option<Form> {
     let is = |names: &[&str]| names.iter().any(|name| function.is(name));
     match () {
@@ -42,7 +42,8 @@ fn form(function: &Token) -> Option<Form> {
     }
 }
 
-/// Writes truth values as texts where a cast or `||` makes them texts, and in lists.
+/// Rewrites a statement so that booleans read `true` or `false`, not 1 or 0, in casts to text, `||`
+/// concatenations and lists.
 pub(super) fn with_truths(statement: &[Token], columns: &Columns<'_>) -> Vec<Token> {
     let mut out: Vec<Token> = Vec::with_capacity(statement.len());
     // Whether the last token belongs to a column after `||`.
@@ -90,7 +91,8 @@ pub(super) fn with_truths(statement: &[Token], columns: &Columns<'_>) -> Vec<Tok
     out
 }
 
-/// Writes the end of the output, from `begin`, in another form if it is a truth value.
+/// If the tokens of `out` from `begin` on are a boolean expression, wraps them in a `CASE` that
+/// renders it in `form`.
 fn write_truth(out: &mut Vec<Token>, begin: usize, form: Form, columns: &Columns<'_>) {
     let truth = out.get(begin..).unwrap_or(&[]);
     let is_query = truth.first().is_some_and(|it| it.is("select") || it.is("with"));

@@ -20,10 +20,12 @@ pub(in crate::sql) const SOURCE: Source = Source::FleetTable(FleetTable::Items);
 pub(in crate::sql) const TOPIC: usize = 0;
 /// The pattern of all topics.
 pub(in crate::sql) const ALL: &str = "#";
-/// Topics that one statement fetches separately. Beyond that it fetches all.
+/// Maximum number of topics whose items one statement fetches separately. Beyond it, the statement
+/// fetches all topics.
 pub(in crate::sql) const TOPICS_MAX: usize = 32;
 
-/// A column's name, its type, and its value for an item at a time.
+/// A fixed column of the `items` table: its name, its type, and a function that computes its value
+/// from an item and the current time.
 type Column = (&'static str, Holds, fn(&Item, SystemTime) -> Cell);
 
 const COLUMNS: [Column; 10] = [
@@ -49,14 +51,16 @@ fn time(at: SystemTime) -> Cell {
     cell(&Value::Time(Time(i64::try_from(micros).unwrap_or(i64::MAX))))
 }
 
-/// The table with these fields. A field never replaces a fixed column, such as `publisher`.
+/// Builds the definition of the `items` table: the fixed columns, then one per field. A field never
+/// replaces a fixed column, such as `publisher`.
 pub(in crate::sql) fn shape(fields: &[(String, Holds)]) -> Shape {
     let fixed = COLUMNS.iter().map(|(name, holds, _)| ((*name).to_owned(), *holds));
     let fields = fields.iter().filter(|it| COLUMNS.iter().all(|own| own.0 != it.0));
     Shape { name: "items".into(), source: SOURCE, columns: fixed.chain(fields.cloned()).collect() }
 }
 
-/// One cell of an item. `fields` is called only for the column of a field.
+/// Computes an item's value in `column`. Calls `fields` only if the column is one of the item's
+/// fields, not a fixed column.
 pub(in crate::sql) fn value<'a>(
     shape: &Shape,
     column: usize,
@@ -69,8 +73,8 @@ pub(in crate::sql) fn value<'a>(
     shape.columns.get(column).and_then(|(name, _)| fields().get(name)).map_or(Cell::Null, cell)
 }
 
-/// A pattern that covers all topics with `topic = text` or `topic LIKE text`. `None` if there can
-/// be none.
+/// Converts `topic = text` or `topic LIKE text` to a topic pattern that covers all matching topics.
+/// `None` if no topic can match.
 pub(in crate::sql) fn pattern(text: &str, is_like: bool) -> Option<String> {
     let wildcard = text.find(['%', '_', '\\']).filter(|_| is_like);
     let (literal, _) = text.split_at(wildcard.unwrap_or(text.len()));
@@ -82,7 +86,8 @@ pub(in crate::sql) fn pattern(text: &str, is_like: bool) -> Option<String> {
 }
 
 impl Live {
-    /// Fetches patterns concurrently, and adds columns for their fields. Invalid ones are left out.
+    /// Concurrently fetches the items that match each topic pattern, and adds columns for their
+    /// fields. Skips invalid patterns.
     pub(in crate::sql) fn items(
         &self,
         patterns: &[String],

@@ -47,7 +47,8 @@ impl Session {
         Ok(Answer::Done(if verb == "INSERT" { tag.with_oid(0) } else { tag }))
     }
 
-    /// Drops changes of keys that are there already.
+    /// Removes inserts whose key already exists in the store or earlier in `changes`, for `ON
+    /// CONFLICT DO NOTHING`.
     async fn leave_known_out(&self, changes: &mut Vec<KeyChange>) -> Result<(), PgError> {
         let mut seen = BTreeSet::new();
         let mut new = Vec::new();
@@ -62,7 +63,8 @@ impl Session {
         Ok(())
     }
 
-    /// Makes each change of a key that was read depend on the revision of the first read.
+    /// Sets each change's expected revision to the one at which the transaction first read the key,
+    /// so that a concurrent write makes the commit fail.
     async fn expect_as_read(
         &self,
         changes: &mut [KeyChange],
@@ -107,8 +109,8 @@ impl Session {
     }
 }
 
-/// Refuses a change of rows that the transaction has changed before: its statement saw them as they
-/// were at first.
+/// Rejects an update or delete of a key that the same transaction has already written, because
+/// statements do not see the transaction's own writes.
 fn check_repeated(changes: &[KeyChange]) -> Result<(), PgError> {
     let mut seen = BTreeSet::new();
     for KeyChange { key, expected, .. } in changes {
@@ -122,7 +124,7 @@ fn check_repeated(changes: &[KeyChange]) -> Result<(), PgError> {
     Ok(())
 }
 
-/// The change that a row stands for.
+/// Converts one row of an `INSERT`, `UPDATE` or `DELETE` on `kv` into a write to the store.
 fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChange, PgError> {
     let columns = match change {
         KeysChange::Insert { columns, .. } if !columns.is_empty() => {

@@ -43,7 +43,8 @@ impl Session {
         Ok(())
     }
 
-    /// The query of a prepared statement; `None` if it has no rows.
+    /// The query of the prepared statement `name`, or `None` if that statement is of a kind that
+    /// returns no rows.
     pub(super) fn prepared_query(&self, name: &str) -> Result<Option<Arc<Vec<Token>>>, PgError> {
         let prepared = self.prepared.get(name).ok_or_else(|| no_statement(name))?;
         Ok(match prepared.parsed.as_ref().map(|parsed| &parsed.verb) {

@@ -24,7 +24,8 @@ impl Session {
         self.apply(modes, "transaction_", true)
     }
 
-    /// Sets what the current transaction may do, or what later ones may if `is_session`.
+    /// Sets the read-only mode and isolation level of the current transaction, or the session's
+    /// defaults if `is_session`.
     pub(super) fn set_modes(&mut self, modes: &Modes, is_session: bool) -> Result<(), PgError> {
         if is_session {
             return self.apply(modes, "default_transaction_", false);
@@ -102,7 +103,7 @@ impl Session {
         if changes.is_empty() { Ok(()) } else { self.changes.add(changes, &self.share) }
     }
 
-    /// Makes the changes, unless a transaction block is open.
+    /// Commits the pending changes (autocommit), unless an explicit transaction block is open.
     ///
     /// # Errors
     /// A change can't be made.
@@ -110,7 +111,8 @@ impl Session {
         if self.status == Status::Idle { self.commit().await } else { Ok(()) }
     }
 
-    /// Ends the transaction of a single message, or of all messages up to a `Sync`.
+    /// Ends the implicit transaction of a simple query, or of the messages up to a `Sync`. An
+    /// explicit transaction block stays open.
     pub(in crate::sql) fn end_message(&mut self) {
         if self.status == Status::Idle {
             self.end(true, false);

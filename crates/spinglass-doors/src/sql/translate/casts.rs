@@ -13,7 +13,8 @@ use super::super::infer::{Columns, of_expression};
 use super::super::lexer::{Kind, Token, joined};
 use super::operand_with_casts;
 
-/// Types that are numbers in SQLite: the function that checks the value, and SQLite's type.
+/// PostgreSQL's numeric types: the type's name, the function that validates a cast to it, and the
+/// matching SQLite type.
 const NUMBERS: [(&str, &str, &str); 17] = [
     ("bigint", "pg_int8", "INTEGER"),
     ("dec", "pg_numeric", "REAL"),
@@ -33,7 +34,7 @@ const NUMBERS: [(&str, &str, &str); 17] = [
     ("smallint", "pg_int2", "INTEGER"),
     ("xid", "pg_oid", "INTEGER"),
 ];
-/// Types that are texts in SQLite, and their length if the cast names none.
+/// PostgreSQL's string types, each with the length that a cast truncates to if it specifies none.
 const TEXTS: [(&str, Option<u32>); 8] = [
     ("bpchar", None),
     ("char", Some(1)),
@@ -63,18 +64,18 @@ const FUNCTIONS: [&str; 16] = [
     "timestamptz",
     "uuid",
 ];
-/// Types whose seconds may be rounded.
+/// Time types that accept a precision for fractional seconds, as in `timestamp(0)`.
 const PRECISE: [&str; 4] = ["interval", "time", "timestamp", "timestamptz"];
 
-/// The name of a type, in lower case and without its schema, and the numbers in parentheses after
-/// it.
+/// The target of a cast: the type's name, lowercase and without schema, and its modifiers, such as
+/// the 4 and 1 of `numeric(4, 1)`.
 #[derive(Debug, Default)]
 pub(super) struct Named {
     pub(super) name: String,
     pub(super) numbers: Vec<i32>,
 }
 
-/// Writes `x::type` in SQLite's words.
+/// Translates the cast `operand::to` into a SQLite expression.
 pub(super) fn cast(operand: &[Token], to: &Named) -> String {
     let name = to.name.as_str();
     let mut value = joined(operand);
@@ -117,7 +118,8 @@ pub(super) fn cast(operand: &[Token], to: &Named) -> String {
     }
 }
 
-/// Whether an operand consists of numbers, and some have a point.
+/// Whether PostgreSQL would treat `operand` as an exact decimal: it has only number literals and
+/// casts to `numeric`, and not only integers.
 fn is_decimal(operand: &[Token]) -> bool {
     let is_part = |it: &Token| {
         matches!(it.kind, Kind::Number | Kind::Operator | Kind::Open | Kind::Close)
@@ -126,10 +128,12 @@ fn is_decimal(operand: &[Token]) -> bool {
     operand.iter().all(is_part) && operand.iter().any(|it| it.text.contains(['.', '_']))
 }
 
-/// The most tokens in a call that loses the parentheses around it.
+/// The token limit for a function call in `CAST(f(..) AS t)` to be rewritten as `f(..)::t`. Longer
+/// calls stay in parentheses.
 const CALL_MAX: usize = 100;
 
-/// Parentheses that are open, with their index in the output.
+/// An unclosed parenthesis, tracked while `CAST(x AS type)` is rewritten, with its index in the
+/// output.
 #[derive(Debug, Clone, Copy)]
 enum Opened {
     Plain(usize),
@@ -185,8 +189,8 @@ pub(in super::super) fn with_colons(statement: Vec<Token>) -> Vec<Token> {
     out
 }
 
-/// Writes floats that become texts as PostgreSQL does: SQLite would write `1.0`. Truth values are
-/// texts by then, see `infer`.
+/// Makes casts from float to text print as in PostgreSQL (`1`, not SQLite's `1.0`). `None` if there
+/// is no cast to text. Booleans are converted earlier, in `infer`.
 pub(super) fn with_words(statement: &[Token], columns: &Columns<'_>) -> Option<Vec<Token>> {
     let is_text = |it: &Token| TEXTS.iter().any(|(name, _)| it.is(name));
     let casts =

@@ -141,7 +141,8 @@ struct Projection<'a> {
 }
 
 impl<'a> Projection<'a> {
-    /// The column for a term: a selected one, by position or name, or else a new one.
+    /// Resolves a `DISTINCT ON` key or sort term to a column of the inner query: a selected one, by
+    /// position or name, or else a newly added one.
     fn resolve(&mut self, term: &'a [Token]) -> Result<String, PgError> {
         let selected = match term {
             [Token { kind: Kind::Number, text }] => {

@@ -16,7 +16,7 @@ const ENDS: [&str; 8] = ["limit", "offset", "fetch", "for", "rows", "range", "gr
 struct Term {
     is_begun: bool,
     descends: bool,
-    /// Whether the statement says where NULLs belong.
+    /// Whether the sort term has an explicit `NULLS FIRST` or `NULLS LAST`.
     places_nulls: bool,
 }
 
@@ -30,7 +30,8 @@ impl Term {
     }
 }
 
-/// Adds the place of NULLs to each term after `ORDER BY`.
+/// Adds `NULLS FIRST` or `NULLS LAST` to each `ORDER BY` term that has neither, so that SQLite
+/// sorts NULLs as PostgreSQL does.
 pub(super) fn with_nulls(statement: &[Token]) -> Vec<Token> {
     let mut out: Vec<Token> = Vec::with_capacity(statement.len());
     // The term at each depth of parentheses, if an ORDER BY lists it.
@@ -140,7 +141,8 @@ fn limits(tokens: &[Token]) -> Option<(Vec<Token>, &[Token])> {
     Some((clauses, rest))
 }
 
-/// Replaces a number that may be NULL: SQLite refuses it.
+/// Wraps a `LIMIT` or `OFFSET` expression in `ifnull(.., otherwise)` unless it is a literal,
+/// because SQLite rejects NULL there.
 fn unless_null(count: Vec<Token>, otherwise: &str) -> Vec<Token> {
     if matches!(count.as_slice(), [one] if one.kind == Kind::Number) {
         return count;
@@ -154,7 +156,8 @@ fn number(digits: &str) -> Token {
     Token::new(Kind::Number, digits)
 }
 
-/// The number of rows in a clause, and the tokens after it. `None` if there is no number.
+/// Splits off the row-count expression of a `LIMIT`, `OFFSET` or `FETCH` clause from the tokens
+/// after it. `None` if it is missing.
 fn value(tokens: &[Token]) -> Option<(Vec<Token>, &[Token])> {
     let mut depth = 0_usize;
     let end = tokens.iter().position(|token| {

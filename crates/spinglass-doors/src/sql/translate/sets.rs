@@ -7,7 +7,8 @@
 use super::super::lexer::{Kind, Token};
 use crate::sql::vtab::LISTS_MAX;
 
-/// The functions, and the tokens around their arguments that make an array of them.
+/// The set-returning functions, each with the SQL to put before and after its arguments to get its
+/// rows as an array.
 const SETS: [(&str, &str, &str); 7] = [
     ("generate_series", "(SELECT json_group_array(value) FROM generate_series(", "))"),
     ("json_array_elements", "", ""),
@@ -17,7 +18,7 @@ const SETS: [(&str, &str, &str); 7] = [
     ("string_to_table", "string_to_array(", ")"),
     ("unnest", "", ""),
 ];
-/// Keywords that end the tables of a query, or its columns if it has no tables.
+/// Keywords that end a query's `FROM` clause, or its `SELECT` list if it has no `FROM`.
 const ENDS: [&str; 13] = [
     "where",
     "group",
@@ -59,24 +60,27 @@ enum Part {
     Columns,
     Tables,
     Conditions,
-    /// `GROUP BY` or `ORDER BY`.
+    /// The rewriter is inside a `GROUP BY` or `ORDER BY` clause.
     Order,
 }
 
-/// A query whose functions become tables.
+/// The state of one `SELECT` while its set-returning functions are moved into its `FROM` clause.
 #[derive(Debug, Default)]
 struct Query {
     part: Part,
     has_tables: bool,
-    /// Whether the functions must stay, since the query computes something from its own rows.
+    /// Whether set-returning functions must stay in place, because extra rows would change the
+    /// query's aggregates or window functions.
     refuses: bool,
     /// The index in the output at which another table can be added.
     end: Option<usize>,
-    /// The arguments of the functions, as the statement has them and as arrays.
+    /// For each distinct call of a set-returning function: its arguments as written, and the array
+    /// expression that replaces it.
     arrays: Vec<(Vec<Token>, Vec<Token>)>,
 }
 
-/// Replaces the functions. Those in other places stay.
+/// Moves set-returning functions such as `unnest` from the `SELECT` list into a `pg_rows` table in
+/// `FROM`. Calls in `FROM` or in conditions stay.
 pub(super) fn in_tables(statement: &[Token]) -> Vec<Token> {
     let calls = |pair: &[Token]| matches!(pair, [name, open] if set(name, open).is_some());
     if statement.windows(2).any(calls) { queries(statement) } else { statement.to_vec() }
@@ -86,13 +90,14 @@ fn set(name: &Token, open: &Token) -> Option<(&'static str, &'static str)> {
     around(name).filter(|_| open.text == "(")
 }
 
-/// The text around a function's arguments that makes an array of them, if it returns rows.
+/// If `name` is a set-returning function, the SQL to put before and after its arguments to get its
+/// rows as an array.
 pub(super) fn around(name: &Token) -> Option<(&'static str, &'static str)> {
     let found = SETS.iter().find(|(set, ..)| name.is(set));
     found.map(|(_, before, after)| (*before, *after))
 }
 
-/// Translates the queries at one depth of parentheses, and those inside them.
+/// Rewrites the set-returning functions of each `SELECT` in `tokens`, recursing into subqueries.
 fn queries(tokens: &[Token]) -> Vec<Token> {
     let (mut out, mut rest, mut query) = (Vec::new(), tokens, Query::default());
     while let Some((token, after)) = rest.split_first() {
@@ -117,7 +122,8 @@ fn queries(tokens: &[Token]) -> Vec<Token> {
 }
 
 impl Query {
-    /// Writes the next token, or the call or the parentheses that it begins. Returns the rest.
+    /// Copies the next token, call or parenthesized group to `out`, replacing set-returning
+    /// functions. Returns the remaining tokens.
     fn step<'a>(&mut self, rest: &'a [Token], out: &mut Vec<Token>, is_outer: bool) -> &'a [Token] {
         let Some((token, after)) = rest.split_first() else { return rest };
         let may_replace = !self.refuses && matches!(self.part, Part::Columns | Part::Order);
@@ -167,7 +173,8 @@ impl Query {
         more
     }
 
-    /// The number of the array with these elements, from 1. `None` if there are too many.
+    /// Registers a set-returning call as an argument of `pg_rows`, reusing an identical one, and
+    /// returns its 1-based position. `None` beyond `LISTS_MAX`.
     fn number(&mut self, arguments: &[Token], (before, after): (&str, &str)) -> Option<usize> {
         let said = [&[Token::word(before)], arguments].concat();
         if let Some(at) = self.arrays.iter().position(|(known, _)| *known == said) {
@@ -179,7 +186,7 @@ impl Query {
         Some(self.arrays.len())
     }
 
-    /// Adds the arrays to the query's tables.
+    /// Finishes the query by adding `pg_rows(..)`, with the collected arrays, to its `FROM` clause.
     fn close(&mut self, out: &mut Vec<Token>) {
         let arrays = std::mem::take(&mut self.arrays);
         if arrays.is_empty() {
@@ -198,7 +205,8 @@ impl Query {
     }
 }
 
-/// The tokens in the parentheses with which these tokens begin, and those after them.
+/// Splits tokens that start with an opening parenthesis into those inside the group and those after
+/// it.
 pub(super) fn group(tokens: &[Token]) -> (&[Token], &[Token]) {
     let mut depth = 0_usize;
     let end = tokens.iter().position(|token| {
@@ -210,8 +218,8 @@ pub(super) fn group(tokens: &[Token]) -> (&[Token], &[Token]) {
     (tokens.get(1..end).unwrap_or(&[]), tokens.get(end + 1..).unwrap_or(&[]))
 }
 
-/// Whether the functions in a query's columns come after its aggregates or window functions, so
-/// that more rows would change the result. They come first if `GROUP BY` lists them.
+/// Whether moving the query's set-returning functions into `FROM` would change the result of its
+/// aggregates or window functions. For aggregates, it is safe if `GROUP BY` lists the functions.
 fn refuses(query: &[Token]) -> bool {
     let clause = |words: &[&str], tokens: &[Token]| {
         let mut depth = 0_usize;

@@ -17,7 +17,8 @@ use pgwire::api::Type;
 use super::super::infer::{Columns, is_number, of_expression};
 use super::super::lexer::{Kind, Token};
 
-/// Words that show that a statement contains times.
+/// Function and type names whose presence means that a statement needs the date and time
+/// translation.
 const SIGNS: [&str; 21] = [
     "age",
     "clock_timestamp",
@@ -53,7 +54,7 @@ const VALUES: [(&str, &str); 5] = [
 const TYPED: [&str; 5] = ["date", "interval", "time", "timestamp", "timestamptz"];
 /// Units that may follow an interval's text, as in `interval '5' minute`.
 const UNITS: [&str; 6] = ["year", "month", "day", "hour", "minute", "second"];
-/// Keywords between expressions, without those that are also names of functions.
+/// Keywords that separate expressions, except those that are also function names.
 const BETWEEN: [&str; 52] = [
     "all",
     "and",
@@ -108,7 +109,7 @@ const BETWEEN: [&str; 52] = [
     "when",
     "where",
 ];
-/// Keywords that continue an expression that is complete without them.
+/// Keywords that attach a suffix to the preceding operand, such as `COLLATE` and `OVER`.
 const GO_ON: [&str; 4] = ["collate", "filter", "over", "within"];
 
 /// Replaces operators and keywords for times with functions. `None` if the statement has no times.
@@ -138,9 +139,9 @@ struct Writer<'a> {
     rest: &'a [Token],
     /// The token before the expression.
     before: Option<&'a Token>,
-    /// Whether names stand for tables here, or for something else that is not a value.
+    /// Whether the rewriter is in a `FROM` or `JOIN` clause, where identifiers are not values.
     names_tables: bool,
-    /// The depth of parentheses and CASEs that may still follow.
+    /// How many more levels of nested parentheses and `CASE` expressions may be rewritten.
     depth: usize,
 }
 
@@ -188,7 +189,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Notes a token that ends an expression: a table may follow.
+    /// Records a separator between expressions, and tracks whether it starts or ends a list of
+    /// tables.
     fn pass(&mut self, token: &'a Token) {
         let is_distinct = self.before.is_some_and(|it| it.is("distinct"));
         if token.is("from") || token.is("join") {
@@ -247,7 +249,8 @@ impl<'a> Writer<'a> {
         true
     }
 
-    /// Reads the beginning of an operand.
+    /// Reads and translates the first part of an operand: a parenthesized group, a `CASE`, a typed
+    /// literal, `extract(..)` or a single token.
     fn operand(&mut self, token: &'a Token) -> Vec<Token> {
         if token.kind == Kind::Open {
             return self.group(token);
@@ -290,7 +293,8 @@ impl<'a> Writer<'a> {
         vec![token.clone()]
     }
 
-    /// Writes a typed text as a cast. In `interval '5' minute` the unit follows the text.
+    /// Rewrites a typed literal such as `date '2026-11-28'` as a `::` cast. Also consumes a
+    /// trailing unit, as in `interval '5' minute`.
     fn literal(&mut self, text: &Token, of: &str) -> Vec<Token> {
         let unit = self.rest.first().filter(|it| UNITS.iter().any(|unit| it.is(unit)));
         let text = match unit.filter(|_| of == "interval") {
@@ -325,8 +329,8 @@ impl<'a> Writer<'a> {
         [vec![open.clone()], inside, close.cloned().into_iter().collect()].concat()
     }
 
-    /// Continues an operand with a call, a point, a cast or a time zone. Returns `false` if the
-    /// token does not continue it.
+    /// Extends the operand `last` with call arguments, a `.name`, a cast or `AT TIME ZONE`. Returns
+    /// `false` if `token` does not continue it.
     fn go_on(&mut self, token: &'a Token, last: &mut Vec<Token>) -> bool {
         let ends_in_name = last.last().is_some_and(Token::is_name);
         if token.kind == Kind::Open && (ends_in_name || token.text == "[") {
@@ -379,7 +383,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Ends an expression, and writes it.
+    /// Combines the collected operands and operators by precedence, translating time arithmetic,
+    /// and appends the expression to `out`.
     fn end(&self, pieces: &mut Vec<Piece>, out: &mut Vec<Token>) {
         let mut operands: Vec<Vec<Token>> = Vec::new();
         let mut operators: Vec<Token> = Vec::new();
@@ -411,7 +416,8 @@ impl<'a> Writer<'a> {
         out.extend(operands.into_iter().flatten().chain(operators).chain(sign));
     }
 
-    /// Writes an operand with the signs before it. SQLite can't negate an interval.
+    /// Applies unary signs to an operand. An interval is negated by multiplying it by -1, because
+    /// SQLite cannot negate it.
     fn signed(&self, sign: Vec<Token>, operand: Vec<Token>) -> Vec<Token> {
         let is_span =
             !sign.is_empty() && of_expression(&operand, self.columns) == Some(Type::INTERVAL);
@@ -426,7 +432,8 @@ impl<'a> Writer<'a> {
         Self::called("pg_times", operand, number, &[])
     }
 
-    /// Writes a function in place of an operator. Its result compares as a time.
+    /// Builds `(function(left, right) COLLATE times)` to replace an arithmetic operator, so that
+    /// the result compares chronologically.
     fn called(function: &str, left: Vec<Token>, right: Vec<Token>, cast: &[Token]) -> Vec<Token> {
         let (open, close) = (Token::new(Kind::Open, "("), Token::new(Kind::Close, ")"));
         let comma = Token::new(Kind::Comma, ",");

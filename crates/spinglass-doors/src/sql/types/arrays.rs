@@ -28,7 +28,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Skips blanks, and then this sign if it follows.
+    /// Skips whitespace, then consumes the character `sign` if it is next. Returns whether it was.
     fn takes(&mut self, sign: char) -> bool {
         self.rest = self.rest.trim_start();
         let after = self.rest.strip_prefix(sign);

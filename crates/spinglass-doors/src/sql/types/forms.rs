@@ -5,7 +5,7 @@ use chrono::{Datelike as _, NaiveDateTime, TimeZone as _, Timelike as _};
 use super::times::{Clock, JULIAN, Moment};
 use super::zones::{Zone, civil};
 
-/// The most bytes in a format.
+/// The maximum length of a `to_char` format string, in bytes.
 const LETTERS_MAX: usize = 200;
 
 /// A local time to format, and its zone.
@@ -17,10 +17,11 @@ struct Local {
     zone: String,
 }
 
-/// A pattern for a part of a time, and the function that writes this part. Longer patterns come
-/// before their own prefixes.
+/// A `to_char` pattern, such as `YYYY`, and the function that formats it. In a list, a pattern must
+/// come before any that is its prefix.
 type Part = (&'static str, fn(&Local) -> String);
-/// Patterns whose case determines that of the text.
+/// The textual `to_char` patterns, such as `Month`, whose capitalization determines that of the
+/// output.
 const WORDS: [Part; 41] = [
     ("MONTH", |it| month(it).to_uppercase()),
     ("Month", month),
@@ -65,7 +66,7 @@ const WORDS: [Part; 41] = [
     ("FX", |_| String::new()),
     ("fx", |_| String::new()),
 ];
-/// Patterns for numbers, in capitals or in small letters.
+/// The numeric `to_char` patterns, which match in upper or lower case.
 const NUMBERS: [Part; 36] = [
     ("Y,YYY", |it| format!("{},{:03}", year(it) / 1000, year(it) % 1000)),
     ("YYYY", |it| format!("{:04}", year(it))),
@@ -140,7 +141,7 @@ fn offset(it: &Local) -> String {
     format!("{}{hours:02}{more}", sign(it))
 }
 
-/// The year of its era.
+/// The year as a positive number, counted within its era (AD or BC).
 fn year(it: &Local) -> i32 {
     let year = it.time.year();
     if year > 0 { year } else { 1 - year }

@@ -17,13 +17,13 @@ use super::{Clock, DAY_MICROS, EPOCH_MICROS, Moment, Span, arrays, text_of, trut
 /// The most dimensions of an array, as in PostgreSQL.
 pub(super) const DIMENSIONS_MAX: usize = 6;
 
-/// Converts a parameter to a value for SQLite. `None` if it can't be read. A text that is no number
-/// or truth value stays a text, even if the type is that of a number or truth value.
+/// Decodes a bound parameter to a SQLite value, or `None` if it is invalid. For a numeric or
+/// boolean type, text that does not parse is kept as a string.
 pub(in super::super) fn parameter(bytes: &[u8], of: &Type, binary: bool) -> Option<Cell> {
     if binary { of_binary(bytes, of) } else { of_text(text(bytes)?, of) }
 }
 
-/// Reads a text. PostgreSQL allows no zero byte in texts.
+/// Decodes `bytes` as UTF-8. Rejects NUL bytes, which PostgreSQL does not allow in strings.
 fn text(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'))
 }
@@ -83,10 +83,10 @@ fn uuid(id: u128) -> Option<String> {
     Some([part(0, 8)?, part(8, 12)?, part(12, 16)?, part(16, 20)?, part(20, 32)?].join("-"))
 }
 
-/// Reads an address: its family, the bits of the network, whether it is a network, and the number
-/// of its bytes come first.
+/// Decodes a binary `inet` or `cidr` value to text. The format is: family, prefix length, a `cidr`
+/// flag, address length, address.
 fn address(bytes: &[u8]) -> Option<String> {
-    /// PostgreSQL's numbers of the families.
+    /// PostgreSQL's address family code for IPv4.
     const V4: u8 = 2;
     const V6: u8 = 3;
     let [family, bits, is_network, length, address @ ..] = bytes else { return None };
@@ -285,14 +285,14 @@ fn of_text(text: &str, of: &Type) -> Option<Cell> {
     })
 }
 
-/// Reads a list for an attribute: JSON, or an array as drivers write it. Any other text stays as it
-/// is.
+/// Converts a JSON or PostgreSQL array literal to JSON text, for assignment to a list attribute.
+/// Returns any other text unchanged.
 pub(in super::super) fn list(text: &str) -> String {
     arrays::array(text, &Type::UNKNOWN).map_or_else(|| text.to_owned(), |list| list.to_string())
 }
 
-/// The type of a text without a declared type: a number or a truth value if it is written exactly
-/// as one.
+/// Guesses the type of an untyped text parameter: a number or boolean if the text is exactly its
+/// canonical form, otherwise text.
 pub(in super::super) fn guessed(text: &str) -> Type {
     let is_whole = |it: i64| it.to_string() == text;
     let is_real = |it: f64| it.is_finite() && it.to_string() == text;

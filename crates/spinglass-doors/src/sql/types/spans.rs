@@ -7,7 +7,7 @@ use super::times::micros_of;
 use super::zones::MICROS;
 
 const DAY: i64 = 86_400 * MICROS;
-/// The most bytes in the text of a span.
+/// The maximum length of an interval literal, in bytes.
 const LETTERS_MAX: usize = 200;
 /// The names of units, and the months, days and microseconds in each.
 const UNITS: [(&[&str], [i64; 3]); 13] = [
@@ -26,7 +26,7 @@ const UNITS: [(&[&str], [i64; 3]); 13] = [
     (&["millennium", "millennia"], [12_000, 0, 0]),
 ];
 
-/// A number of months, days and microseconds. Each may be negative.
+/// A PostgreSQL `interval`: months, days and microseconds, each of which may be negative.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(in super::super) struct Span {
     pub(in super::super) months: i64,
@@ -189,7 +189,7 @@ fn years(text: &str) -> Option<Span> {
     Some(Span { months, ..Span::default() })
 }
 
-/// `[-]hours:minutes[:seconds]`.
+/// Parses an interval of the form `[-]hours:minutes[:seconds]`.
 fn clock(text: &str) -> Option<Span> {
     let digits = text.trim_start_matches(['-', '+']);
     let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));

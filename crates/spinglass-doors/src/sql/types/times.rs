@@ -12,11 +12,12 @@ use chrono::{Datelike as _, Months, NaiveDate};
 use super::spans::Span;
 use super::zones::{MICROS, Zone, civil, offset_of};
 
-/// `-infinity`, before all times, and `infinity`, after them.
+/// The sentinel for the timestamp `-infinity`, which precedes all others. `FUTURE` is the one for
+/// `infinity`.
 const PAST: i64 = i64::MIN;
 const FUTURE: i64 = i64::MAX;
 const DAY: i64 = 86_400 * MICROS;
-/// The most bytes in the text of a time.
+/// The maximum length of a date or timestamp literal, in bytes.
 const LETTERS_MAX: usize = 100;
 /// The supported years: from PostgreSQL's first one to the last one of `chrono`.
 const YEARS: std::ops::RangeInclusive<i32> = -4712..=262_142;
@@ -34,7 +35,8 @@ const MONTHS: [&str; 12] = [
     "november",
     "december",
 ];
-/// The Julian day before the first day of the first year.
+/// The Julian day number of the day before 0001-01-01, for converting to and from `chrono`'s day
+/// count.
 pub(super) const JULIAN: i32 = 1_721_425;
 const WEEKDAYS: [&str; 7] =
     ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
@@ -42,7 +44,7 @@ const WEEKDAYS: [&str; 7] =
 /// The current time for a statement, and the session's time zone.
 #[derive(Debug, Clone, Copy)]
 pub(in super::super) struct Clock {
-    /// Microseconds since 1970.
+    /// The time at which the statement started, in microseconds since the Unix epoch.
     pub(in super::super) now: i64,
     pub(in super::super) zone: Zone,
 }
@@ -52,14 +54,14 @@ impl Clock {
     pub(super) const UTC: Self = Self { now: 0, zone: Zone::UTC };
 }
 
-/// A point in time, in one of three types. All count microseconds since 1970.
+/// A PostgreSQL `timestamptz`, `timestamp` or `date`. Each counts microseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum Moment {
-    /// A `timestamptz` value.
+    /// A `timestamptz`: an absolute instant, in microseconds since the Unix epoch.
     At(i64),
-    /// `timestamp`: a local time, whatever the zone.
+    /// A `timestamp`: a wall-clock time without a time zone.
     Local(i64),
-    /// `date`: midnight at its start.
+    /// A `date`, stored as the midnight that starts it, in microseconds since 1970.
     Date(i64),
 }
 
@@ -284,7 +286,7 @@ impl Moment {
     }
 }
 
-/// The day's first microsecond.
+/// The midnight that starts `day`, in microseconds since 1970.
 fn midnight(day: NaiveDate) -> Option<i64> {
     day.and_hms_opt(0, 0, 0)?.and_utc().timestamp().checked_mul(MICROS)
 }
@@ -313,7 +315,8 @@ impl fmt::Display for Moment {
     }
 }
 
-/// Parses the format that this module writes, which most texts have.
+/// A fast path that parses only the canonical format `2026-11-28 08:00:00+00`, which this module
+/// writes and most values have.
 fn plain(text: &str) -> Option<Moment> {
     let text = text.strip_suffix("+00")?;
     let (clock, fraction) = text.split_at_checked(19)?;
@@ -390,7 +393,8 @@ impl Fields {
         }
     }
 
-    /// Sets the day by a day's number in its year, as in `2026.005`, or by its Julian day.
+    /// Sets the year, month and day from a date that was given as a day of the year, as in
+    /// `2026.005`, or as a Julian day.
     fn numbered(&mut self, day: NaiveDate) -> Option<()> {
         set(&mut self.year, day.year())?;
         set(&mut self.month, day.month())?;
@@ -511,7 +515,8 @@ impl Fields {
     }
 }
 
-/// Sets a part of the time. `None` if it is already set.
+/// Stores `value` in a field of the timestamp being parsed. Returns `None` if the field was already
+/// set.
 fn set<T>(place: &mut Option<T>, value: T) -> Option<()> {
     place.replace(value).is_none().then_some(())
 }

@@ -7,7 +7,7 @@ pub(super) const MICROS: i64 = 1_000_000;
 /// The largest offset of a zone in seconds, as in PostgreSQL.
 const OFF_MAX: i64 = 16 * 3600 - 1;
 
-/// A time zone.
+/// A time zone: a named one from the tz database, or a fixed offset from UTC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in super::super) enum Zone {
     /// A zone of the tz database, with its summer time and its history.
@@ -46,8 +46,8 @@ impl Zone {
         utc.checked_add(self.offset_at(utc).checked_mul(MICROS)?)
     }
 
-    /// Converts the zone's local time to UTC. Of a local time that occurs twice, the later one
-    /// counts. A local time that the clocks skip counts as if they had not been put forward yet.
+    /// Converts the zone's local time to UTC. A time repeated by a daylight saving change resolves
+    /// to the later instant; a skipped one uses the offset before the change.
     pub(super) fn utc(self, local: i64) -> Option<i64> {
         let seconds = match self {
             Self::Fixed(seconds) => seconds,

@@ -16,7 +16,8 @@ const NOT_A_TOPIC: &str =
     "no topic contains the wildcards + and #: select several by LIKE, as in LIKE 'harbour/%'";
 
 impl LiveCursor<'_> {
-    /// The items of the topics that the conditions allow.
+    /// Fetches the rows of `items` for the topics that match `conditions`, reusing an earlier fetch
+    /// of the same statement.
     pub(super) fn fetch_items(&self, conditions: &[Condition]) -> Result<Arc<Rows>> {
         let mut run = self.desk.run();
         let narrowest = conditions.iter().min_by_key(|it| it.operator != "=");

@@ -15,12 +15,12 @@ use serde_json::Value as Json;
 
 use crate::sql::types::items;
 
-/// Maximum number of arrays, as many as the table has columns for.
+/// Maximum number of arrays in one call of `pg_rows`, which has a fixed column for each.
 pub(in crate::sql) const LISTS_MAX: usize = 4;
-/// The estimated cost of reading the elements.
+/// The estimated cost of scanning `pg_rows`, for SQLite's query planner.
 const COST: f64 = 2.0;
 
-/// Registers the table.
+/// Registers `pg_rows`, the table-valued function that expands arrays into rows.
 pub(in crate::sql) fn load(connection: &Connection) -> Result<()> {
     const MODULE: Module<'_, Rows> = Module::eponymous_only_module();
     connection.create_module(c"pg_rows", &MODULE, None)
@@ -51,8 +51,8 @@ unsafe impl<'vtab> VTab<'vtab> for Rows {
         Ok((Cow::Borrowed(columns), Self { base: sqlite3_vtab::default() }))
     }
 
-    /// Turns the arguments, which are conditions on the first columns, into a plan with their
-    /// number.
+    /// Plans a scan of `pg_rows`: passes its arguments, which SQLite presents as equality
+    /// constraints, to the cursor. The index number is their count.
     fn best_index(&self, info: &mut IndexInfo) -> Result<bool> {
         let mut found = [None; LISTS_MAX];
         for (at, constraint) in info.constraints().enumerate() {

@@ -18,12 +18,12 @@ use rusqlite::{Connection, Result};
 use super::{Desk, failed};
 use crate::sql::types::{Clock, Moment, Span};
 
-/// The last number of a series without a given end.
+/// The default upper bound of an integer `generate_series` that has no `stop` argument.
 const STOP: i64 = 0xffff_ffff;
 /// The estimated cost while the ends of the series are unknown.
 const COST_UNKNOWN: f64 = 1e12;
 
-/// Registers the table.
+/// Registers the table-valued function `generate_series`.
 pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
     const MODULE: Module<'_, Series> = Module::eponymous_only_module();
     connection.create_module(c"generate_series", &MODULE, Some(desk))
@@ -56,8 +56,8 @@ unsafe impl<'vtab> VTab<'vtab> for Series {
         Ok((Cow::Borrowed(columns), series))
     }
 
-    /// Turns the arguments, which are conditions on hidden columns, into a plan with one bit for
-    /// each.
+    /// Plans a scan of `generate_series`: passes its arguments, which SQLite presents as
+    /// constraints on hidden columns, to the cursor. The index number has a bit for each one given.
     fn best_index(&self, info: &mut IndexInfo) -> Result<bool> {
         let mut found = [None; 3];
         for (at, constraint) in info.constraints().enumerate() {

@@ -13,41 +13,46 @@ use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, some,
 use crate::report::Report;
 
 const TREE: &str = "MAODV";
-/// The paper's variant: only members keep packets, so walks do the repair.
+/// The label of the Anonymous Gossip paper's protocol: only group members retain packets, so losses
+/// are repaired by random walks.
 const PAPER: &str = "MAODV + gossip";
 const FLOOD: &str = "flood";
 const FLOOD_GOSSIP: &str = "flood + gossip";
-/// The default settings.
+/// The label of Spinglass's ad hoc protocol with its default settings.
 const OURS: &str = "relays + gossip";
 const COMPARED: [&str; 5] = [TREE, PAPER, FLOOD, FLOOD_GOSSIP, OURS];
 
-/// MAODV's hellos in milliseconds: the tuned one, and others beside it.
+/// The tuned interval between MAODV's hello messages, in milliseconds. `TUNINGS` lists the
+/// alternatives it is compared with.
 const HELLO_MS: u64 = 500;
 const TUNINGS: [(&str, u64); 3] =
     [("MAODV 2000 ms", 2000), ("MAODV 1000 ms", 1000), ("MAODV 250 ms", 250)];
-/// The default settings with troubles.
+/// The label of the run with default settings in which 40 % of the nodes switch off midway.
 const OUTAGE: &str = "40 % off";
 const LOSSY: &str = "30 % loss";
 const ISLANDS: &str = "islands";
 
-/// The range for all figures that are not drawn over it.
+/// The radio range, in metres, of all runs that do not vary it.
 const RANGE: f64 = 65.0;
 
-/// Settings of the experiment.
+/// Settings of the experiment that measures message loss in a mobile ad hoc network, with and
+/// without gossip repair.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Adhoc {
-    /// The number of nodes.
+    /// The number of mobile nodes in the simulated network.
     pub nodes: usize,
-    /// The radios' ranges in metres. Each runs at the first and at the last speed.
+    /// The radio ranges to simulate, in metres. Each is run at the first and the last of `speeds`.
     pub ranges: Vec<f64>,
     /// The nodes' highest speeds in metres a second.
     pub speeds: Vec<f64>,
-    /// Other numbers of nodes, at the same density; they run with the first two seeds.
+    /// Additional network sizes to simulate at the same node density, using only the first two
+    /// random seeds.
     pub more_nodes: Vec<usize>,
-    /// The seconds of the first and the last message, and of the end.
+    /// The times of the first message, the last message and the end of a run, in seconds from its
+    /// start.
     pub times: [u32; 3],
-    /// Seeds.
+    /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
 }
 
@@ -89,7 +94,7 @@ fn measured(outcome: &Outcome) -> Measured {
 }
 
 impl Adhoc {
-    /// The first and the last speed.
+    /// The first and last entries of `speeds`, which serve as the slow and the fast scenario.
     fn slow_and_fast(&self) -> [f64; 2] {
         [self.speeds.first(), self.speeds.last()].map(|it| it.copied().unwrap_or_default())
     }

@@ -7,10 +7,10 @@ use super::{
 use crate::experiment::{Point, Results};
 use crate::report::{Bar, Plot, Report, Series};
 
-/// Below this range, islands decide what members get.
+/// The radio range, in metres, below which delivery is limited mainly by network partitions.
 const CONNECTED: f64 = 55.0;
 
-/// The runs of one network.
+/// A view of the results for one combination of node count, radio range and speed.
 #[derive(Clone, Copy)]
 struct Cell<'a> {
     results: &'a Results,
@@ -28,7 +28,7 @@ impl Cell<'_> {
             .unwrap_or_else(|| Point::exact(self.range, 0.0))
     }
 
-    /// The mean over the seeds.
+    /// The mean of `measure` for `protocol` over all random seeds.
     fn of(self, protocol: &str, measure: &str) -> f64 {
         self.point(protocol, measure).mean
     }
@@ -37,7 +37,8 @@ impl Cell<'_> {
         self.of(protocol, measure) / self.of(protocol, base).max(1.0)
     }
 
-    /// MAODV's loss over that with gossip. The latter counts as at least a tenth of a message.
+    /// The factor by which gossip reduces MAODV's message loss. The loss with gossip counts as at
+    /// least 0.1 messages.
     fn gain(self) -> f64 {
         self.of(TREE, "lost") / self.of(PAPER, "lost").max(0.1)
     }
@@ -53,7 +54,8 @@ impl Cell<'_> {
     }
 }
 
-/// Draws all protocols. The bars of `mean` reach from the least to the most that a member got.
+/// Plots `measure` with one series per protocol. For `mean`, the error bars span the fewest to the
+/// most messages that any member received.
 fn plot(title: &str, axes: [&str; 2], measure: &str, cells: &[(f64, Cell<'_>)]) -> Plot {
     let series = COMPARED.map(|name| {
         let point = |(x, cell): &(f64, Cell<'_>)| {

@@ -2,12 +2,14 @@
 
 use std::ops::Range;
 
-/// The course of a run, by tenths of a second.
+/// Measurements of one flow control run: send and receive rates for each 100 ms slot, and totals
+/// for loss and lateness.
 #[derive(Debug, Default)]
 pub(super) struct Course {
     /// Bytes per second that a healthy member got, by sender.
     pub(super) got: Vec<Vec<f64>>,
-    /// The pace of all senders together.
+    /// The combined send rate (pace) of all senders at the end of each 100 ms slot, in bytes per
+    /// second.
     pub(super) paces: Vec<f64>,
     /// The share of healthy members that got everything.
     pub(super) whole: f64,
@@ -31,23 +33,27 @@ impl Course {
         self.got.iter().filter_map(|got| got.get(slot)).sum()
     }
 
-    /// The mean rate in these slots, as far as there are any; else 0.
+    /// Returns a healthy member's mean receive rate over these 100 ms slots, in bytes per second,
+    /// or 0 if none of them was measured.
     pub(super) fn rate(&self, slots: Range<usize>) -> f64 {
         mean((slots.start..slots.end.min(self.paces.len())).map(|slot| self.total(slot)))
     }
 
-    /// The mean pace in these slots.
+    /// Returns the senders' mean combined send rate (pace) over these 100 ms slots, in bytes per
+    /// second.
     pub(super) fn pace(&self, slots: Range<usize>) -> f64 {
         mean(self.paces.iter().take(slots.end).skip(slots.start).copied())
     }
 
-    /// The first slot from which the rate is at least this for a second.
+    /// Returns the first 100 ms slot, at or after `from`, that begins a second with a mean receive
+    /// rate of at least `rate`.
     pub(super) fn reaches(&self, from: usize, rate: f64) -> Option<usize> {
         let last = self.paces.len().saturating_sub(10);
         (from..=last).find(|slot| self.rate(*slot..slot + 10) >= rate)
     }
 
-    /// The first slot at whose end the pace was at most this.
+    /// Returns the first 100 ms slot, at or after `from`, at whose end the combined send rate was
+    /// at most `pace`.
     pub(super) fn falls(&self, from: usize, pace: f64) -> Option<usize> {
         (from..self.paces.len()).find(|slot| self.paces[*slot] <= pace)
     }

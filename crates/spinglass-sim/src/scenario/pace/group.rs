@@ -15,29 +15,33 @@ use crate::world::{Machine, World};
 const BURST: Duration = Duration::from_millis(50);
 /// Bytes that all members together may buffer.
 const BUFFERS: usize = 4 << 30;
-/// The latency from which members are configured for wide links.
+/// The round-trip time, in milliseconds, from which members use the WAN configuration instead of
+/// the LAN one.
 const WIDE_MS: f64 = 20.0;
 
-/// The pace of the senders.
+/// How the senders' rate is set: fixed, or found by flow control.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pace {
-    /// This many bytes per second, by all of them together.
+    /// A fixed send rate, in bytes per second for all senders together.
     Fixed(u64),
     /// The rate that the senders' flow control finds.
     Found,
 }
 
-/// A group, and what it is offered.
+/// The configuration of one flow control run: the group, how its send rate is set, and the offered
+/// load.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Group<'a> {
     pub(super) parameters: &'a Parameters,
     pub(super) pace: Pace,
-    /// Bytes of messages per second, of all senders together. Infinite: as many as they accept.
+    /// The offered load of all senders together, in message bytes per second. If infinite, senders
+    /// publish as fast as their queues accept.
     pub(super) offer: f64,
 }
 
 impl Group<'_> {
-    /// Makes the group. Also returns a member of each machine, and its speed.
+    /// Creates the simulated group. Also returns, for each simulated machine, one of its members
+    /// and its CPU speed.
     pub(super) fn make(&self) -> (World, Vec<(usize, f64)>) {
         let parameters = self.parameters;
         let Parameters { members, network, .. } = *parameters;
@@ -97,7 +101,8 @@ fn conditions(parameters: &Parameters) -> Network {
     network
 }
 
-/// Members in trouble: the last ones of the group.
+/// The index ranges of the members with each kind of injected fault. They are the group's last
+/// members.
 pub(super) struct Troubled {
     pub(super) cut_off: Range<usize>,
     hostile: Range<usize>,
@@ -120,7 +125,8 @@ impl Troubled {
         Self { asleep, slow, hostile, cut_off: last(trouble.cut_off) }
     }
 
-    /// All members before this one are healthy.
+    /// Returns the index of the first member with an injected fault. All members before it are
+    /// healthy.
     pub(super) fn first(&self) -> usize {
         self.cut_off.start
     }
@@ -137,7 +143,8 @@ impl Claim {
 }
 
 impl Parameters {
-    /// Gives the members their processors. Returns a member of each machine, and its speed.
+    /// Assigns the members to simulated machines. Returns, for each machine, one of its members and
+    /// its CPU speed.
     fn furnish(&self, world: &mut World, troubled: &Troubled) -> Vec<(usize, f64)> {
         let Self { members, cores, speed, ref trouble, .. } = *self;
         let machine = |cores, speed| Machine { speed, ..Machine::new(cores) };

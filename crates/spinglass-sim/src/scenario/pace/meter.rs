@@ -10,34 +10,34 @@ pub(super) const SLOT_NANOS: u64 = 100_000_000;
 /// Nanoseconds after which a delivery is late.
 pub(super) const LATE_NANOS: u64 = 1_000_000_000;
 
-/// Deliveries to healthy members.
+/// Records the throughput, lateness and order of deliveries to healthy members.
 #[derive(Debug, Default)]
 pub(super) struct Meter {
-    /// The time of the first slot.
+    /// The virtual time at which the first 100 ms measurement slot begins, in nanoseconds.
     pub(super) start: u64,
-    /// The streams, by sender.
+    /// The publish times and delivered bytes of each sender's messages, by sender index.
     pub(super) streams: Vec<Stream>,
-    /// The receivers, by member; `None` for members in trouble.
+    /// Delivery statistics by member index, or `None` for a member with an injected fault.
     pub(super) receivers: Vec<Option<Receiver>>,
 }
 
-/// The messages of a sender.
+/// When one sender's messages were published, and how many of their bytes were delivered over time.
 #[derive(Debug, Default)]
 pub(super) struct Stream {
     /// When each message was published.
     pub(super) sent: Vec<u64>,
-    /// Bytes that all healthy members got, by slot.
+    /// This sender's bytes delivered in each 100 ms slot, summed over all healthy members.
     pub(super) got: Vec<u64>,
 }
 
-/// A healthy member.
+/// The delivery statistics of one member that has no injected fault.
 #[derive(Debug, Default)]
 pub(super) struct Receiver {
     /// Messages delivered.
     pub(super) count: u64,
     /// Packets missed for good.
     pub(super) gaps: u64,
-    /// Messages that came late.
+    /// The number of messages delivered more than one second after they were published.
     pub(super) late: u64,
     /// The time of the last delivery.
     pub(super) last: u64,
@@ -79,7 +79,8 @@ impl Receiver {
         self.next[sender] = index + 1;
     }
 
-    /// Notes that nothing came since the last delivery. Silence before the first does not count.
+    /// Updates the longest stall with the time since the last delivery. The wait for the first
+    /// delivery does not count.
     pub(super) fn pause(&mut self, now: u64) {
         if self.last > 0 {
             self.stall = self.stall.max(now - self.last);

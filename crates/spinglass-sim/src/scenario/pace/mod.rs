@@ -15,10 +15,11 @@ use spinglass_core::Load;
 use course::Course;
 use group::{Group, Pace};
 
-/// Parameters of an experiment. Shares are from 0 to 1.
+/// Parameters of the flow control experiment, which tests whether senders find the rate that their
+/// group can sustain. Fractions are from 0 to 1.
 #[derive(Debug, Clone, Serialize)]
 pub struct Parameters {
-    /// The group's size.
+    /// The number of members in the simulated group.
     pub members: usize,
     /// Number of members that publish.
     pub senders: usize,
@@ -30,40 +31,41 @@ pub struct Parameters {
     pub multicast: bool,
     /// Processors that all members share; 0: each has one of its own.
     pub cores: u32,
-    /// The processors' speed; 1 is that of a measured one.
+    /// The speed of the simulated CPUs, relative to the real CPU on which processing costs were
+    /// measured.
     pub speed: f64,
-    /// Bytes that a socket holds.
+    /// The size of each member's socket buffer, in bytes.
     pub socket_bytes: usize,
-    /// Conditions that are the same for all members.
+    /// The network's loss, latency and bandwidth, which are the same for all members.
     pub network: Conditions,
-    /// Troubles of some members.
+    /// The faults injected into some members, such as pauses, slow CPUs or disconnection.
     pub trouble: Trouble,
-    /// A time in which all processors are slower.
+    /// An optional period during which all simulated CPUs are slowed down.
     pub fall: Option<Fall>,
     /// The rates at which messages are offered, as multiples of the best fixed rate: one run each.
     /// 0 means as many as senders accept.
     pub offers: Vec<f64>,
     /// Seconds of each run.
     pub seconds: u32,
-    /// The standard that a run is compared with.
+    /// The baseline against which the throughput under flow control is compared.
     pub beside: Beside,
-    /// The seed.
+    /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// The standard that the found pace is compared with.
+/// The baseline against which the send rate found by flow control is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Beside {
-    /// The best fixed rate of the same group.
+    /// Compares with the highest fixed send rate that the same group sustains.
     Best,
-    /// The found pace of a group without loss and trouble.
+    /// Compares with the rate that flow control finds in a group without loss or injected faults.
     Calm,
-    /// Nothing.
+    /// Measures no baseline, and makes no comparison.
     Nothing,
 }
 
-/// Conditions of the network.
+/// The simulated network's loss, round-trip time and link bandwidth.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 pub struct Conditions {
     /// The probability that a datagram is lost.
@@ -76,10 +78,10 @@ pub struct Conditions {
     pub link_rate: u64,
 }
 
-/// Troubles of some members. Senders have none; a member has one at most.
+/// The faults injected into some members. Senders get none, and each other member gets at most one.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Trouble {
-    /// The share of members that sleep.
+    /// The fraction of members that pause during random 100 ms slots.
     pub asleep: f64,
     /// The probability that a sleeper sleeps through a slot of 100 ms.
     pub probability: f64,
@@ -109,7 +111,8 @@ impl Default for Trouble {
     }
 }
 
-/// The answers of hostile members to senders' questions.
+/// The false feedback that hostile members give when a sender's flow control asks whether they keep
+/// up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Claim {
@@ -117,7 +120,7 @@ pub enum Claim {
     Strained,
     /// Hostile members claim to keep up.
     Calm,
-    /// Nothing, as members of 0.1.0.
+    /// Hostile members send no flow control feedback, like members of version 0.1.0.
     Nothing,
 }
 
@@ -126,18 +129,19 @@ pub const CUT_AFTER_SECONDS: f64 = 5.0;
 /// Seconds for which members stay cut off.
 pub const CUT_SECONDS: f64 = 10.0;
 
-/// A time in which all processors are slower.
+/// A period during which all simulated CPUs are slowed down.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Fall {
     /// Seconds until the slowdown begins.
     pub after_seconds: f64,
     /// The duration of the slowdown, in seconds.
     pub seconds: f64,
-    /// The speed that is left, as a share.
+    /// The CPU speed during the slowdown, as a fraction of the normal speed.
     pub to: f64,
 }
 
-/// A run at a fixed rate.
+/// The result of one run at a fixed send rate, in the search for the highest rate that the group
+/// sustains.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Trial {
     /// The pace of all senders together, in bytes per second.
@@ -151,60 +155,70 @@ pub struct Trial {
 /// Results of an experiment. Rates are bytes of messages per second at a healthy member.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// The experiment's parameters.
+    /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// The best fixed rate, or that of the calm group. 0 if there is none.
+    /// The baseline throughput, in bytes per second: that at the best fixed rate, or that of the
+    /// group without faults. 0 if there is no baseline.
     pub reference: f64,
     /// The trials of the search for the reference rate.
     pub trials: Vec<Trial>,
-    /// Results for each of the offers.
+    /// The results for each offered load in `Parameters::offers`.
     pub runs: Vec<Found>,
 }
 
-/// Results of a run with found paces. Times are in seconds; `None`: it did not happen.
+/// Results of a run in which flow control sets the send rates. Times are in seconds, and `None`
+/// means that the event did not happen.
 #[derive(Debug, Clone, Serialize)]
 pub struct Found {
-    /// The offer: see [`Parameters::offers`].
+    /// The offered load, as a multiple of the best fixed rate: see [`Parameters::offers`].
     pub offer: f64,
-    /// Time until a healthy member got 90 % of the reference for a second.
+    /// Seconds until a healthy member's throughput first averaged 90 % of the baseline for one
+    /// second.
     pub find_seconds: Option<f64>,
-    /// The mean rate after the first five seconds, without a fall.
+    /// A healthy member's mean throughput in bytes per second, after the first five seconds and
+    /// before any CPU slowdown.
     pub rate: f64,
-    /// The mean rate over the reference, or over what is offered if that is less.
+    /// The mean throughput divided by the baseline, or by the offered load if that is lower.
     pub share: Option<f64>,
     /// Share of the datagrams of the first five seconds that sockets and links had no room for.
     pub early_loss: f64,
     /// Packets that healthy members missed for good.
     pub gaps: u64,
-    /// Messages that healthy members neither got nor missed in a gap.
+    /// Messages that healthy members lost silently: neither delivered nor reported in a gap notice.
     pub untold: u64,
     /// The longest time in which a healthy member got nothing.
     pub stall_seconds: f64,
     /// How evenly the senders shared the rate in the worst five seconds, from five seconds after
     /// the last of them began [Jain's index].
     pub fairness: f64,
-    /// Time from the fall until the pace was below what is left.
+    /// Seconds from the start of the CPU slowdown until the send rate had dropped to the remaining
+    /// capacity.
     pub below_seconds: Option<f64>,
-    /// Time from the end of the fall until a healthy member got 90 % of the reference for a second.
+    /// Seconds from the end of the CPU slowdown until a healthy member's throughput again averaged
+    /// 90 % of the baseline for one second.
     pub back_seconds: Option<f64>,
-    /// How often senders lowered their pace.
+    /// The number of times that flow control lowered a sender's rate.
     pub brakes: u64,
-    /// Violated invariants of the pace.
+    /// Descriptions of the flow control invariants that the run violated.
     pub violations: Vec<String>,
 }
 
-/// Seconds of a trial.
+/// The duration, in seconds, of each run in the search for the best fixed send rate.
 const TRIAL_SECONDS: u32 = 6;
-/// The lowest pace that a sender finds, where the search begins.
+/// The lowest send rate that flow control sets, in bytes per second. Also the lower bound of the
+/// search for the best fixed rate.
 const FLOOR: u64 = 64 << 10;
 /// The highest fixed rate that is tried.
 const FASTEST: u64 = 64 << 20;
-/// The share of the reference that counts as found.
+/// The fraction of the baseline throughput at which flow control counts as having found the right
+/// rate.
 const FOUND: f64 = 0.9;
-/// Tenths of a second that are left out of the mean rate, and of the senders' shares.
+/// The number of initial 100 ms slots that are excluded from the mean throughput and from the
+/// fairness among senders.
 const EARLY: usize = 50;
 
-/// Runs the experiment.
+/// Measures the baseline throughput, then runs the group under flow control at each offered load
+/// and compares the results.
 pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let mut trials = Vec::new();
     let reference = match parameters.beside {
@@ -256,7 +270,8 @@ fn best(parameters: &Parameters, trials: &mut Vec<Trial>, progress: &mut dyn FnM
 }
 
 impl Parameters {
-    /// Compares a run with the reference.
+    /// Computes a flow control run's results from its measurements, relative to the baseline
+    /// throughput `reference`.
     fn judge(&self, offer: f64, reference: f64, course: &Course) -> Found {
         let is_known = reference > 0.0;
         let reach = if offer > 0.0 { offer.min(1.0) } else { 1.0 } * reference;

@@ -13,47 +13,53 @@ use crate::world::World;
 
 /// How often senders publish.
 const TICK: Duration = Duration::from_millis(1);
-/// Ticks per slot.
+/// The number of publishing ticks in one 100 ms measurement slot.
 const SLOT_TICKS: u64 = SLOT_NANOS / TICK.as_nanos() as u64;
 /// Time before the first message.
 const WARM_UP: Duration = Duration::from_secs(1);
-/// Slots after the last message, in which members get what is under way.
+/// The maximum number of 100 ms slots to wait for messages in flight at the end of a fixed-rate
+/// run.
 const SETTLE_SLOTS: u64 = 30;
-/// Final slots under flow control: each missing packet must arrive or become a
-/// gap. An overloaded member waits 10 s for one, and the queues of several senders drain at a
-/// fraction of the rate.
+/// The most 100 ms slots to wait at the end of a flow control run for each missing packet to arrive
+/// or become a gap. An overloaded member waits 10 s for a packet, and several senders' queues drain
+/// at a fraction of the rate.
 const FOUND_SETTLE_SLOTS: u64 = 500;
-/// More senders than this share the floors of this many, down to an eighth each.
+/// Up to this many senders each get the full minimum send rate. More senders divide that total
+/// among them, down to an eighth of the minimum each.
 const FEW_SENDERS: u64 = 4;
-/// Slots whose losses count as early.
+/// The number of initial 100 ms slots over which start-up loss (`early_loss`) is measured.
 const EARLY_SLOTS: u64 = 50;
-/// Questions per round that a sender may ask, and that a member may answer.
+/// The most flow control queries that a sender may send per round. `REPORTS_MAX` is the limit on a
+/// member's replies.
 const ASKS_MAX: u64 = 16;
 const REPORTS_MAX: u64 = 64;
-/// Members of the largest group in which each is asked again and again.
+/// The largest group size at which flow control repeatedly asks every member whether it keeps up.
 const ASKED_MAX: usize = 33;
 /// The default of `multicast.tree_arity`.
 const ARITY: usize = 8;
-/// Slots for which a member's answer may count.
+/// The number of 100 ms slots for which a member's overload report may justify lowering a send
+/// rate.
 const VOTE_SLOTS: u64 = 20;
 
-/// A member that publishes, and the application that has it do so.
+/// The state of the simulated application that publishes at one sender.
 #[derive(Debug, Default)]
 struct Publisher {
-    /// Messages that are due.
+    /// The number of messages, possibly fractional, that are due but not yet published.
     due: f64,
-    /// Bytes that the member accepted.
+    /// The total message bytes that the sender's queue has accepted.
     accepted: usize,
-    /// Accepted bytes that were sent until the last slot, and in the last two slots.
+    /// The total bytes that had left the send queue by the end of the last 100 ms slot. `lately`
+    /// has the bytes sent in each of the last two slots.
     left: usize,
     lately: [usize; 2],
-    /// The time since which it accepts nothing, and the bytes that waited then.
+    /// While the send queue is full: the time of its first refusal, in nanoseconds, and the bytes
+    /// queued then.
     refused: Option<(u64, usize)>,
-    /// The publisher's last pace.
+    /// The sender's rate limit (pace) at the end of the last slot, in bytes per second.
     pace: u64,
 }
 
-/// The state of a run.
+/// A flow control simulation in progress, with its publishers and measurements.
 struct Run<'a> {
     group: Group<'a>,
     world: World,
@@ -61,14 +67,15 @@ struct Run<'a> {
     topic: TopicId,
     publishers: Vec<Publisher>,
     course: Course,
-    /// A member of each machine, and the machine's speed.
+    /// For each simulated machine, the index of one of its members and its normal CPU speed.
     machines: Vec<(usize, f64)>,
     /// By member: rounds in which it did not keep up, and the slot in which it last did not.
     overloaded: Vec<(u64, Option<u64>)>,
 }
 
 impl Group<'_> {
-    /// Runs the group for a while. A run at a fixed rate ends early if it is too much.
+    /// Simulates the group for `seconds` and returns the measurements. A fixed-rate run ends early
+    /// if the group can't sustain the rate.
     pub(super) fn run(&self, seconds: u32, progress: &mut dyn FnMut(f64)) -> Course {
         let mut run = Run::new(*self);
         run.world.run(WARM_UP, &mut run.meter);
@@ -110,7 +117,8 @@ impl<'a> Run<'a> {
         Self { group, world, meter, topic, publishers, course, machines, overloaded }
     }
 
-    /// Begins and ends what happens at this slot.
+    /// Starts or ends the CPU slowdown and the network partition, if they are scheduled for this
+    /// 100 ms slot.
     fn change(&mut self, slot: u64) {
         let is_at = |seconds: f64| (seconds * 10.0) as u64 == slot;
         if let Some(fall) = self.group.parameters.fall {
@@ -131,7 +139,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Has each sender publish what is due at this tick, as far as it accepts it.
+    /// Publishes the messages that are due at this tick from each sender, until its send queue is
+    /// full.
     fn publish(&mut self, tick: u64) {
         let Parameters { senders, stagger_seconds, bytes, .. } = *self.group.parameters;
         let now = self.world.now().monotonic.as_nanos();
@@ -163,7 +172,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Notes the paces at the end of a slot, and checks them.
+    /// Records the send rates at the end of a 100 ms slot, and checks the flow control invariants.
     fn poll(&mut self, slot: u64) {
         let now = self.world.now().monotonic.as_nanos();
         let (mut pace, mut brakes) = (0, 0);
@@ -195,8 +204,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Notes which members do not keep up. If a pace fell, many of them must not have kept up
-    /// lately, in a group in which each member is asked.
+    /// Records which members are overloaded. If a send rate fell, checks that enough members were
+    /// overloaded recently, provided that the group is small enough for all to be asked.
     fn note_overloaded(&mut self, slot: u64, fell: bool) {
         for (member, (rounds, last)) in self.overloaded.iter_mut().enumerate() {
             let now = self.world.stats(member).strained_rounds;
@@ -224,7 +233,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Counts questions and answers about the pace.
+    /// Returns a violation for each member that sent more flow control queries or reports than the
+    /// per-round limits allow.
     fn check_questions(&self) -> Vec<String> {
         let over = |member: usize| {
             let stats = self.world.stats(member);
@@ -238,7 +248,8 @@ impl<'a> Run<'a> {
         (0..self.world.len()).filter_map(over).collect()
     }
 
-    /// Messages of others that were published up to this time, by member.
+    /// Returns a function that gives, for a member, the number of messages that the other members
+    /// published up to the time `until`.
     fn sent(&self, until: u64) -> impl Fn(usize) -> u64 + use<> {
         let sent = |stream: &Stream| stream.sent.partition_point(|sent| *sent <= until) as u64;
         let streams: Vec<u64> = self.meter.streams.iter().map(sent).collect();
@@ -266,7 +277,7 @@ impl<'a> Run<'a> {
         late * 100 > all || with_gaps * 20 > members
     }
 
-    /// Waits for what is under way, and sums up.
+    /// Ends the run: waits for messages in flight, and returns the final measurements.
     fn end(mut self) -> Course {
         let now = self.world.now().monotonic.as_nanos();
         for receiver in self.meter.receivers.iter_mut().flatten() {
@@ -310,7 +321,8 @@ impl<'a> Run<'a> {
 }
 
 impl Publisher {
-    /// Compares what left in a slot with the pace, and the pace with its bounds.
+    /// Checks that the send rate is at least `floor`, that the bytes sent in this slot respect the
+    /// rate, and that the queue is not stuck. Returns any violation.
     fn check(&self, pace: u64, floor: u64, waiting: usize, now: u64) -> Option<String> {
         if pace < floor {
             return Some(format!("PC-1: a pace of {pace}"));

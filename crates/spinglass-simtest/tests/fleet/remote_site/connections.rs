@@ -19,8 +19,8 @@ fn link(kbit: u32, round_trip_ms: u32, loss: f64) -> Link {
     Link { round_trip, byte_time, loss, is_duplex: true, ..Link::default() }
 }
 
-/// Three servers store the given number of values of a megabyte. Then the remote agent starts, and
-/// the seed publishes on the topic `bulk` as fast as it may, if that has a subscriber.
+/// Has three servers store `values` values of 1 MB, then runs `remote` at the remote agent. Machine
+/// `SEED` publishes on `bulk` at full speed once a message arrives on `wanted`.
 fn run<T: 'static>(
     (seed, link): (u64, &Link),
     (values, role): (usize, VotingRole),
@@ -44,7 +44,7 @@ fn run<T: 'static>(
     })
 }
 
-/// The link needs 62 s for the value alone.
+/// At 128 kbit/s, the 1 MB value alone takes 62 s to cross the link.
 #[test]
 fn a_large_read_outlasts_every_timeout_and_small_ones_overtake_it() {
     let client = (1, VotingRole::Client);
@@ -71,7 +71,7 @@ fn a_large_read_outlasts_every_timeout_and_small_ones_overtake_it() {
     assert!(took < 100 * S && slowest < 2 * S);
 }
 
-/// The snapshot has the values, and 16 MiB of their history.
+/// The snapshot holds 20 values of 1 MB each, plus 16 MiB of the store's history.
 #[test]
 fn a_new_replica_gets_its_snapshot_within_twice_the_time_that_the_link_needs() {
     let snapshot = 20 * MEGABYTE + (16 << 20);

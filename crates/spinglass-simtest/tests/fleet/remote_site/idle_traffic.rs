@@ -9,7 +9,8 @@ use spinglass::{StoreRole, VotingRole};
 use super::{REMOTE, SEED, simulation, start};
 
 const ROUND_TRIP: Duration = Duration::from_millis(60);
-/// A member announces packets more often until it has received enough to measure their loss.
+/// The time before idle traffic is measured. It is long because a member announces packets more
+/// often until it has received enough to measure the loss.
 const WARM_UP: Duration = Duration::from_secs(300);
 const SAMPLE_TIME: Duration = Duration::from_secs(120);
 const MONTH: Duration = Duration::from_secs(30 * 24 * 3_600);
@@ -19,8 +20,8 @@ const SERVER: Option<VotingRole> = Some(VotingRole::Server);
 const CLIENT: Option<VotingRole> = Some(VotingRole::Client);
 const PROGRAM: Option<VotingRole> = None;
 
-/// The remote agent's part in the store, and its traffic in gigabytes per month. `roles` begins
-/// with its own. If the store is used, each agent writes one key after its start.
+/// Returns the remote agent's role in the store, and its idle traffic in gigabytes per month.
+/// `roles[0]` configures that agent. With `uses_store`, each agent writes one key after it starts.
 fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole, f64) {
     let (simulation, link) = simulation(1, roles.len(), ROUND_TRIP);
     let (role, bytes) = simulation.block_on(async move {
@@ -44,7 +45,8 @@ fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole
     (role, gigabytes)
 }
 
-/// The leader of fewer than five keepers keeps polling for volunteers, unless they are servers.
+/// A store's leader with fewer than five voting replicas keeps looking for more, unless the voters
+/// are configured as servers.
 #[test]
 fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
     let (_, without_vacancy) = measure(&[CLIENT, SERVER, SERVER, SERVER, PROGRAM], true);
@@ -52,7 +54,7 @@ fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
     assert!(with_vacancy < 1.15 * without_vacancy);
 }
 
-/// Prints the figures of the manual.
+/// Also prints the monthly idle traffic for each store role, which the manual quotes.
 #[test]
 fn each_role_stays_within_its_budget() {
     let budgets: [(&[_], _, _, _); 5] = [

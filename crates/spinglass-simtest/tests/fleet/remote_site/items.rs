@@ -33,7 +33,8 @@ async fn list() -> usize {
     answer.items.len()
 }
 
-/// The announcements of so many topics do not fit the link while the reader waits for them.
+/// The link is too narrow to carry the announcements of all 200 topics within the time that the
+/// querying member waits for them.
 #[test]
 fn a_complete_answer_has_the_items_of_all_topics() {
     let mut counts = Vec::new();

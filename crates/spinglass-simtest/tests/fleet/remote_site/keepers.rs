@@ -46,7 +46,8 @@ fn a_remote_keeper_is_not_replaced_for_a_lost_message() {
     }
 }
 
-/// Each site has a candidate, whose beacons take long to reach the other.
+/// Each site has a candidate for creating the store, whose announcements (beacons) take long to
+/// reach the other site.
 #[test]
 fn two_sites_that_begin_to_write_at_once_found_one_store() {
     let has_one_store = |seed| {

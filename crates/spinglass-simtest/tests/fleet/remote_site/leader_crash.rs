@@ -11,7 +11,8 @@ use super::{REMOTE, SEED, simulation, start};
 const S: Duration = Duration::from_secs(1);
 const CRASH: Duration = Duration::from_secs(40);
 
-/// The time until the survivors can write, and whether both have kept their locks.
+/// Cuts off the store's leader. Returns the time until both other agents can write again, and
+/// whether both kept their locks.
 fn run(seed: u64, round_trip: Duration) -> (Duration, bool) {
     let (simulation, link) = simulation(seed, 3, round_trip);
     simulation.block_on(async move {

@@ -8,8 +8,8 @@ use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
 
 const S: Duration = Duration::from_secs(1);
 
-/// Whether the remote agent raises it while it publishes for a minute, and whether it still has it
-/// a minute after its subscriber was cut off.
+/// Returns whether the remote agent ever raises the `link_loss` alarm while publishing at this
+/// loss, and whether the alarm is active a minute after its subscriber was cut off.
 fn alarms(loss: f64) -> (bool, bool) {
     let link = Link { round_trip: S / 10, loss, ..Link::default() };
     simulation_with(1, 2, &link).block_on(async {

@@ -26,7 +26,7 @@ async fn publish(node: &Node, count: u32, interval: Duration) {
     std::future::pending::<()>().await;
 }
 
-/// The mean delay of the messages.
+/// Receives `count` messages and returns their mean delivery latency. Panics on a gap.
 async fn receive(node: &Node, count: u32, interval: Duration) -> Duration {
     let (mut events, mut number, mut delays) = (node.topic("news").subscribe(), 0, Duration::ZERO);
     while number < count {
@@ -44,8 +44,8 @@ async fn receive(node: &Node, count: u32, interval: Duration) -> Duration {
     delays / count
 }
 
-/// Each subscriber is alone in its region, so eight copies of a message leave together. They take
-/// an eighth of the link, whose queue holds one.
+/// Each subscriber is alone in its region, so eight copies of each message are sent at once. They
+/// use an eighth of the link's capacity, but its queue holds only one copy.
 #[test]
 fn a_short_queue_does_not_drop_the_copies_of_a_light_stream() {
     const MESSAGES: u32 = 60;
@@ -104,7 +104,8 @@ fn replicas_behind_a_full_link_do_not_stall_a_local_quorum() {
     assert!(slowest < 100 * MS, "a write takes {slowest:?}");
 }
 
-/// Random loss on many light paths looks like a narrow link, until one of them delivers more.
+/// Random loss on many lightly used paths looks like a shared bottleneck link, until one path
+/// delivers at a higher rate.
 #[test]
 fn a_large_request_is_quick_on_one_of_many_wide_paths_with_random_loss() {
     let link = Link { round_trip: 2 * MS, loss: 0.2, ..Link::default() };

@@ -11,8 +11,8 @@ use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
 const S: Duration = Duration::from_secs(1);
 const TOPICS: usize = 1_000;
 
-/// Each topic gets one message, so only announcements show the remote site what it has lost.
-/// The announcements and the requests take many times the credit that their path has at first.
+/// Each topic gets one message, so the remote site learns of a loss only from announcements. Those
+/// and the repair requests need many times the path's initial send credit.
 #[test]
 fn the_last_messages_of_many_topics_are_repaired_over_a_long_path() {
     let link = Link { round_trip: Duration::from_millis(300), loss: 0.05, ..Link::default() };

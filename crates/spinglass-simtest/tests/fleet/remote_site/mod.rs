@@ -34,23 +34,25 @@ const REMOTE: usize = 0;
 /// The machine that all agents have as their seed.
 const SEED: usize = 1;
 
-/// The remote site's link.
+/// The simulated network link between the remote site and the data centre, with its latency,
+/// bandwidth and loss.
 #[derive(Clone, Default)]
 struct Link {
     round_trip: Duration,
     byte_time: Duration,
     /// Other machines at the remote site.
     further_machines: Range<usize>,
-    /// Both directions, with the headers of IPv4 and UDP.
+    /// The total bytes sent to the link in both directions, including IPv4 and UDP headers.
     bytes: Rc<Cell<usize>>,
-    /// Whether each direction has the rate. If not, both share it.
+    /// Whether each direction of the link has the full bandwidth. If not, both directions share it.
     is_duplex: bool,
     busy_until: [Duration; 2],
-    /// The wait beyond which its queue drops datagrams, if it has a limit.
+    /// The queueing delay beyond which the link drops datagrams, or `None` for an unbounded queue.
     queue: Option<Duration>,
-    /// The longest wait in the queue.
+    /// The longest queueing delay that any datagram has had on the link so far.
     longest_wait: Rc<Cell<Duration>>,
-    /// The further wait behind another program's upload from the remote site.
+    /// Extra delay for datagrams from the remote site, which models queueing behind another
+    /// program's upload.
     upload_delay: Rc<Cell<Duration>>,
     /// The share of datagrams that are lost at random.
     loss: f64,

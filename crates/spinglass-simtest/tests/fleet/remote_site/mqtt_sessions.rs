@@ -48,7 +48,8 @@ fn publish(client: &mut Client, topic: &str, bytes: usize) {
     client.publish(message, None).unwrap();
 }
 
-/// Leaves sessions with one queued message each, and stops the agent after a further time.
+/// Creates `devices` persistent MQTT sessions with one queued message each, and stops their agent
+/// after `wait`.
 async fn fill_and_stop(devices: usize, bytes: usize, wait: Duration) {
     let (node, broker) = start_broker(SEED).await;
     sleep(15 * S).await;
@@ -62,7 +63,8 @@ async fn fill_and_stop(devices: usize, bytes: usize, wait: Duration) {
     let _ = node.leave(4 * S).await;
 }
 
-/// The sessions with a queued message that an agent has after 90 s.
+/// Starts an MQTT broker on `machine`, and returns how many of its sessions have one queued message
+/// 90 s into the simulation.
 async fn count_sessions(machine: usize) -> usize {
     let (_node, broker) = start_broker(machine).await;
     sleep(90 * S - time()).await;

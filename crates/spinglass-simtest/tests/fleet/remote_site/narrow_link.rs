@@ -29,12 +29,13 @@ impl Outcome {
     }
 }
 
-/// Both directions share its rate.
+/// Returns a link with a round trip of 80 ms, whose 1 Mbit/s is shared by both directions.
 fn narrow_link() -> Link {
     Link { round_trip: 80 * MS, byte_time: BYTE_TIME, ..Link::default() }
 }
 
-/// The seed sends the given number of bytes, and the remote agent waits for them.
+/// Runs `send` in the data centre and `receive` at the remote agent to transfer `bytes`. Measures
+/// the transfer, and the latency of local store writes meanwhile.
 fn run(
     link: Link,
     (role, bytes): (VotingRole, usize),
@@ -108,7 +109,8 @@ fn a_remote_keeper_catches_up_after_large_writes_and_delays_no_local_one() {
     assert_eq!(cases.map(is_well), [true; 3]);
 }
 
-/// The last packets wait for the link for longer than any member holds them for repairs.
+/// The last packets of the writes are queued for the link for longer than any member buffers them
+/// for repair.
 #[test]
 fn a_remote_keeper_catches_up_over_a_lossy_link() {
     let link = || Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
@@ -118,7 +120,8 @@ fn a_remote_keeper_catches_up_over_a_lossy_link() {
     assert!(times.iter().all(|time| *time < 2.0), "{times:?}");
 }
 
-/// A datagram takes the link longer than the pause after which a stream's tail is announced.
+/// On this link, transmitting one datagram takes longer than the idle time after which a stream's
+/// last packet is announced.
 #[test]
 fn a_remote_keeper_catches_up_over_the_narrowest_link() {
     let link = Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
@@ -146,7 +149,8 @@ fn a_topic_that_waits_for_the_link_delays_no_write() {
     assert!(run(narrow_link(), (VotingRole::Auto, 3 * MEGABYTE), publish, receive).is_well());
 }
 
-/// The pace keeps the shared send queue from ever running empty.
+/// The publisher's rate limit keeps its send queue, which both topics share, from ever becoming
+/// empty.
 #[test]
 fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
     let link = narrow_link();
@@ -217,7 +221,8 @@ fn a_close_succeeds_although_packets_wait_for_a_dead_subscriber() {
     assert_eq!(close_within(5 * S, true), [true, true, false]);
 }
 
-/// A turn of all topics takes the link a second.
+/// Serving each of the 100 backlogged topics once takes the link a second, which a store write must
+/// not wait for.
 #[test]
 fn the_store_overtakes_many_topics_that_wait_for_the_link() {
     let link = Link { is_duplex: true, queue: Some(100 * MS), ..narrow_link() };
@@ -260,7 +265,8 @@ fn the_store_overtakes_many_topics_that_wait_for_the_link() {
     assert!(times[times.len() / 2] < 3 * link.round_trip + 100 * MS);
 }
 
-/// They are only seconds old, so they are recent as well as retained.
+/// The messages are only seconds old when the subscription starts, so they count as recent packets
+/// as well as retained ones.
 #[test]
 fn a_late_subscriber_gets_large_retained_messages() {
     let publish = async |node: &Node, _: &Store| {

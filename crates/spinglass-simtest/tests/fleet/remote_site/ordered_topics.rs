@@ -80,7 +80,8 @@ fn a_slow_join_does_not_found_a_second_group() {
     }
 }
 
-/// Each leader that leaves causes an election, which at this distance pauses the group.
+/// Each leader that leaves causes an election, which pauses the ordered group at this round trip of
+/// 700 ms.
 #[test]
 fn keepers_that_leave_together_let_the_last_member_keep_its_group() {
     for seed in spinglass_testbed::seeds(0..8) {

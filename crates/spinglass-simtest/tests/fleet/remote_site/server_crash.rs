@@ -13,7 +13,8 @@ const MS: Duration = Duration::from_millis(1);
 const S: Duration = Duration::from_secs(1);
 const CRASH: Duration = Duration::from_secs(40);
 
-/// Starts a server that writes a key now and then. The seed founds the store.
+/// Starts a store server that writes a key about once a second. The server on machine `SEED` writes
+/// first, and so creates the store.
 fn start_server(machine: usize) {
     drop(start(machine, Some(VotingRole::Server), async move |store| {
         sleep(if machine == SEED { 10 * S } else { 20 * S }).await;
@@ -24,8 +25,8 @@ fn start_server(machine: usize) {
     }));
 }
 
-/// Runs a remote client once for the crash of each server. Other traffic adds a `delay` to the link
-/// from 3 s before that.
+/// Runs `client` at the remote site in several simulations, each of which cuts off one store
+/// server. Other traffic adds `delay` to the link from 3 s before that.
 fn with_each_crash<T: 'static>(
     (round_trip, delay): (Duration, Duration),
     client: impl AsyncFn(&Store) -> T + Copy + 'static,
@@ -72,7 +73,8 @@ fn a_write_to_a_lost_server_fails_early_and_the_next_one_succeeds() {
     assert!(times.iter().all(|time| *time < 9 * S));
 }
 
-/// The remote keeper answers the leader, but needs a minute for the writes that it has missed.
+/// The remote voting replica responds to the leader, but needs a minute to fetch the writes that it
+/// has missed.
 #[test]
 fn the_status_shows_an_outage_while_the_only_other_keeper_catches_up() {
     let link = Link { round_trip: 80 * MS, byte_time: 8 * MS / 1_000, ..Link::default() };

@@ -66,7 +66,8 @@ fn packets_that_arrive_after_their_sender_is_forgotten_are_not_delivered_again()
     }
 }
 
-/// `doctor` would advise to check clocks and regions.
+/// If the joining member's row were counted as misplaced, `spinglass doctor` would wrongly advise
+/// checking clocks and regions.
 #[test]
 fn a_seed_in_another_region_does_not_count_its_row_as_misplaced() {
     let stats = simulation(1, 2, 80 * MS).0.block_on(async {

@@ -22,7 +22,8 @@ const JOBS_MAX: usize = 40;
 struct Job {
     publisher: usize,
     published_at: Duration,
-    /// The agents whose workers the publisher must have known.
+    /// The agents whose workers had run long enough for the publisher to know them when it
+    /// published this job.
     known_workers: Vec<usize>,
     runs: usize,
     unmarked_runs: usize,

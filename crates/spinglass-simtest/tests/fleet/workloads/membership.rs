@@ -11,8 +11,8 @@ use crate::world::World;
 pub(super) struct Membership(pub(super) Rc<World>);
 
 impl Membership {
-    /// In a region with too many members, each shows that, unless all that it lists list it too.
-    /// Then one of those shows it.
+    /// Checks that a member of an overfull region has the `region_full` alarm. If all members that
+    /// it lists also list it, the alarm at one of those is enough.
     async fn check_refusal(&self, member: &Member) -> Result<(), Failure> {
         let (plan, mut beside) = (&self.0.plan, self.0.running());
         beside.retain(|it| plan.region_of(it.machine) == plan.region_of(member.machine));

@@ -27,16 +27,18 @@ pub(crate) type Task<T> = Pin<Box<dyn Future<Output = T>>>;
 pub(crate) type Probe = Task<Result<(), Failure>>;
 
 pub(crate) trait Workload {
-    /// The promise that a probe breaks if it does not return.
+    /// Returns the guarantee that counts as violated if this workload's `probe` never returns.
     fn promise(&self) -> Promise;
 
-    /// Starts its clients at a member that has just started.
+    /// Starts this workload's clients at a member that has just started.
     fn attach(self: Rc<Self>, _member: &Rc<Member>) {}
 
-    /// Checks, in a member's process, that it has what it is owed and that its calls succeed.
+    /// Checks, in a member's process, that the member has received everything guaranteed to it, and
+    /// that this workload's calls succeed there.
     fn probe(self: Rc<Self>, member: Rc<Member>) -> Probe;
 
-    /// Checks the whole history, and frees it.
+    /// Runs the workload's final checks on its recorded history of operations, and frees that
+    /// history.
     fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
         Box::pin(async {})
     }

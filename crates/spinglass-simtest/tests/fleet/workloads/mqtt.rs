@@ -26,9 +26,11 @@ type Id = (usize, usize);
 
 #[derive(Default)]
 struct Session {
-    /// When its subscription was acknowledged, and by which agent.
+    /// Each time at which this session's subscription was acknowledged, with the acknowledging
+    /// agent.
     subscribed: Vec<(Duration, usize)>,
-    /// Whether the client has ever got a new session in place of its own.
+    /// Whether a broker has ever given this client a fresh MQTT session instead of resuming its
+    /// existing one.
     has_substitute: bool,
     received: BTreeSet<Id>,
 }
@@ -194,7 +196,8 @@ impl Mqtt {
         }
     }
 
-    /// The time of the first subscription that its agent has had the time to save.
+    /// Returns the time from which the session must receive all messages: that of its first
+    /// subscription that an agent had time to persist.
     fn owed_since(&self, session: &Session) -> Option<Duration> {
         let is_saved = |(at, member): &&(Duration, usize)| self.has_outlasted(*member, *at);
         session.subscribed.iter().find(is_saved).map(|(at, _)| *at)
@@ -207,7 +210,8 @@ impl Mqtt {
                 && self.saved_until.borrow().get(&member).is_some_and(|it| *it >= change)
     }
 
-    /// A crash may lose the last second, and the writes that are under way.
+    /// Keeps recording the time up to which an agent's changes must be on disk. A crash may lose
+    /// the last second, and writes in progress.
     async fn track_saves(self: Rc<Self>, member: Rc<Member>) {
         while self.world.phase() < Phase::Idle {
             let start = time();
@@ -233,7 +237,8 @@ impl Mqtt {
         }
     }
 
-    /// Checks the messages that were published at a member's machine, also in earlier runs.
+    /// Checks that the subscribers received the acknowledged MQTT messages published at this
+    /// member's machine, including those from before a restart.
     fn check_delivered(&self, member: &Member) -> Result<(), Failure> {
         let published = self.published.borrow();
         for (subscriber, session) in self.sessions.borrow().iter().enumerate() {

@@ -21,7 +21,8 @@ pub(super) struct OrderedTopic {
     world: Rc<World>,
     /// The number of messages so far. Each has its own number as its content.
     published: Cell<usize>,
-    /// The message that came before each one, and the first reader that got both.
+    /// For each message number, the message that preceded it, and the first reader that received
+    /// both.
     predecessors: RefCell<BTreeMap<usize, (usize, usize)>>,
     /// Pairs of readers that have seen different orders. They may be in two groups, of which one
     /// must end with the event `Skipped`.

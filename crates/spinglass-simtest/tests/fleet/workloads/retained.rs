@@ -18,7 +18,7 @@ const TOPIC: &str = "retained";
 pub(super) struct Retained {
     world: Rc<World>,
     bytes: usize,
-    /// The publisher, once it has published all.
+    /// The member that published the retained messages, set once it has published all of them.
     publisher: RefCell<Option<Rc<Member>>>,
 }
 

@@ -25,7 +25,8 @@ impl Services {
         Self { world, registered: RefCell::default() }
     }
 
-    /// Each site has a service of its own, so that the others must ask for it.
+    /// Returns the name of the service registered at this machine's site. Each site has its own, so
+    /// that other sites must look it up remotely.
     fn name_at(&self, machine: usize) -> String {
         format!("web{}", self.world.plan.site_of(machine))
     }

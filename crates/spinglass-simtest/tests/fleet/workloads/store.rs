@@ -21,12 +21,14 @@ use crate::member::Member;
 use crate::world::World;
 
 const LOCK: &str = "leader";
-/// A value is the number of its write in this many digits, and padding.
+/// The number of digits at the start of each stored value that identify the write. The rest of the
+/// value is padding.
 const ID_BYTES: usize = 8;
 
 pub(super) struct Store {
     world: Rc<World>,
-    /// Stands for time 0 in the history.
+    /// The `Instant` that represents simulated time 0 in the history given to the linearizability
+    /// check.
     origin: Instant,
     calls: RefCell<Vec<Call>>,
     writes: Cell<usize>,
@@ -38,7 +40,7 @@ pub(super) struct Store {
 struct Grant {
     member: usize,
     fence: Position,
-    /// When its holder asked for it.
+    /// The time at which the holder requested the lock.
     asked_at: Duration,
     is_in_use: bool,
 }

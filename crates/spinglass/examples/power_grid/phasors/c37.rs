@@ -80,7 +80,8 @@ impl Frame {
         Self::new(COMMAND, id, UNIX_EPOCH.elapsed().unwrap_or_default(), &code.to_be_bytes())
     }
 
-    /// This configuration frame with another rate, which is its last field.
+    /// Returns a copy of this configuration frame with the data rate, its last field, set to
+    /// `rate`.
     pub(super) fn with_rate(&self, rate: u16) -> Self {
         Self::seal([&self.0[..self.0.len() - CRC_BYTES - 2], &rate.to_be_bytes()].concat())
     }

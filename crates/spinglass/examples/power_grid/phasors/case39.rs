@@ -4,7 +4,8 @@
 //! The figures are converted from `case39` of pandapower 3.5.6, which has them from PYPOWER; its
 //! licence is in `case39.LICENSE`. Generation at bus 31 is set to balance the load without losses.
 
-/// Load and generation in MW, and x and y in a drawing, from bus 1 on.
+/// The buses of the IEEE 39-bus grid, from bus 1 on: (load in MW, generation in MW, diagram x,
+/// diagram y).
 #[rustfmt::skip]
 pub(super) const BUSES: [(f64, f64, u16, u16); 39] = [
     (97.6, 0.0, 110, 280), (0.0, 0.0, 146, 236), (322.0, 0.0, 231, 237),

@@ -13,13 +13,13 @@ const NOMINAL_HZ: f64 = 60.0;
 const NOMINAL_SPEED: f64 = NOMINAL_HZ * TAU;
 /// The phase-to-ground voltage, at 345 kV between phases.
 const VOLTS: f32 = 199_186.0;
-/// A generator's inertia constant, and the lag of its governor.
+/// A generator's inertia constant in seconds. `GOVERNOR_S` is the lag of its governor.
 const INERTIA_S: f64 = 5.0;
 const GOVERNOR_S: f64 = 2.0;
 const DROOP: f64 = 0.05;
 /// Every bus has a little inertia, so that no system of equations needs solving.
 const BUS_INERTIA: f64 = 0.01;
-/// Damps the swings of neighbours against each other.
+/// The damping coefficient, in seconds, for oscillations between connected buses.
 const BRANCH_DAMPING_S: f64 = 0.005;
 const STEPS_PER_FRAME: u32 = 20;
 
@@ -39,7 +39,7 @@ pub(super) struct Grid {
 }
 
 impl Grid {
-    /// The grid in its steady state.
+    /// Creates the 39-bus grid and iterates its phase angles to the steady state.
     pub(super) fn new() -> Self {
         let buses = BUSES.map(|(load_mw, generated_mw, ..)| {
             let generated = generated_mw / 100.0;
@@ -66,7 +66,7 @@ impl Grid {
         surpluses
     }
 
-    /// Advances to the next frame.
+    /// Advances the grid simulation by one sensor frame interval, 1/`RATE` seconds.
     pub(super) fn step(&mut self) {
         let seconds = 1.0 / f64::from(RATE * STEPS_PER_FRAME);
         for _ in 0..STEPS_PER_FRAME {

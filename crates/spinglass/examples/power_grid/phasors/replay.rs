@@ -21,10 +21,11 @@ use super::{RATE, spawn};
 const TRIPPED_BUS: u16 = 32;
 /// The relay's receive limit for each sensor, in bytes per second.
 const LIMIT_PER_SENSOR: u64 = 16 << 10;
-/// Each sensor publishes this filler once a second. A receive limit reserves no room for streams
-/// that are silent before the storm.
+/// A dummy fault record that each sensor publishes once a second, because a receive limit reserves
+/// no bandwidth for streams that are silent before the storm.
 const FAULT_RECORD: [u8; 900] = [0; 900];
-/// A storm hits one in so many sensors, which then publishes so many records with each frame.
+/// A storm affects one in `STORM_SPREAD` sensors, each of which then publishes `STORM_SPREAD` fault
+/// records per frame.
 const STORM_SPREAD: usize = 8;
 
 pub(super) struct Replay {
@@ -36,7 +37,8 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    /// Starts the roles, and the sensors at the first `consumers` buses and at their producers.
+    /// Starts the subscriber nodes, and a sensor at each of the first `consumers` buses and at the
+    /// generators that supply them.
     pub(super) async fn start(consumers: u16, loss: f64) -> Result<Self> {
         let buses: BTreeSet<_> =
             (1..=consumers).flat_map(|it| [it, roles::producer_of(it)]).collect();
@@ -67,7 +69,8 @@ impl Replay {
         Ok(replay)
     }
 
-    /// Plays the scenario once, and checks what the roles have received.
+    /// Runs the generator-trip and storm scenario for `seconds`, and checks what each subscriber
+    /// received.
     pub(super) async fn play(&self, seconds: u32) -> Result<Vec<Check>> {
         self.send(seconds, true).await?;
         let has_all = async || Ok(self.tally.lock().await.has_all());
@@ -138,7 +141,7 @@ impl Replay {
     }
 }
 
-/// Starts a node for each role, and then one for each bus.
+/// Starts a node for each subscriber role (control, relay, market), then one for each grid bus.
 async fn start_nodes(buses: &BTreeSet<u16>, relay_limit: u64, loss: f64) -> Result<Vec<Arc<Node>>> {
     let roles = ROLES.iter().map(|(name, _)| name.to_string());
     let mut nodes: Vec<Arc<Node>> = Vec::new();

@@ -15,12 +15,13 @@ use super::server::{self, Feed, Feeds};
 use super::tally::{SharedTally, Tally};
 use super::{RATE, spawn};
 
-/// The name and share of each role.
+/// The name of each subscriber role, and the fraction of sensor frames that it subscribes to.
 pub(super) const ROLES: [(&str, f64); 3] = [("control", 1.0), ("relay", 0.2), ("market", 0.02)];
 pub(super) const CONTROL: usize = 0;
 pub(super) const RELAY: usize = 1;
 pub(super) const MARKET: usize = 2;
-/// Buses up to this one have a contract with one of the ten generators above it.
+/// The highest bus number of a consumer. Each consumer has a contract with one of the ten
+/// higher-numbered generator buses.
 pub(super) const CONSUMERS: u16 = 29;
 const CONTRACTS: &str = "grid/contracts";
 
@@ -38,7 +39,8 @@ pub(super) async fn put_contract(market: &Node, consumer: u16) -> Result<()> {
     Ok(market.items().put(CONTRACTS, &consumer.to_string(), contract, TTL_MAX).await?)
 }
 
-/// Waits for `count` contracts, and returns a role's share of each bus that they name.
+/// Waits for `count` contracts, and returns the fraction of frames that `role` should receive from
+/// each bus they name.
 async fn read_contracts(node: &Node, role: &str, count: usize) -> Result<BTreeMap<u16, f64>> {
     let query = async || node.items().query(CONTRACTS, None, TIMEOUT).await;
     wait_until("all contracts are known", async || Ok(query().await?.items.len() == count)).await?;
@@ -57,7 +59,8 @@ async fn read_contracts(node: &Node, role: &str, count: usize) -> Result<BTreeMa
     Ok(shares)
 }
 
-/// Subscribes as the contracts say, and serves the frames as C37.118 again.
+/// Subscribes `node` to the sensor frames that the contracts assign to `role`, and serves them over
+/// C37.118 unless it is the market.
 pub(super) async fn start(
     node: &Node,
     role: usize,
@@ -105,7 +108,8 @@ pub(super) async fn start(
     Ok(())
 }
 
-/// Handles messages in the background, and counts gaps.
+/// Spawns a task that passes each message to `handle` and counts the packets that `role` lost in
+/// gaps.
 fn listen(
     mut subscription: Subscription,
     role: usize,

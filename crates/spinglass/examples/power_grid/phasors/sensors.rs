@@ -11,12 +11,12 @@ use tokio::net::TcpStream;
 
 use super::c37::{CONFIG_2, DATA, Frame, SEND_CONFIG_2, START};
 
-/// Each sensor's configuration frame, retained.
+/// The topic that retains each sensor's configuration frame.
 pub(super) const CONFIGS: &str = "grid/configs";
-/// The frames of full seconds. Angles can be compared only at equal instants, which shares of two
-/// sensors do not select.
+/// The topic for frames taken at whole seconds. Phase angles are comparable only at equal instants,
+/// which sampled subscriptions to two sensors do not provide.
 pub(super) const ANGLES: &str = "grid/angles";
-/// Fault records and alarms.
+/// The topic on which sensors publish fault records and alarms.
 pub(super) const FAULTS: &str = "grid/faults";
 
 pub(super) fn frames_topic(bus: u16) -> String {

@@ -14,10 +14,10 @@ use super::c37::{Frame, SEND_CONFIG_2, START, STOP};
 use super::spawn;
 
 const CLIENTS_MAX: usize = 128;
-/// A client that falls behind by more frames is disconnected.
+/// The maximum number of frames that a client may lag behind before it is disconnected.
 const BACKLOG_MAX: usize = 2048;
 
-/// The stream of one sensor.
+/// One sensor's configuration frame, and a channel that broadcasts its data frames to TCP clients.
 #[derive(Clone)]
 pub(super) struct Feed {
     config: Frame,
@@ -38,7 +38,8 @@ impl Feed {
 /// Feeds by their stream id, which is the number of the bus.
 pub(super) type Feeds = BTreeMap<u16, Feed>;
 
-/// Listens on a free port of loopback. The id in a client's commands selects its feed.
+/// Starts a C37.118 TCP server on a free loopback port and returns its address. The id in a
+/// client's commands selects the sensor feed.
 pub(super) async fn serve(feeds: Feeds) -> Result<SocketAddr> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let (address, slots) = (listener.local_addr()?, Arc::new(Semaphore::new(CLIENTS_MAX)));

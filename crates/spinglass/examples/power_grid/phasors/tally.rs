@@ -19,13 +19,13 @@ pub(super) type SharedTally = Arc<Mutex<Tally>>;
 
 #[derive(Default)]
 pub(super) struct Tally {
-    /// Each frame, and the instant in its timestamp.
+    /// Every sensor frame sent in this run, with its measurement time, for computing latency.
     pub(super) sent: HashMap<Frame, Instant>,
     pub(super) alarms: usize,
     pub(super) tripped: Option<u16>,
     pub(super) is_storm: bool,
     pub(super) roles: [Received; ROLES.len()],
-    /// Radians by second and bus.
+    /// The voltage phase angles in radians, by Unix second and then bus number.
     angles: BTreeMap<u32, BTreeMap<u16, f32>>,
     seconds: u32,
     relay_limit: u64,
@@ -39,9 +39,9 @@ pub(super) struct Received {
     /// The latest frequency of each bus.
     pub(super) hz: BTreeMap<u16, f32>,
     pub(super) alarms: usize,
-    /// Packets in gaps, on all topics.
+    /// The number of packets reported as lost, over all topics.
     pub(super) gaps: u64,
-    /// The latency of each frame that equals a sent one.
+    /// The delivery latency of each sensor frame that arrived unchanged.
     frames: HashMap<Frame, Duration>,
     hz_by_second: Vec<f32>,
     bytes_by_second: Vec<u64>,
@@ -59,7 +59,7 @@ impl Tally {
         Arc::new(Mutex::new(Self { relay_limit, ..Self::default() }))
     }
 
-    /// Begins a run of this length.
+    /// Clears the counters for a new scenario run that lasts `seconds`.
     pub(super) fn reset(&mut self, seconds: u32) {
         let Self { roles, relay_limit, checks, .. } = std::mem::take(self);
         let roles = roles.map(|it| Received { output: it.output, ..Received::default() });

@@ -14,7 +14,8 @@ pub(crate) fn signature(key: &PublicKey, text: &[u8]) -> Signature {
     Signature(signature)
 }
 
-/// The real hashes and seals of a member with a group key. It has no certificates.
+/// A crypto provider for simulations, with real hashing and encryption but checksums for
+/// signatures. It does not support certificates.
 pub(crate) struct CheapSignatures(pub(crate) RealCrypto);
 
 impl Crypto for CheapSignatures {

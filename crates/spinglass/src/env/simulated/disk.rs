@@ -47,7 +47,8 @@ fn apply(content: &mut Vec<u8>, operations: &[Operation]) {
     }
 }
 
-/// The disk of one machine.
+/// The in-memory disk of a simulated machine, with injectable power failures, delays and lack of
+/// space.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Disk {
@@ -55,14 +56,14 @@ pub struct Disk {
     /// Whether the power fails during the next durable operation.
     is_failing: bool,
     is_off: bool,
-    /// Whether operations wait until further notice.
+    /// Whether disk operations stall until this flag is cleared.
     pub is_hung: bool,
     /// Whether operations that need more space fail.
     pub is_full: bool,
-    /// The longest time of an operation, which takes at least half of it. By default most take
-    /// milliseconds, and a few up to 300.
+    /// If set, each disk operation takes between half of this time and all of it. By default most
+    /// take a few milliseconds, and some up to 300 ms.
     pub sync_time: Option<Duration>,
-    /// The time that each operation takes in addition.
+    /// A fixed latency added to every disk operation.
     pub delay: Duration,
     seed: u64,
 }
@@ -80,12 +81,13 @@ impl Disk {
         (self.is_failing, self.is_off) = (false, false);
     }
 
-    /// Has the power fail during the next sync or change of a folder.
+    /// Schedules a simulated power failure during the next sync or directory change.
     pub const fn fail_soon(&mut self) {
         self.is_failing = true;
     }
 
-    /// Cuts the power now.
+    /// Simulates an immediate power failure, which keeps only a random subset of the unsynced
+    /// writes.
     pub fn power_off(&mut self) {
         let mut rng = Prng::new(self.seed);
         self.is_off = true;
@@ -138,7 +140,7 @@ impl Disk {
         Some(content)
     }
 
-    /// The durable content of a file, to damage it.
+    /// Returns a file's durable bytes mutably, so that a test can corrupt them.
     #[cfg(test)]
     pub(crate) fn content_mut(&mut self, path: &Path) -> Option<&mut Vec<u8>> {
         self.files.get_mut(path).map(|file| &mut file.durable)
@@ -165,7 +167,7 @@ impl Disk {
     }
 }
 
-/// An open file.
+/// An open file on the simulated disk, identified by its path.
 #[derive(Debug)]
 pub(crate) struct Handle(pub(crate) PathBuf);
 

@@ -24,26 +24,28 @@ use super::Instant;
 #[cfg(test)]
 use crate::node::fleet::Fleet;
 
-/// Polls at one instant beyond which a task counts as spinning.
+/// The number of polls without virtual time advancing at which the simulation panics, assuming a
+/// busy loop.
 const POLLS_MAX: u32 = 2_000_000;
 
 thread_local! {
     static WORLD: RefCell<Option<World>> = const { RefCell::new(None) };
 }
 
-/// A process. Number 0 is the test itself.
+/// The id of a simulated process. Process 0 is the test itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Process(usize);
 
 struct ProcessState {
     machine: usize,
-    /// The clock's reading at time 0, and its rate.
+    /// The process clock's reading at simulation time 0. `rate` is its speed relative to simulation
+    /// time.
     offset: Duration,
     rate: f64,
     is_dead: bool,
-    /// While it is paused, its tasks that were woken.
+    /// The ids of the tasks woken while the process is paused; `None` if it is not paused.
     parked: Option<Vec<u64>>,
-    /// How often the process's tasks were polled.
+    /// The total number of polls of the process's tasks.
     polls: u64,
     #[cfg(test)]
     fleet: Option<Fleet>,
@@ -106,7 +108,8 @@ fn lock(runnable: &Runnable) -> MutexGuard<'_, BTreeSet<u64>> {
     runnable.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// 2027-01-15, in the middle of a second.
+/// The unskewed wall-clock time at which every simulation starts: on 2027-01-15, halfway through a
+/// second.
 fn true_wall_at_start() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_millis(1_800_000_000_500)
 }
@@ -142,7 +145,7 @@ impl World {
         self.next_id
     }
 
-    /// The next task to poll. Time passes until there is one.
+    /// Picks a random runnable task to poll, advancing virtual time until there is one.
     fn next_task(&mut self) -> (u64, Task) {
         loop {
             let mut runnable = lock(&self.runnable);
@@ -166,7 +169,8 @@ impl World {
     }
 }
 
-/// The simulation of this thread. Dropping it kills all processes.
+/// A handle to the deterministic simulation running on this thread. Dropping it kills all simulated
+/// processes.
 #[derive(Debug)]
 pub struct Simulation(());
 
@@ -193,7 +197,8 @@ impl Simulation {
         Self(())
     }
 
-    /// Connects the machines, and gives timers tokio's resolution of a millisecond.
+    /// Installs the network model between the simulated machines, and gives timers tokio's
+    /// resolution of 1 ms.
     pub fn set_network(&self, network: impl Network + 'static) {
         with(|world| {
             world.net.network = Some(Box::new(network));
@@ -208,7 +213,7 @@ impl Simulation {
         with(|world| world.machines.insert(machine, Machine { ip, wall, disk: Disk::default() }));
     }
 
-    /// Runs all processes until a future of the test's own one has ended.
+    /// Runs all simulated processes until the future `test` completes, and returns its output.
     pub fn block_on<T: 'static>(&self, test: impl Future<Output = T> + 'static) -> T {
         let (done, mut result) = tokio::sync::oneshot::channel();
         spawn(async move { drop(done.send(test.await)) });
@@ -256,7 +261,7 @@ impl Drop for Simulation {
     }
 }
 
-/// Runs a test to its end.
+/// Runs the future `test` to completion in a new simulation with the random seed `seed`.
 pub fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static) -> T {
     Simulation::new(seed).block_on(test)
 }
@@ -287,13 +292,14 @@ impl Process {
         try_with(|world| world.current)
     }
 
-    /// How often the process's tasks were polled so far.
+    /// The total number of times that the process's tasks have been polled.
     #[must_use]
     pub fn polls(self) -> u64 {
         with(|world| world.processes[self.0].polls)
     }
 
-    /// Runs code as this process.
+    /// Runs `code` in the context of this simulated process, so that it uses the process's clock,
+    /// disk and address.
     pub fn enter<T>(self, code: impl FnOnce() -> T) -> T {
         let caller = with(|world| std::mem::replace(&mut world.current, self));
         let output = code();
@@ -301,7 +307,8 @@ impl Process {
         output
     }
 
-    /// Ends the process. Nothing that its destructors do has an effect.
+    /// Kills the simulated process as in a crash: its tasks are dropped, and their destructors have
+    /// no effect.
     pub fn kill(self) {
         let tasks: Vec<Task> = with(|world| {
             world.processes[self.0].is_dead = true;
@@ -317,7 +324,7 @@ impl Process {
         with(|world| world.processes[self.0].is_dead)
     }
 
-    /// Stops or continues the process. Its clock goes on.
+    /// Pauses or resumes the simulated process. Its clock keeps running while it is paused.
     pub fn set_paused(self, is_paused: bool) {
         with(|world| {
             let parked =
@@ -326,7 +333,7 @@ impl Process {
         });
     }
 
-    /// Whether the process is paused.
+    /// Whether the simulated process is paused, so that none of its tasks are polled.
     #[must_use]
     pub fn is_paused(self) -> bool {
         with(|world| world.processes[self.0].parked.is_some())
@@ -342,12 +349,12 @@ pub(crate) fn is_active() -> bool {
     WORLD.with_borrow(Option::is_some)
 }
 
-/// The true time since the run began.
+/// The virtual time since the simulation started, free of any process's clock offset or drift.
 pub fn time() -> Duration {
     with(|world| world.now)
 }
 
-/// The true time that a duration on the present process's clock takes.
+/// Converts a duration on the current process's drifting clock to global simulation time.
 pub fn true_duration(duration: Duration) -> Duration {
     with(|world| duration.div_f64(world.process().rate))
 }
@@ -368,7 +375,7 @@ pub(crate) fn fleet() -> Option<Fleet> {
     with(|world| world.process().fleet.clone())
 }
 
-/// Starts a task of the present process.
+/// Spawns a task in the current simulated process, unless that process is dead.
 pub fn spawn(future: impl Future<Output = ()> + 'static) {
     if with(|world| world.process().is_dead) {
         return;
@@ -399,7 +406,8 @@ pub(super) async fn disk_latency() {
     }
 }
 
-/// Works on the present process's disk. The process dies if the power fails meanwhile.
+/// Runs `work` on the current process's simulated disk. The process dies if the power fails
+/// meanwhile.
 pub fn with_disk<T>(work: impl FnOnce(&mut Disk) -> T) -> T {
     with(|world| {
         let seed = world.rng.next_u64();
@@ -412,7 +420,7 @@ pub fn with_disk<T>(work: impl FnOnce(&mut Disk) -> T) -> T {
     })
 }
 
-/// A timer.
+/// A timer that fires at a deadline in the simulation's virtual time.
 #[derive(Debug)]
 pub(crate) struct Sleep {
     key: (Duration, u64),

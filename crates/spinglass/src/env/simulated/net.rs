@@ -10,15 +10,16 @@ use quinn_udp::RecvMeta;
 
 use super::{try_with, with};
 
-/// Datagrams in one send, as with Linux's segmentation offload.
+/// The maximum number of datagrams in one send call, matching Linux's segmentation offload.
 pub(crate) const SEGMENTS_MAX: usize = 64;
-/// Bytes that wait at a socket. Further datagrams are lost.
+/// The size of a simulated socket's receive buffer. Datagrams are dropped while it is full.
 const BUFFER_BYTES: usize = 4 << 20;
 const EPHEMERAL_PORTS: std::ops::Range<u16> = 32_768..61_000;
 
-/// Decides the fate of each datagram.
+/// A model of the simulated network, which decides each datagram's address translation, delay, loss
+/// and duplication.
 pub trait Network {
-    /// The source and destination of a datagram behind any NAT; `None` if a NAT drops it.
+    /// Returns a datagram's source and destination after any NAT; `None` if a NAT drops it.
     fn translate(&mut self, path: (SocketAddr, SocketAddr)) -> Option<(SocketAddr, SocketAddr)> {
         Some(path)
     }
@@ -78,7 +79,7 @@ pub(crate) fn local_ip() -> IpAddr {
     with(|world| world.machine().ip)
 }
 
-/// A bound socket.
+/// A simulated UDP socket, bound to this address until it is dropped.
 #[derive(Debug)]
 pub(crate) struct Socket(SocketAddr);
 
@@ -123,7 +124,8 @@ impl Socket {
         });
     }
 
-    /// Joins datagrams of one source and size into runs, as Linux's receive offload does.
+    /// Fills each buffer with a batch of datagrams of the same source and size, like Linux's
+    /// receive offload. Returns the number of batches.
     pub(crate) fn receive(&self, buffers: &mut [IoSliceMut<'_>], metas: &mut [RecvMeta]) -> usize {
         with(|world| {
             let Some(socket) = world.net.sockets.get_mut(&self.0) else { return 0 };

@@ -9,27 +9,30 @@ use super::{Now, Replica, SourceId};
 use crate::connection::CallError;
 use crate::items::message::{Digest, LIST_MAX, Message, PageEnd, Request};
 
-/// The pause after a request that has not ended a fetch. It doubles with each attempt.
+/// The initial delay before requesting item records that are still missing again. It doubles with
+/// each attempt.
 pub(super) const RETRY_MS: u64 = 1_000;
 const RETRY_DOUBLINGS_MAX: u32 = 2;
-/// After this many attempts without progress, or a refusal for lack of memory, requests are rare.
+/// After this many fetch attempts without progress, or a refusal for lack of memory, retries slow
+/// to one per `RETRY_SLOW_MS`.
 pub(super) const ATTEMPTS_FAST: u32 = 8;
 pub(super) const RETRY_SLOW_MS: u64 = 20_000;
-/// The size of a page, and the bytes that are requested of one holder and have not arrived.
+/// The size of a requested page of item records. `REQUESTED_BYTES_MAX` limits the outstanding bytes
+/// per remote replica.
 const PAGE_BYTES: u64 = 256 << 10;
 pub(in crate::items) const REQUESTED_BYTES_MAX: u64 = 1 << 20;
-/// The limit on bytes requested from all holders together. It exceeds one holder's limit, so that a
-/// few slow ones hold up no others.
+/// The limit on outstanding requested bytes across all remote replicas. It exceeds the per-replica
+/// limit, so that a few slow ones do not block the rest.
 const ALL_REQUESTED_BYTES_MAX: u64 = 16 << 20;
-/// The minimum number of bytes that a call is charged.
+/// The minimum size that a page request counts for against the limits on outstanding bytes.
 const CALL_BYTES_MIN: u64 = 2 << 10;
-/// The first page is small: its holder does not know yet whether others want it too. This is also
-/// all that is requested on the topic, where a page must arrive before the retry.
+/// The size of a fetch's first page, kept small because the sender cannot yet know whether others
+/// want it too. It also limits requests by multicast, where a page must arrive before the retry.
 const SMALL_PAGE_BYTES: u64 = 16 << 10;
 /// Bytes that a response has beside its records.
 const OVERHEAD_BYTES: u64 = 256;
 
-/// The attempt to get what another replica has announced.
+/// The state of fetching item records that another replica has announced and this one lacks.
 #[derive(Debug)]
 pub(super) struct Fetch {
     pub(super) from: MemberId,
@@ -42,30 +45,33 @@ pub(super) struct Fetch {
     pub(super) paging: Paging,
 }
 
-/// The progress of one pass over a source's keys.
+/// The progress of one paginated pass over a publisher's item keys on a topic.
 #[derive(Debug, Default)]
 pub(super) struct Paging {
     start: u64,
-    /// The time of the last request, until its page has ended.
+    /// When the outstanding page request was sent; `None` once its page has arrived.
     open: Option<u64>,
-    /// Whether the holder accepts no connection, so that the next request goes on the topic.
+    /// Whether the remote replica accepts no connections, so that the next page request must be
+    /// multicast instead.
     is_legacy: bool,
-    /// The estimated size of the page that is requested there.
+    /// The estimated size of the outstanding page that was requested by multicast instead of over a
+    /// connection.
     legacy_bytes: u64,
-    /// Whether the holder has answered the last request, and has further pages.
+    /// Whether the remote replica has answered the last request and has more pages to send.
     pub(super) is_under_way: bool,
     /// Whether new records have arrived since the last page.
     pub(super) has_progressed: bool,
 }
 
 impl Fetch {
-    /// Whether the other replica probably just lacks records itself.
+    /// Whether so many fetch attempts made no progress that the digests probably differ only
+    /// because the other replica is behind.
     pub(super) const fn is_fruitless(&self) -> bool {
         self.attempts >= ATTEMPTS_FAST
     }
 
-    /// Notes that a message from a holder has arrived. A request that a partition has lost is then
-    /// repeated soon.
+    /// Shortens a long retry delay after hearing from the remote replica, so that a request lost in
+    /// a partition is repeated soon.
     pub(super) fn on_holder_heard(&mut self) {
         if let Some(at) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
             self.request_at = self.request_at.min(at + (RETRY_MS << RETRY_DOUBLINGS_MAX));
@@ -87,7 +93,8 @@ impl Fetch {
 }
 
 impl Replica {
-    /// Makes the requests that are due and have room, the longest due first.
+    /// Queues the page requests that are due, most overdue first, within the limits on outstanding
+    /// bytes.
     pub(super) fn request_pages(&mut self, now_ms: u64) {
         let (mut due, mut legacy_bytes) = (Vec::new(), 0);
         for (id, source) in &mut self.sources {
@@ -143,8 +150,8 @@ impl Replica {
         }
     }
 
-    /// The next call to make. The host passes the messages of its answer to
-    /// [`receive`](Self::receive), and then reports [its end](Self::on_call_end).
+    /// Returns the next page request to send as a remote call. The caller must pass the response's
+    /// messages to [`receive`](Self::receive), and then report [the call's end](Self::on_call_end).
     pub(in crate::items) fn poll_call(&mut self) -> Option<Request> {
         if let Some(now_ms) = self.freed_at.take() {
             self.request_pages(now_ms);

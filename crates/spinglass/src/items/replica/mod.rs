@@ -26,34 +26,38 @@ use super::{INDEX_BYTES_MAX, ITEMS_MAX, PUBLISHER_BYTES_MAX};
 
 /// The interval at which the host calls [`Replica::tick`].
 pub(super) const TICK_MS: u64 = 100;
-/// A source stays this long after its last record has expired, since clocks differ.
+/// How long a publisher's records on a topic are kept after the last one expires, to allow for
+/// clock skew.
 const CLOCK_MARGIN_MS: u64 = 600_000;
-/// Memory that is counted for a source without its records.
+/// The fixed memory charged for each (topic, publisher) pair, excluding its records.
 const SOURCE_BYTES: usize = 2 << 10;
 
-/// A topic and a publisher.
+/// Identifies a source of items, the unit of replication: one publisher on one topic.
 pub(super) type SourceId = (Arc<str>, MemberId);
 
-/// The monotonic time, and the corrected wall clock.
+/// The current time in milliseconds, on both the monotonic clock and the skew-corrected wall clock.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Now {
     pub(super) ms: u64,
     pub(super) wall_ms: u64,
 }
 
-/// The bounds of a replica.
+/// The limits on item size, publisher quota and memory for an item replica.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     /// Maximum bytes of one item's fields and payload.
     pub(super) item_bytes: usize,
     pub(super) checkpoint_entries: usize,
-    /// Live items of one of this member's sources, and their bytes.
+    /// The maximum number of this member's live items on one topic. `content_bytes` limits their
+    /// total size.
     pub(super) items: usize,
     pub(super) content_bytes: usize,
-    /// Memory limits for any one source, and for all together.
+    /// The memory limit for one publisher's records on one topic. `index_bytes` limits the whole
+    /// index.
     pub(super) source_bytes: usize,
     pub(super) index_bytes: usize,
-    /// Memory of dead records below which a publisher writes no checkpoint.
+    /// The bytes of expired and deleted records that must accumulate before a publisher writes a
+    /// compaction checkpoint.
     pub(super) garbage_bytes: usize,
 }
 
@@ -69,14 +73,14 @@ impl Limits {
     };
 }
 
-/// A publisher whose certificate and rights the host has checked.
+/// An item publisher whose certificate and permissions this node has verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Author {
     pub(super) publisher: Arc<Publisher>,
     pub(super) credentials: Credentials,
 }
 
-/// This member as a publisher.
+/// The identity, signing key and incarnation with which this member publishes items.
 pub(super) struct Local {
     pub(super) author: Author,
     pub(super) signer: Arc<dyn Signer>,
@@ -88,26 +92,32 @@ pub(super) struct Local {
 
 #[derive(Debug, Default)]
 struct Source {
-    /// Unknown while the source has only been announced.
+    /// The verified publisher of these records; `None` while they are known only from an announced
+    /// digest.
     author: Option<Author>,
     records: Records,
     updates: Queue,
     repairs: Queue,
-    /// End-of-page markers, which are sent after the repairs.
+    /// The end-of-page markers to multicast once the queued records in `repairs` have been sent.
     page_ends: Vec<PageEnd>,
-    /// The last few followers that have called for a page, and when.
+    /// The last few members that requested a page, with the times, for detecting when multicast
+    /// would serve them better.
     callers: Vec<(MemberId, u64)>,
-    /// Present while another replica may have records that this one lacks.
+    /// The state of fetching records that another replica may have and this one lacks; `None` if no
+    /// difference is known.
     fetch: Option<Fetch>,
     announce_at: u64,
-    /// For a local source, the hashes in the latest updates. A replica with one of them only lags.
+    /// The digest hashes that this member sent with its own recent writes. A replica that reports
+    /// one of them is merely lagging.
     sent_hashes: VecDeque<u64>,
-    /// Until this time, others may yet announce records of this publisher's earlier runs.
+    /// Compaction waits until this time, since other replicas may still announce records that this
+    /// publisher wrote before a restart.
     recovering_until: u64,
 }
 
 impl Source {
-    /// Changes the records, and reports the effect on items.
+    /// Runs `update` on this publisher's records, and appends the resulting item changes to
+    /// `changes`.
     fn update(
         &mut self,
         topic: &Arc<str>,
@@ -127,7 +137,8 @@ impl Source {
         self.update(topic, changes, |records, emit| records.merge(record, emit));
     }
 
-    /// A batch of some of its records; `None` if there are none.
+    /// Wraps `records` in a batch message with the publisher's credentials and current digest;
+    /// `None` if `records` is empty.
     fn batch(&self, topic: &Arc<str>, records: Vec<Arc<Record>>, is_own: bool) -> Option<Batch> {
         let Credentials { key, name, chain } = &self.author.as_ref()?.credentials;
         let chain = if is_own { Vec::new() } else { chain.clone() };
@@ -149,35 +160,41 @@ fn item(topic: &Arc<str>, publisher: &Arc<Publisher>, record: &Arc<Record>) -> I
     Item { topic: Arc::clone(topic), publisher: Arc::clone(publisher), record: Arc::clone(record) }
 }
 
-/// One member's copy of the topics that it follows.
+/// One member's replica of the items on the topics that it uses, as a state machine without I/O.
 pub(super) struct Replica {
     pub(super) local: Local,
     limits: Limits,
     sources: BTreeMap<SourceId, Source>,
-    /// The memory of all sources.
+    /// The total bytes of memory charged for all publishers' records in this replica.
     bytes: usize,
-    /// The latest version that this run has written on any topic.
+    /// The highest record version that this process has written on any topic.
     version: u128,
-    /// Something was refused for lack of memory shortly before this time.
+    /// The monotonic time until which the index counts as full, set when data is refused for lack
+    /// of memory.
     full_until: u64,
-    /// Sources with queued updates, and with queued repairs.
+    /// The (topic, publisher) pairs with new writes to send. `repairing` holds those with records
+    /// to resend.
     updated: VecDeque<SourceId>,
     repairing: BTreeSet<SourceId>,
-    /// Bytes of repairs that may leave in this tick.
+    /// The remaining bytes of records that may be resent by multicast in the current tick.
     repair_budget: usize,
-    /// Fingerprints of the records that were repaired since a time.
+    /// The hashes of the records queued for resending since `repaired_since`, to avoid duplicates.
     repaired: BTreeSet<u64>,
     repaired_since: u64,
-    /// Calls that the host has yet to make, and the holder and estimated size of each open one.
+    /// The page requests not yet sent as remote calls. `open_calls` has the target and estimated
+    /// size of each unfinished one.
     calls: VecDeque<Request>,
     open_calls: BTreeMap<SourceId, (MemberId, u64)>,
-    /// The time at which a response has made room, until requests are made again.
+    /// When a response last freed capacity for more page requests; cleared once those are made.
     freed_at: Option<u64>,
-    /// Requests and announcements. No more are made until these have left.
+    /// The outgoing page requests and digest announcements. Timers add no more until this queue is
+    /// empty.
     control: VecDeque<Message>,
-    /// This replica's place among those that could announce a source, in thousandths.
+    /// A random fraction, in thousandths, that staggers this replica's digest announcements against
+    /// those of other replicas.
     turn: u64,
-    /// When a new follower last asked for announcements.
+    /// The monotonic time in milliseconds at which a new replica last requested digest
+    /// announcements.
     hello_at: u64,
     /// The members from which messages have come lately, and when.
     heard_at: BTreeMap<MemberId, u64>,
@@ -257,7 +274,8 @@ impl Replica {
         self.sources.get(&(topic.into(), self.id())).is_some_and(|it| it.records.live.count > 0)
     }
 
-    /// Whether this member has any records on a topic. An absent member may lack its deletions.
+    /// Whether this member holds any records of its own on `topic`, including tombstones that an
+    /// absent member may still need.
     pub(super) fn has_written(&self, topic: &Pattern) -> bool {
         self.sources.contains_key(&(topic.as_str().into(), self.id()))
     }
@@ -270,14 +288,15 @@ impl Replica {
         self.sources.keys().cloned().collect()
     }
 
-    /// Replaces a source's credentials, as after the renewal of a certificate.
+    /// Replaces the stored credentials of a topic's publisher, for example after its certificate is
+    /// renewed.
     pub(super) fn set_author(&mut self, id: &SourceId, author: Author) {
         if let Some(known) = self.sources.get_mut(id).and_then(|it| it.author.as_mut()) {
             *known = author;
         }
     }
 
-    /// Discards a source, and reports its items as gone.
+    /// Discards one publisher's records on one topic, and reports its live items as removed.
     pub(super) fn forget(&mut self, id: &SourceId) {
         if let Some(mut source) = self.sources.remove(id) {
             source.set_clock(&id.0, u64::MAX, &mut self.changes);
@@ -285,7 +304,8 @@ impl Replica {
         }
     }
 
-    /// Makes sure that a source exists. Returns `false` if there is no memory for it.
+    /// Creates the entry for a (topic, publisher) pair if it is missing. Returns `false` if the
+    /// index has no memory for it.
     fn admit(&mut self, id: &SourceId) -> bool {
         if !self.sources.contains_key(id) {
             if self.bytes + SOURCE_BYTES > self.limits.index_bytes {
@@ -297,7 +317,8 @@ impl Replica {
         true
     }
 
-    /// Expires items and sources, and runs the timers.
+    /// Expires items, drops publishers whose records have all expired, compacts local records, and
+    /// runs the anti-entropy timers.
     pub(super) fn tick(&mut self, now: Now) {
         let (own, mut ended, mut wasteful) = (self.id(), Vec::new(), Vec::new());
         for (id, source) in &mut self.sources {

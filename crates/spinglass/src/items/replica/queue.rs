@@ -9,12 +9,12 @@ use crate::items::record::{Record, Version};
 /// A batch is closed once it has this many bytes.
 const BATCH_BYTES: usize = 16 << 10;
 
-/// A set of records, which leave in the order of their versions.
+/// A send queue of item records, ordered by version.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     records: BTreeMap<Version, Arc<Record>>,
-    /// The version that left last. A transfer goes on from there, so that further requests cannot
-    /// starve its end.
+    /// The version of the last record sent. Sending resumes from there, so that new requests cannot
+    /// starve the end of the queue.
     cursor: Version,
 }
 
@@ -30,7 +30,8 @@ impl Queue {
         self.records.insert(record.header.version, Arc::clone(record));
     }
 
-    /// Removes what a new record makes obsolete: the `old` one of its key, or those it drops.
+    /// Dequeues the records that `new` makes obsolete: the `old` version of its key or, for a
+    /// checkpoint, all that it compacts away.
     pub(super) fn supersede(&mut self, old: Option<&Arc<Record>>, new: &Record) {
         if let Some(old) = old {
             self.records.remove(&old.header.version);

@@ -6,13 +6,15 @@ use std::sync::Arc;
 use crate::items::message::Digest;
 use crate::items::record::Record;
 
-/// Checkpoints of different runs that are kept. Beyond that, the oldest is dropped.
+/// The maximum number of checkpoints kept from a publisher's different incarnations. Beyond it, the
+/// oldest is dropped.
 const CHECKPOINTS_MAX: usize = 256;
 
-/// Receives a record that has become live, or has ceased to be.
+/// A callback invoked with a record and `true` when it becomes live, or `false` when it expires or
+/// is deleted.
 pub(super) type Emit<'a> = &'a mut dyn FnMut(&Arc<Record>, bool);
 
-/// The size of some records.
+/// The count, content bytes and memory cost of a set of item records.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Usage {
     pub(super) count: usize,
@@ -43,9 +45,10 @@ pub(super) struct Records {
     pub(super) digest: Digest,
     pub(super) live: Usage,
     pub(super) dead: Usage,
-    /// Records that expire after this time are live.
+    /// The last known wall-clock time in Unix milliseconds. Records that expire after it are live.
     clock_ms: u64,
-    /// No live record expires earlier.
+    /// A lower bound on the expiry times of all live records, which lets most clock updates skip
+    /// the scan.
     next_expiry_ms: u64,
 }
 
@@ -85,7 +88,8 @@ impl Records {
         self.get(&record.key).map_or(0, |it| it.cost())
     }
 
-    /// Merges a record that [is new](Self::is_new).
+    /// Inserts a record, which [must be new](Self::is_new), updates the digest, and reports the
+    /// item changes to `emit`.
     pub(super) fn merge(&mut self, record: Arc<Record>, emit: Emit<'_>) {
         self.digest.head = self.digest.head.max(record.header.version);
         self.digest.retain_ms = self.digest.retain_ms.max(record.header.retain_ms);
@@ -111,7 +115,8 @@ impl Records {
         }
     }
 
-    /// Accounts for a removed record. Returns whether it was live.
+    /// Subtracts a removed record from the digest hash and usage counters. Returns whether it was
+    /// live.
     fn release(&mut self, record: &Record) -> bool {
         self.digest.hash ^= record.fingerprint;
         let is_live = self.is_live(record);
@@ -139,7 +144,8 @@ impl Records {
         }
     }
 
-    /// Expires records. If the clock was ahead and is corrected, they become live again.
+    /// Sets the wall-clock time and expires records accordingly. Setting the clock back revives
+    /// records that expired too early.
     pub(super) fn set_clock(&mut self, wall_ms: u64, emit: Emit<'_>) {
         let before_ms = std::mem::replace(&mut self.clock_ms, wall_ms);
         if (before_ms..self.next_expiry_ms).contains(&wall_ms) {
@@ -159,7 +165,8 @@ impl Records {
         }
     }
 
-    /// The XOR of the fingerprints in each of `count` buckets.
+    /// Divides the records into `count` buckets by key hash, and returns the XOR of the record
+    /// hashes in each.
     pub(super) fn buckets(&self, count: usize) -> Vec<u64> {
         let mut buckets = vec![0; count];
         self.all().for_each(|record| buckets[bucket(record, count)] ^= record.fingerprint);
@@ -176,7 +183,8 @@ impl Records {
     }
 }
 
-/// A bucket is a range of key hashes, so that each page completes some buckets.
+/// Returns the record's bucket index among `count`. Buckets are contiguous key-hash ranges, so each
+/// page completes some of them.
 const fn bucket(record: &Record, count: usize) -> usize {
     ((record.key_hash as u128 * count as u128) >> 64) as usize
 }

@@ -11,16 +11,20 @@ use super::{Now, Replica, Source};
 use crate::items::message::{Message, PageEnd, Request};
 use crate::items::record::Record;
 
-/// Followers that get copies of their own. If more call within the time, all share the pages.
+/// The maximum number of requesters within `CALLERS_MS` that get pages by unicast. With more, pages
+/// are multicast to all.
 const CALLERS_MAX: usize = 2;
 const CALLERS_MS: u64 = 1_000;
-/// Open requests for one source. Further requesters ask again.
+/// The maximum number of pending page requests for one publisher's records on a topic. Requesters
+/// beyond it must retry.
 const REQUESTERS_MAX: usize = 256;
-/// The sources in an inventory. They fit the largest answer.
+/// The maximum number of digests in the list sent to a new replica, chosen so that the list fits
+/// the largest response.
 const INVENTORY_MAX: usize = 8192;
 
 impl Source {
-    /// Notes a call. Returns whether too many followers have called lately.
+    /// Records a page request from `caller`. Returns whether enough members have asked recently
+    /// that pages should be multicast.
     fn is_in_demand(&mut self, caller: MemberId, now: Now) -> bool {
         self.callers.retain(|(member, at)| *member != caller && now.ms < at + CALLERS_MS);
         self.callers.truncate(CALLERS_MAX);
@@ -28,7 +32,7 @@ impl Source {
         self.callers.len() > CALLERS_MAX
     }
 
-    /// The records of a page, and the message that follows them.
+    /// Selects the records for the requested page, and returns them with the end-of-page marker.
     fn page(&self, requester: MemberId, request: &Request) -> (Vec<Arc<Record>>, PageEnd) {
         let differing = self.records.differing(&request.buckets);
         let mut records: Vec<_> = differing.filter(|it| it.key_hash >= request.start).collect();
@@ -48,8 +52,8 @@ impl Source {
 }
 
 impl Replica {
-    /// The answer to a new follower's call. It ends with the call's hello if this replica
-    /// `knows_sources` of all matching topics, and has listed them all.
+    /// Lists this replica's digests on topics matching `pattern`, for a new replica. A final
+    /// `Hello` marks the list as complete: `knows_sources` is set and no publisher was left out.
     pub(in crate::items) fn inventory(
         &self,
         pattern: &Pattern,
@@ -69,7 +73,8 @@ impl Replica {
         answer
     }
 
-    /// The answer to a call. It is empty if the page goes by multicast.
+    /// Builds the response to a page request. The response is empty if the page is multicast
+    /// instead.
     pub(in crate::items) fn serve(
         &mut self,
         requester: MemberId,
@@ -94,7 +99,8 @@ impl Replica {
         Some(answer)
     }
 
-    /// Queues a page for all followers, without the records that have just been sent.
+    /// Queues the requested page for multicast to all replicas of the topic, omitting records that
+    /// were just sent.
     pub(super) fn multicast_page(&mut self, requester: MemberId, request: &Request, now: Now) {
         let id = (Arc::clone(&request.topic), request.publisher);
         let Some(source) = self.sources.get_mut(&id) else { return };

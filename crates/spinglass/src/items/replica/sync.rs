@@ -9,23 +9,30 @@ use super::fetch::{ATTEMPTS_FAST, Fetch, Paging, RETRY_MS, RETRY_SLOW_MS};
 use super::{Author, Now, Replica, Source, SourceId};
 use crate::items::message::{Batch, Digest, LIST_MAX, Message, Request};
 
-/// A replica announces a source that nobody has confirmed for this time, plus up to as much again.
+/// A replica announces a digest once no other has sent a matching one for this long, plus a random
+/// delay of up to the same length.
 const ANNOUNCE_MS: u64 = 3_000;
-/// A source is announced this much earlier to share a message. Else each would keep its own phase.
+/// How early a digest may be announced to share a message with others on its topic. Otherwise each
+/// would keep its own schedule.
 const EARLY_MS: u64 = 2_000;
-/// Replicas answer a new follower within this time, so that the first answer suppresses the rest.
+/// The window over which replicas stagger their answers to a digest request, so that the first
+/// answer suppresses the rest.
 const ANSWER_MS: u64 = 400;
-/// A first request waits up to this long, for the same reason.
+/// The maximum random delay before a first page request, so that one replica's request can suppress
+/// those of others.
 const JITTER_MS: u64 = 200;
-/// A difference that nobody has announced for this long is forgotten if its holder is unreachable.
+/// A fetch is abandoned when its digest has not been announced for this long and the remote replica
+/// is unreachable.
 const FETCH_TIMEOUT_MS: u64 = 15_000;
-/// A replica that is receiving a burst of updates counts as complete for this long.
+/// The grace period for which a replica still reports complete results while a publisher's burst of
+/// updates is arriving.
 const BURST_MS: u64 = 500;
-/// Hashes of its own earlier states that a publisher remembers for each topic.
+/// The number of its own recent digest hashes that a publisher remembers per topic, to recognize
+/// replicas that merely lag.
 const SENT_HASHES_MAX: usize = 1024;
-/// Bytes of repairs that a replica sends per tick.
+/// The limit on bytes of item records that a replica resends by multicast per tick.
 const REPAIR_BYTES: usize = 256 << 10;
-/// A record is repaired once in this time, since the response reaches all requesters.
+/// A record is resent at most once in this interval, since the multicast reaches all requesters.
 const REPAIR_ONCE_MS: u64 = 300;
 
 impl Source {
@@ -37,7 +44,8 @@ impl Source {
 }
 
 impl Replica {
-    /// Handles a message. A batch needs its `author`, unless the source's author is known.
+    /// Applies another replica's message: merges records, compares digests or queues replies. A
+    /// batch needs its verified `author` unless the publisher is already known.
     pub(in crate::items) fn receive(
         &mut self,
         from: MemberId,
@@ -218,7 +226,7 @@ impl Replica {
         !self.updated.is_empty()
     }
 
-    /// Whether a response has made room for further requests.
+    /// Whether a response has freed capacity for more page requests.
     pub(in crate::items) const fn may_request(&self) -> bool {
         self.freed_at.is_some()
     }

@@ -9,12 +9,13 @@ use super::{Limits, Now, Replica, Source, SourceId};
 use crate::items::record::{Header, Record};
 use crate::items::{ItemError, TTL_MAX};
 
-/// The time in which a publisher learns of the records of its earlier runs.
+/// How long a restarted publisher postpones compaction, to learn of its earlier records from other
+/// replicas.
 const RECOVERY_MS: u64 = 15_000;
 
 impl Source {
-    /// Whether dead records take so much memory that a checkpoint pays off. It waits for the items
-    /// of earlier runs, since it drops those that this run does not know.
+    /// Whether expired and deleted records use enough memory to justify compaction. Waits until
+    /// items from before a restart are recovered, since a checkpoint drops unknown ones.
     pub(super) fn wants_checkpoint(&self, limits: &Limits, now: Now) -> bool {
         self.records.dead.cost > limits.garbage_bytes.max(self.records.live.cost / 2)
             && now.ms >= self.recovering_until
@@ -23,7 +24,8 @@ impl Source {
 }
 
 impl Replica {
-    /// Notes that this member is cut off from the others.
+    /// Delays compaction by `RECOVERY_MS`. Called while this member is partitioned, and so may lack
+    /// some of its own earlier records.
     pub(in crate::items) fn postpone_checkpoints(&mut self, now: Now) {
         self.sources.values_mut().for_each(|source| source.recovering_until = now.ms + RECOVERY_MS);
     }
@@ -56,8 +58,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Withdraws an item, and returns whether it was live here. The tombstone is written in any
-    /// case, since an earlier run may have put the item.
+    /// Deletes an item, and returns whether it was live here. Always writes a tombstone, since the
+    /// item may date from before a restart.
     pub(in crate::items) fn delete(
         &mut self,
         topic: &str,
@@ -72,7 +74,8 @@ impl Replica {
         Ok(was_live)
     }
 
-    /// Prepares this member's source on a topic for a write.
+    /// Creates this member's record set for `topic` if needed, expires its items, and compacts it
+    /// if it holds too many dead records.
     fn open(&mut self, topic: &str, now: Now) -> Result<SourceId, ItemError> {
         let id = (topic.into(), self.id());
         self.admit(&id);
@@ -89,7 +92,8 @@ impl Replica {
         Ok(id)
     }
 
-    /// Writes a checkpoint, by which all replicas drop the source's dead records.
+    /// Writes a checkpoint that makes all replicas drop this publisher's expired records and
+    /// tombstones on the topic.
     pub(super) fn compact(&mut self, id: &SourceId, now: Now) {
         let live = self.sources[id].records.live_records().take(self.limits.checkpoint_entries);
         let entries = Record::checkpoint_of(live.map(|record| &**record));

@@ -4,18 +4,21 @@ use std::net::SocketAddr;
 
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 
-/// A signal's content.
+/// A path-probing message, used to find peers' local addresses or to test a path's MTU.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Message {
     /// A hint that a member may be reachable at this local address.
     Offer { local: SocketAddr },
-    /// Asks the receiver to send such an offer to the member that advertises `target`.
+    /// Asks the receiver to send an `Offer` of the address `local` to the member that advertises
+    /// `target`.
     Forward { local: SocketAddr, target: SocketAddr },
-    /// Asks which member is at the destination. `local` is the sender's address.
+    /// A connectivity check that asks the member at a candidate local address to identify itself.
+    /// `local` is the sender's local address.
     Check { nonce: u64, local: SocketAddr },
-    /// Answers a check. `local` is the sender's address.
+    /// The reply to a connectivity `Check`, echoing its nonce. `local` is the responder's local
+    /// address.
     Confirm { nonce: u64, local: SocketAddr },
-    /// A datagram that is padded to `bytes`.
+    /// An MTU probe: a datagram padded to `bytes`, to test whether the path carries that size.
     SizeProbe { nonce: u64, bytes: u32 },
     /// Answers a size probe, without padding.
     SizeAck { nonce: u64, bytes: u32 },
@@ -65,13 +68,14 @@ impl Message {
     }
 }
 
-/// A message, and how to send it.
+/// An outgoing path-probing message, with its destination and the route to send it by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outgoing {
     /// Sent to an advertised address, by the same route as all other traffic.
     Routed(SocketAddr, Message),
     /// Sent to a local address, from this member's own socket.
     Local(SocketAddr, Message),
-    /// Sent like `Local`, to a receiver that may lack this member's certificate.
+    /// Sent directly to a local address, preceded by this member's certificate, which the receiver
+    /// may lack.
     Introduced(SocketAddr, Message),
 }

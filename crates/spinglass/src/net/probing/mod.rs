@@ -26,12 +26,13 @@ use crate::net::interfaces::is_routable;
 use crate::net::socket::route_to;
 use crate::runtime::host::RuntimeHost;
 
-/// The interval between two rounds of checks.
+/// The interval between rounds of local-address checks and MTU test scheduling.
 const TICK: Duration = Duration::from_secs(1);
-/// Signals that are answered or forwarded in one tick: one for each possible neighbour.
+/// The maximum number of path-probing messages answered or forwarded per tick: one for each
+/// possible LAN neighbour.
 const ANSWERS_PER_TICK: u32 = 512;
 
-/// The tests of one member's paths.
+/// Probes the paths to other members, to find direct LAN routes and to detect MTU black holes.
 #[derive(Debug)]
 pub(crate) struct Prober {
     /// Whether this member may use its own socket to reach neighbours.
@@ -54,13 +55,14 @@ impl Prober {
         }
     }
 
-    /// The time by which it needs its next turn. Ticks need no timer: they share the turns of the
-    /// core's rounds.
+    /// When the next MTU probe is due, if a test is running. Periodic ticks need no timer, since
+    /// gossip rounds already wake the event loop.
     pub(crate) fn due(&self) -> Option<Instant> {
         self.black_holes.due()
     }
 
-    /// Handles the signals that have arrived, and sends those that are due.
+    /// Answers incoming path probes, sends those that are due, and updates the local routes and the
+    /// MTU alarm.
     pub(crate) fn turn(
         &mut self,
         driver: &mut Driver,
@@ -100,7 +102,8 @@ impl Prober {
         self.black_holes.on_tick(&host.traffic, losses, now, out);
     }
 
-    /// This member's addresses. The local one is where the route to its NAT or relay begins.
+    /// Determines this member's advertised and local addresses. The local one is the source address
+    /// of the route to its NAT or relay.
     fn find_own(&self, advertised: SocketAddr, host: &RuntimeHost) -> Option<Own> {
         let unchanged = |own: &Own| own.advertised == advertised && own.local == advertised;
         if let Some(own) = self.neighbours.own().filter(unchanged) {
@@ -159,7 +162,7 @@ impl Prober {
     }
 }
 
-/// Seals and sends a signal. One that a full socket refuses is lost.
+/// Encrypts and sends a path-probing message. It is dropped if the socket's buffer is full.
 fn send(outgoing: Outgoing, driver: &mut Driver, host: &mut RuntimeHost, now: Now) {
     if let Outgoing::Introduced(to, _) = outgoing
         && let Some(certificate) = driver.seal_certificate(now)
@@ -177,7 +180,8 @@ fn send(outgoing: Outgoing, driver: &mut Driver, host: &mut RuntimeHost, now: No
     }
 }
 
-/// Names a signal's sender for an alarm. Only the names of this region's members are known.
+/// Describes a probe reply's sender for an alarm message: its address, region and, if it is in this
+/// region, its name.
 fn describe(signal: &Signal, node: &CoreNode) -> String {
     let sender = &signal.sender;
     let place = format!("{} in region {:?}", sender.address, sender.region.as_str());
@@ -186,7 +190,7 @@ fn describe(signal: &Signal, node: &CoreNode) -> String {
     row.map_or_else(|| place.clone(), |row| format!("{:?} at {place}", row.name()))
 }
 
-/// A token bucket.
+/// A token bucket that rate-limits probes: up to `burst` at once, refilled by one per `spacing`.
 #[derive(Debug)]
 struct Budget {
     burst: u32,

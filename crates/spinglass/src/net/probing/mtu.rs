@@ -19,37 +19,44 @@ use super::message::{Message, Outgoing};
 use crate::alarms::Alarm;
 use crate::net::traffic::Ledger;
 
-/// The kind of the alarm.
+/// The alarm kind raised when a path drops full-size datagrams because its MTU is too small.
 pub(super) const KIND: &str = "mtu";
-/// The smallest probe: it holds any record, and fits the 576 bytes that IPv4 guarantees.
+/// The size of the smallest MTU probe. It holds any member record, and fits the 576 bytes that IPv4
+/// guarantees.
 const BYTES_MIN: u32 = 512;
-/// Acknowledgments of smaller probes that prove a black hole.
+/// The number of acknowledged smaller probes, with no full-size one acknowledged, that marks a path
+/// as an MTU black hole.
 const PASSES: u32 = 20;
-/// Steps of a test at most, and steps in a row without an answer that end it.
+/// The maximum number of probe rounds in an MTU test. `SILENT_STEPS_MAX` consecutive unanswered
+/// rounds also end it.
 const STEPS_MAX: u32 = 100;
 const SILENT_STEPS_MAX: u32 = 6;
-/// The interval between two steps on a short path.
+/// The minimum interval between probe rounds of an MTU test. A longer RTT replaces it.
 const STEP_INTERVAL_MIN: Duration = Duration::from_millis(500);
-/// A step whose smaller probes are lost takes this many intervals: the link may be full.
+/// The number of intervals to wait after an MTU probe round in which even the smaller probes were
+/// lost, since the link may be congested.
 const LOST_STEP_INTERVALS: u32 = 4;
-/// Only addresses that were seen within this time are tested, and not so soon after the first
-/// datagram to them: short-lived programs are spared.
+/// A peer's path gets an MTU test only if the peer was heard from within this time. `KNOWN_FOR`
+/// also exempts short-lived programs.
 const HEARD_WITHIN: Duration = Duration::from_secs(10);
 const KNOWN_FOR: Duration = Duration::from_secs(3);
-/// Packets that are repaired or lost make paths suspect for this long.
+/// How long after a packet is lost or retransmitted MTU tests run at the higher rate.
 const SUSPECT_TIME: Duration = Duration::from_secs(10);
-/// The least time between two tests of one path: under suspicion, and as a matter of routine.
+/// The minimum interval between MTU tests of one path after recent packet loss. Otherwise
+/// `ROUTINE_INTERVAL` applies.
 const SUSPECT_INTERVAL: Duration = Duration::from_secs(15);
 const ROUTINE_INTERVAL: Duration = Duration::from_secs(300);
-/// Tests of either kind that may run in a row. Each budget grows by one in its interval.
+/// The burst size of the token buckets for routine and loss-triggered MTU tests. Each refills by
+/// one per test interval.
 const TESTS_IN_A_ROW: u32 = 8;
-/// Maximum number of black holes that are remembered, and of those that the alarm lists.
+/// The maximum number of MTU black holes that are tracked. The alarm names at most `LISTED_MAX` of
+/// them.
 const BLACK_HOLES_MAX: usize = 16;
 const LISTED_MAX: usize = 3;
 /// The interval between two probes of a black hole.
 const RETEST_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The probes of one path.
+/// The state of an MTU black-hole test on the path to one peer.
 #[derive(Debug)]
 struct Test {
     to: SocketAddr,
@@ -57,11 +64,13 @@ struct Test {
     steps: u32,
     silent_steps: u32,
     next_step: Instant,
-    /// The time of the next step if a probe of this one is acknowledged.
+    /// When the next round of MTU probes is sent if any probe of the current round is acknowledged.
     earliest_step: Instant,
-    /// The largest size that has been acknowledged, and the member that did so.
+    /// The largest acknowledged probe size in bytes, and a description of the member that
+    /// acknowledged it.
     passed: Option<(u32, String)>,
-    /// The sizes sent as the second kind that are not acknowledged yet; one for each step at most.
+    /// The sizes of the unacknowledged control probes, which repeat the largest size known to pass.
+    /// At most one is sent per round.
     controls: Vec<u32>,
     passes: u32,
 }
@@ -72,7 +81,7 @@ pub(super) struct BlackHoles {
     full: u32,
     test: Option<Test>,
     found: BTreeMap<SocketAddr, Test>,
-    /// When each address of the ledger was last tested.
+    /// When the path to each tracked peer address last had an MTU test.
     tested: BTreeMap<SocketAddr, Instant>,
     /// The count of repaired and lost packets, and when it last grew.
     losses: (u64, Option<Instant>),
@@ -95,7 +104,7 @@ impl BlackHoles {
         }
     }
 
-    /// The time of the running test's next step.
+    /// When the running MTU test sends its next probes; `None` if no test is running.
     pub(super) fn due(&self) -> Option<Instant> {
         self.test.as_ref().map(|test| test.next_step)
     }
@@ -136,7 +145,8 @@ impl BlackHoles {
         }
     }
 
-    /// The path that was tested longest ago, preferably one that has had large datagrams since.
+    /// Picks the next peer for an MTU test: the least recently tested, preferring one that has been
+    /// sent large datagrams since.
     fn choose(&self, traffic: &Ledger, interval: Duration, now: Instant) -> Option<SocketAddr> {
         let paths = traffic.iter().filter_map(|(address, entry)| {
             let tested = self.tested.get(&address).copied();
@@ -177,7 +187,8 @@ impl BlackHoles {
         (test.earliest_step, test.next_step) = (now + interval, now + interval * intervals);
     }
 
-    /// Takes an acknowledgment from the member that advertises `from`, which `describe` names.
+    /// Applies an MTU probe acknowledgment from the member at `from`, which may confirm or clear a
+    /// black hole. `describe` names that member for the alarm.
     pub(super) fn on_ack(
         &mut self,
         from: SocketAddr,
@@ -214,7 +225,8 @@ impl BlackHoles {
         }
     }
 
-    /// The alarm about the black holes, if there are any.
+    /// Builds the alarm that lists the paths that drop full-size datagrams; `None` if there are
+    /// none.
     pub(super) fn alarm(&self) -> Option<Alarm> {
         let holes = || self.found.values().filter_map(|hole| hole.passed.as_ref());
         let passed = holes().map(|(passed, _)| *passed).min()?;
@@ -251,8 +263,8 @@ impl Test {
 mod tests {
     use super::*;
 
-    /// Runs one test of a path that decides on each probe by its size. Returns the size in the
-    /// verdict, if there is one, and the bytes sent.
+    /// Runs an MTU test on a path that delivers a probe if `carries(size)`. Returns the largest
+    /// working size if a black hole is found, and the bytes sent.
     fn test(full: usize, mut carries: impl FnMut(u32) -> bool) -> (Option<u32>, u32) {
         let (to, mut holes) = (([192, 0, 2, 1], 1).into(), BlackHoles::new(full, Prng::new(1)));
         holes.test = Some(Test::new(to, 7, Instant::START));

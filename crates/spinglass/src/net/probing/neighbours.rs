@@ -27,30 +27,37 @@ use super::{Budget, TICK};
 use crate::net::interfaces::is_routable;
 use crate::net::traffic::{Entry, Ledger};
 
-/// Maximum number of local addresses, and of those among them that are not confirmed yet.
+/// The maximum number of peers' candidate LAN addresses that are tracked. At most `UNCONFIRMED_MAX`
+/// may be unconfirmed.
 const CANDIDATES_MAX: usize = 512;
 const UNCONFIRMED_MAX: usize = 64;
-/// Checks in a row without an answer, one per tick, after which a candidate is given up.
+/// The number of consecutive unanswered connectivity checks, one per tick, after which a candidate
+/// LAN address is dropped.
 const UNANSWERED_MAX: u32 = 5;
-/// The interval between two checks of a route that carries traffic, and of one that does not.
+/// The interval between connectivity checks of a LAN route that carries traffic. Idle routes use
+/// `IDLE_CHECK_INTERVAL`.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The time after which an unused route is forgotten.
 const ROUTE_TTL: Duration = Duration::from_secs(600);
-/// An address gets offers for this long after the last datagram to it.
+/// How long after last sending to a peer this member keeps offering it its local address.
 const OFFER_WINDOW: Duration = Duration::from_secs(60);
-/// The longest interval between two offers to a silent address, and to one that answers.
+/// The maximum interval between local-address offers to an unresponsive peer. `OFFER_INTERVAL_MAX`
+/// applies to responsive ones.
 const SILENT_OFFER_INTERVAL_MAX: Duration = Duration::from_secs(32);
 const OFFER_INTERVAL_MAX: Duration = Duration::from_secs(3600);
 /// Sends without a datagram in return after which an address counts as silent.
 const SILENT_SENDS: u32 = 8;
-/// Offers that may leave at once, and the time in which the budget grows by one.
+/// The burst size of the rate limit on local-address offers. One more offer is allowed per
+/// `OFFER_SPACING`.
 const OFFER_BURST: u32 = 32;
 const OFFER_SPACING: Duration = Duration::from_secs(2);
-/// The time in which a new neighbour finds its own route to this member.
+/// The time allowed for a newly confirmed LAN peer to start sending to this member's local address
+/// too.
 const SETTLING_TIME: Duration = Duration::from_secs(5);
 
-/// This member's addresses.
+/// This member's advertised address and its address on the local network, and whether it is reached
+/// through a relay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Own {
     pub(super) advertised: SocketAddr,
@@ -61,14 +68,15 @@ pub(super) struct Own {
 /// A local address at which there may be a member.
 #[derive(Debug)]
 struct Candidate {
-    /// Repeated until it is answered, so that a late answer counts.
+    /// The nonce of the pending connectivity check. It is reused until answered, so that a late
+    /// reply still counts.
     nonce: u64,
     unanswered: u32,
     checked_at: Instant,
     neighbour: Option<Neighbour>,
 }
 
-/// The member that has confirmed a candidate.
+/// A member that has confirmed that it is reachable at a candidate LAN address.
 #[derive(Debug, Clone, Copy)]
 struct Neighbour {
     member: MemberId,
@@ -76,7 +84,7 @@ struct Neighbour {
     since: Instant,
 }
 
-/// The offers made to one address.
+/// How many times, and when last, this member offered its local address to one peer.
 #[derive(Debug, Clone, Copy)]
 struct Offers {
     count: u32,
@@ -85,10 +93,11 @@ struct Offers {
 
 #[derive(Debug)]
 pub(super) struct Neighbours {
-    /// `None` if this member does not use local addresses.
+    /// This member's advertised and local addresses; `None` if it does not use LAN routes.
     own: Option<Own>,
     candidates: BTreeMap<SocketAddr, Candidate>,
-    /// At most one for each address of the ledger.
+    /// The history of local-address offers per peer, kept only for addresses whose traffic is
+    /// tracked.
     offers: BTreeMap<SocketAddr, Offers>,
     budget: Budget,
     rng: Prng,
@@ -113,7 +122,8 @@ impl Neighbours {
         }
     }
 
-    /// Begins to check an address, unless it is a candidate already.
+    /// Starts connectivity checks of an offered LAN address, if it is nearby and not already a
+    /// candidate.
     pub(super) fn on_offer(&mut self, local: SocketAddr, now: Instant, out: &mut Vec<Outgoing>) {
         let Some(own) = self.own else { return };
         let unconfirmed = self.candidates.values().filter(|it| it.neighbour.is_none()).count();
@@ -131,7 +141,8 @@ impl Neighbours {
         self.candidates.insert(local, candidate);
     }
 
-    /// Answers a check that has passed no NAT, and checks its sender in turn.
+    /// Confirms a connectivity check that arrived without passing a NAT, and starts checking the
+    /// sender's local address.
     pub(super) fn on_check(
         &mut self,
         (member, source): (MemberId, SocketAddr),
@@ -153,7 +164,8 @@ impl Neighbours {
         self.on_offer(local, now, out);
     }
 
-    /// Takes the answer to a check. Returns whether the routes have changed.
+    /// Applies the reply to a connectivity check, confirming the member at that LAN address.
+    /// Returns whether the routes changed.
     pub(super) fn on_confirm(
         &mut self,
         (member, advertised): (MemberId, SocketAddr),
@@ -175,7 +187,8 @@ impl Neighbours {
         true
     }
 
-    /// Repeats checks and offers. `address_of` gives a member's advertised address.
+    /// Sends due connectivity checks, and drops dead or unused LAN addresses. `address_of` gives a
+    /// member's advertised address.
     pub(super) fn on_tick(
         &mut self,
         traffic: &Ledger,
@@ -211,7 +224,8 @@ impl Neighbours {
         });
     }
 
-    /// Offers this member's local address to those that it sends to and has no route to.
+    /// Offers this member's local address to the peers that it has recently sent to and has no LAN
+    /// route to.
     pub(super) fn make_offers(
         &mut self,
         (traffic, routes): (&Ledger, &LocalRoutes),
@@ -266,7 +280,7 @@ impl Neighbours {
         }
     }
 
-    /// The routes that follow from the confirmed candidates.
+    /// Builds the map from peers' advertised addresses to their confirmed LAN addresses.
     pub(super) fn routes(&self, traffic: &Ledger, now: Instant) -> LocalRoutes {
         let mut routes = LocalRoutes::default();
         for (local, candidate) in &self.candidates {
@@ -291,7 +305,7 @@ impl Candidate {
         if is_known { Outgoing::Local(to, check) } else { Outgoing::Introduced(to, check) }
     }
 
-    /// Whether a check had to be repeated.
+    /// Whether a connectivity check of this address went unanswered and had to be repeated.
     const fn is_overdue(&self) -> bool {
         self.unanswered > 1
     }
@@ -341,7 +355,8 @@ mod tests {
         format!("{text}:7710").parse().unwrap()
     }
 
-    /// A member that has been offered `10.0.0.2`, and the nonce of its check.
+    /// Returns neighbour discovery state with a pending connectivity check of `10.0.0.2`, and that
+    /// check's nonce.
     fn checking() -> (Neighbours, u64) {
         let (mut neighbours, mut out) = (Neighbours::new(Prng::new(1)), Vec::new());
         let own = Own { advertised: at("192.0.2.1"), local: at("10.0.0.1"), by_relay: false };

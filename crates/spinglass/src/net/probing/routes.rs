@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-/// The way to the members that advertise one address.
+/// The LAN addresses to send to in place of one advertised address.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Route {
-    /// Usually one. A NAT may show two members at the same port, each to other destinations.
+    /// The confirmed LAN addresses behind the advertised one. Usually one, but a NAT may map two
+    /// members to the same port for different destinations.
     locals: Vec<SocketAddr>,
-    /// Whether the advertised address gets a copy.
+    /// Whether datagrams are also sent to the advertised address, because the LAN route is in
+    /// doubt.
     keeps_advertised: bool,
 }
 
@@ -46,13 +48,13 @@ impl LocalRoutes {
         self.by_local.get(&canonical(source)).copied()
     }
 
-    /// Both addresses of each neighbour.
+    /// Returns the local and the advertised address of every peer that has a LAN route.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         self.by_local.iter().flat_map(|(local, advertised)| [*local, *advertised]).collect()
     }
 }
 
-/// Undoes the mapping by which a socket of IPv6 shows addresses of IPv4.
+/// Converts an IPv4-mapped IPv6 address to plain IPv4, and leaves other addresses unchanged.
 pub(crate) fn canonical(address: SocketAddr) -> SocketAddr {
     let ip = address.ip().to_canonical();
     if ip.is_ipv4() { SocketAddr::new(ip, address.port()) } else { address }

@@ -15,7 +15,7 @@ use crate::env::{sleep, timeout};
 use crate::{Event, GroupKeys, Node, PORT};
 
 const NAT: [u8; 4] = [192, 0, 2, 9];
-/// The machines: two outside, then three behind the NAT.
+/// The IP addresses of the simulated machines: two public ones, then three behind the NAT.
 const IPS: [[u8; 4]; 5] =
     [[198, 51, 100, 1], [198, 51, 100, 2], [10, 0, 0, 1], [10, 0, 0, 2], [10, 0, 0, 3]];
 const MESSAGES: usize = 10;
@@ -24,12 +24,12 @@ const fn seconds(count: u64) -> Duration {
     Duration::from_secs(count)
 }
 
-/// The network's behaviour. The NAT's properties are those of RFC 4787.
+/// The simulated network's NAT behaviour (in the terms of RFC 4787), MTU, loss and delay.
 #[derive(Debug, Clone, Copy, Default)]
 struct Plan {
     hairpins: bool,
     preserves_ports: bool,
-    /// Whether each destination gets another port.
+    /// Whether the NAT assigns a different external port for each destination.
     is_symmetric: bool,
     /// Whether the NAT lets in only hosts that were sent to.
     filters: bool,
@@ -44,9 +44,11 @@ struct Plan {
 #[derive(Debug)]
 struct State {
     plan: Plan,
-    /// By outer port: the inner address, and the destinations that it has sent to.
+    /// The NAT table: for each external port, the internal address and the destinations that it has
+    /// sent to.
     mappings: BTreeMap<u16, (SocketAddr, BTreeSet<SocketAddr>)>,
-    /// Datagrams from the site to its own outer address.
+    /// The number of datagrams sent from behind the NAT to the NAT's own external address (hairpin
+    /// attempts).
     detours: usize,
     rng: Prng,
 }
@@ -124,7 +126,8 @@ impl Member {
         Self { process, node: Rc::new(within(process, builder.start()).await.unwrap()) }
     }
 
-    /// The number of this member's [`MESSAGES`] that arrive at another one.
+    /// Publishes [`MESSAGES`] messages of `bytes` each, and returns how many of them `other`
+    /// receives.
     async fn send_to(&self, other: &Self, bytes: usize) -> usize {
         let topic = format!("t{}", simulated::time().as_millis());
         let mut subscription = other.process.enter(|| other.node.group(&topic).subscribe());

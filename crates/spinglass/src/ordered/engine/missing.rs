@@ -19,34 +19,39 @@ use crate::ordered::snapshot_transfer::core_id;
 
 /// The least time that a member gets to send payloads before another one is asked.
 const ANSWER_TIME: Duration = Duration::from_millis(300);
-/// How often members that do not answer are asked.
+/// The maximum number of times that an unresponsive member is asked for missing payloads.
 const QUESTIONS_MAX: u8 = 3;
-/// Superseded requests whose responses are still accepted.
+/// The maximum number of superseded payload requests whose responses are still accepted.
 const SUPERSEDED_MAX: usize = 8;
-/// Bytes sent in one answer, unless its first payload is larger. The asker asks again for the rest.
+/// The size limit of one response with missing payloads, which only a single payload may exceed.
+/// The requester asks again for the rest.
 pub(super) const ANSWER_BYTES: usize = 1 << 20;
 const ENTRY_HEADER_BYTES: usize = 12;
 
 #[derive(Debug, Default)]
 pub(super) struct Missing {
     lacking: Option<Lacking>,
-    /// Earlier requests whose responses have not ended. The first message of a response often makes
-    /// the protocol want another sender's, and the rest is still needed.
+    /// Earlier payload requests whose responses are still accepted. A response's first message
+    /// often triggers a request for another sender's payloads while the rest is still needed.
     superseded: VecDeque<(Life, Packets)>,
-    /// The sender and the first payload of each open call.
+    /// The payload fetches in flight, each identified by the publisher and the first requested
+    /// message number.
     calls: Vec<(Life, u64)>,
     /// The member that last sent missing payloads.
     supplier: Option<MemberId>,
 }
 
-/// The payloads that the protocol wants now.
+/// The state of fetching one sender's range of payloads that the log refers to and this member
+/// lacks.
 #[derive(Debug)]
 struct Lacking {
     sender: Life,
     packets: Packets,
-    /// Members to ask, the next one last, and how often each of them was asked.
+    /// A stack of members to ask for the missing payloads, each with the number of times that it
+    /// was already asked.
     others: Vec<(Life, u8)>,
-    /// The member that was asked last.
+    /// The member most recently asked for the missing payloads, and how many times it has been
+    /// asked.
     asked: Option<(Life, u8)>,
     /// The first payload that was requested from the member in `asked`.
     first: u64,
@@ -54,7 +59,8 @@ struct Lacking {
 }
 
 impl Missing {
-    /// When to ask again. A call ends by itself.
+    /// When to request the missing payloads again. `None` if none are missing or a call is in
+    /// flight, since calls have their own timeout.
     pub(super) fn deadline(&self) -> Option<Duration> {
         let is_called = |it: &&Lacking| self.calls.contains(&(it.sender, it.first));
         self.lacking.as_ref().filter(|it| !is_called(it)).map(|it| it.deadline)
@@ -94,7 +100,8 @@ impl Engine {
             || packets.from >= delivered && self.missing.superseded.iter().any(was_requested)
     }
 
-    /// Whether a payload that a member sends was asked for.
+    /// Whether `sender`'s payload `number` was requested. If so, remembers `from` as the preferred
+    /// source for later requests.
     pub(super) fn accepts(&mut self, from: Life, sender: Life, number: u64) -> bool {
         let packets = Packets { from: number, until: number.saturating_add(1) };
         let is_lacking = self.is_lacking(sender, packets);
@@ -134,7 +141,8 @@ impl Engine {
         }
     }
 
-    /// Handles the end of an answer. A member that had the first payloads is asked for the next.
+    /// Requests the payloads still missing after a response ends: from the same member if it
+    /// supplied some, otherwise from the next one.
     pub(super) fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
         self.missing.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
         let Some(lacking) = self.missing.current(sender, packets.from) else { return };
@@ -146,8 +154,8 @@ impl Engine {
         self.ask_next(now);
     }
 
-    /// Asks another member for the missing payloads, or gives them up. One that did not answer is
-    /// asked again after the others.
+    /// Requests the missing payloads from the next member, or reports them unavailable if none is
+    /// left. An unresponsive member is retried after the others.
     pub(super) fn ask_next(&mut self, now: Duration) {
         let deadline = now + ANSWER_TIME.max(self.response_timeout());
         let Missing { lacking: Some(lacking), calls, .. } = &mut self.missing else { return };
@@ -191,7 +199,8 @@ impl Engine {
         self.handle_inputs(now, [Input::Unfetched { sender, packets }]);
     }
 
-    /// The first of some payloads that are here, as many as one answer takes.
+    /// Returns the locally held payloads of `sender` in the range `packets`, in order, up to the
+    /// size limit of one response.
     fn first_payloads(&self, sender: Life, packets: Packets) -> Vec<(u64, Bytes)> {
         let mut total = 0;
         let fits = |(_, bytes): &(u64, Bytes)| {
@@ -202,7 +211,8 @@ impl Engine {
         self.payloads.some(sender, packets).take_while(fits).collect()
     }
 
-    /// Whether a request can be served. Later payloads are of no use without the first.
+    /// Whether the first payload of the requested range is held locally. Later ones are useless to
+    /// the requester without it.
     fn has_first(&self, sender: Life, packets: Packets) -> bool {
         self.payloads.some(sender, packets).next().is_some_and(|(it, _)| it == packets.from)
     }
@@ -219,7 +229,8 @@ impl Engine {
         answer.freeze()
     }
 
-    /// Answers a request for missing payloads that has arrived on the topic.
+    /// Answers a request for missing payloads that arrived as a topic control message instead of
+    /// over a connection.
     pub(super) fn respond(&mut self, now: Duration, to: Life, sender: Life, packets: Packets) {
         let (request, start) = ((to, (sender, packets.from)), self.controls.len());
         if !self.responses.admit(now, request) {
@@ -235,7 +246,8 @@ impl Engine {
         self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 
-    /// Sends the first of some payloads as control messages. Returns how many bytes they have.
+    /// Queues up to one response's worth of the requested payloads as control messages to `to`.
+    /// Returns their total bytes.
     pub(super) fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
         let mut total = 0;
         for (number, bytes) in self.first_payloads(sender, packets) {

@@ -41,22 +41,26 @@ const RESEND_AFTER: Duration = Duration::from_secs(2);
 const RESEND_DOUBLINGS_MAX: u8 = 2;
 /// The time that a byte takes on a slow link, of 1 Mbit/s.
 const SLOW_BYTE_TIME: Duration = Duration::from_micros(8);
-/// The oldest members that hold delivered messages, beside the keepers.
+/// The number of longest-standing members that retain delivered messages for others to fetch, in
+/// addition to the voting replicas.
 const HOLDERS: usize = 7;
 
 #[derive(Debug)]
 pub(super) struct Engine {
     member: Member,
-    /// The sender of this member's messages. Its incarnation in the group may be an earlier one.
+    /// The id and incarnation under which this member sends messages. The group may list it under
+    /// an earlier incarnation.
     own: Life,
     topic: [u8; 8],
     signer: Arc<SigningKey>,
     payloads: Payloads,
     snapshots: Snapshots,
     reads: Reads,
-    /// The member's file, if it has one.
+    /// The pending writes for this member's write-ahead log; `None` if the group is kept only in
+    /// memory.
     written: Option<WalBuffer>,
-    /// The application's state in it, and messages, until the member resumes from there.
+    /// The snapshot and messages read from the write-ahead log, held until the member resumes from
+    /// them.
     restored: Option<Restored>,
     /// The number of this member's next message.
     next: u64,
@@ -68,15 +72,17 @@ pub(super) struct Engine {
     wanted: Option<Wanted>,
     /// The member that last offered a snapshot.
     provider: Life,
-    /// Transfers with members that accept no connection.
+    /// Chunked snapshot transfers over topics, for members that do not accept connections.
     chunks: ChunkTransfer,
     responses: Responses,
-    /// A sender's first message that is not in the log, how often its wait has doubled, and when to
-    /// resend it.
+    /// The first message that the leader has not yet sequenced, as (sender, number), with its
+    /// backoff doublings and next resend time.
     unordered: Option<((Life, u64), u8, Duration)>,
-    /// The group as a witness last saw it. Such a keeper has no deliveries.
+    /// The group state that this node last processed as a witness, which votes but gets no
+    /// deliveries.
     passed: Roster,
-    /// Whether another group of this topic was seen since this one last worked.
+    /// Whether a competing ordered group on the same topic has been seen since this one last
+    /// resumed.
     has_rival: bool,
     /// When a leader's entries or heartbeat last arrived, whether or not this member follows it.
     pub(super) leader_seen: Option<Duration>,
@@ -86,49 +92,55 @@ pub(super) struct Engine {
     steps: VecDeque<Step>,
 }
 
-/// The application's part of a member's file: a snapshot, and the messages after it.
+/// The application data recovered from a write-ahead log: a snapshot with its position, and the
+/// messages after it.
 type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 
-/// A call to another member.
+/// An outgoing request to another member for missing payloads or a snapshot.
 #[derive(Debug, Clone)]
 pub(super) struct Fetch {
     pub(super) to: Life,
     /// The request: for missing payloads, or for a snapshot.
     pub(super) request: ControlMessage,
     pub(super) answer_bytes_max: usize,
-    /// The time for which the fetch may make no progress.
+    /// How long the fetch may go without progress before it times out.
     pub(super) patience: Duration,
 }
 
-/// The next thing for the application, in order.
+/// An in-order output of the consensus engine for the application: a delivery, a snapshot request
+/// or a status change.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Messages of one sender, behind the position `after`. `own` is the first one's number if this
-    /// member sent them.
+    /// Delivers consecutive messages of one sender that follow the position `after`. `own` is the
+    /// first one's number if this member sent them.
     Messages { after: Position, from: Life, own: Option<u64>, messages: Vec<Bytes> },
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
-    /// The next view.
+    /// Delivers the group's new agreed membership (view), with its generation.
     View(OrderedView, Generation),
-    /// A snapshot as of this entry and position is needed for [`Engine::snapshot_encoded`].
+    /// Requests an application snapshot as of this log index and position, to be passed to
+    /// [`Engine::snapshot_encoded`].
     Save(Index, Position),
-    /// A snapshot is needed for this member's file: [`Engine::begin_file`] takes it.
+    /// Requests an application snapshot to start a new write-ahead log file, to be passed to
+    /// [`Engine::begin_file`].
     Store(u64),
-    /// The application gets this state in place of its own.
+    /// Replaces the application's state with this snapshot, taken at the given position.
     Load(Position, Bytes),
-    /// Nothing new is delivered for now, or it is again.
+    /// Message delivery has paused (`true`) or resumed (`false`).
     Paused(bool),
-    /// Another founder counts a different number of founders, or there are too many.
+    /// The group cannot be created: another founding member expects this different number of
+    /// founders, or there are too many.
     OtherFounders(u8),
-    /// Members that are left, as they answered a recall.
+    /// The surviving members that answered the roll call that precedes recovery from a lost quorum.
     Survivors(Survivors),
-    /// This member is out of the group. Its messages that were not delivered may be or not.
+    /// This member is no longer in the group. Its undelivered messages may or may not have been
+    /// committed.
     Out,
 }
 
 impl Engine {
-    /// `attempts` and `next` continue from where this incarnation left the group, if it was in it.
-    /// `file` is the content of the member's file, if it has one.
+    /// Creates the engine, restored from the write-ahead log `file` if given. The join `attempts`
+    /// and `next` message number continue from this incarnation's previous membership, if any.
     pub(super) fn new(
         (own, topic): (Life, [u8; 8]),
         settings: Settings,
@@ -176,7 +188,8 @@ impl Engine {
         }
     }
 
-    /// Leaves the decision to dissolve to a gate.
+    /// Installs an admission policy (`Gate`), which filters control messages and decides whether to
+    /// dissolve this group for a competing one.
     pub(super) fn set_gate(&mut self, gate: Arc<dyn Gate>) {
         self.member.set_profiles(Duration::ZERO, BTreeMap::new());
         self.gate = Some(gate);
@@ -191,7 +204,8 @@ impl Engine {
         self.paths = reading;
     }
 
-    /// The time for a request and its response, if either needs one repair.
+    /// The timeout for a request and its response, allowing for one retransmission: three times the
+    /// longest RTT.
     fn response_timeout(&self) -> Duration {
         self.member.protocol().round_trips().longest() * 3
     }
@@ -200,14 +214,16 @@ impl Engine {
         self.gate.as_deref()
     }
 
-    /// Asks the gate, if there is one, whether a control message may pass.
+    /// Whether the group's admission policy (`Gate`) accepts an incoming control message. Always
+    /// true without a policy.
     pub(super) fn admit(&mut self, message: &spinglass_core::Message) -> bool {
         let Some(gate) = &self.gate else { return true };
         self.member.retain_keepers(gate.retains_keepers());
         gate.admit(message)
     }
 
-    /// Takes the members' profiles, and returns the keepers' progress.
+    /// Updates the member profiles that guide the choice of voting replicas, and returns the log
+    /// replication progress of those replicas.
     pub(super) fn place(
         &mut self,
         now: Duration,
@@ -220,35 +236,38 @@ impl Engine {
         Progress { last, committed, confirmed: confirmed.collect() }
     }
 
-    /// See [`Member::survey`]. Returns whether it was accepted.
+    /// Starts a survey of surviving members; see [`Member::survey`]. Returns whether the protocol
+    /// accepted the request.
     pub(super) fn survey(&mut self, now: Duration, is_new: bool) -> bool {
         let is_taken = self.member.survey(is_new).is_ok();
         self.process_outputs(now);
         is_taken
     }
 
-    /// Founds the group at once, if this member is its sole founder.
+    /// Creates the ordered group immediately if this member is its only founding member.
     pub(super) fn found_now(&mut self, now: Duration) {
         self.member.found_now(now);
         self.process_outputs(now);
     }
 
-    /// See [`Member::allow_founding`].
+    /// Allows this member to create a new ordered group; see [`Member::allow_founding`].
     pub(super) fn allow_founding(&mut self) {
         self.member.allow_founding();
     }
 
-    /// See [`Member::salvage`].
+    /// Makes all local log entries deliverable, committed or not, to save the data of an abandoned
+    /// group. See [`Member::salvage`].
     pub(super) fn salvage(&mut self) {
         self.member.salvage();
     }
 
-    /// The protocol's part.
+    /// The consensus state machine that this engine wraps.
     pub(super) const fn member(&self) -> &Member {
         &self.member
     }
 
-    /// Ends this member. Returns `attempts` and `next` for the node's next one.
+    /// Consumes the engine, and returns the join attempt count and next message number with which
+    /// this node must rejoin.
     pub(super) fn end(self) -> (u32, u64) {
         let protocol = self.member.protocol();
         // The group may still count this attempt as a member. Unless it reads this member's file,
@@ -261,7 +280,7 @@ impl Engine {
         sent_by(self.member.protocol().delivered(), self.own).map_or(0, |own| own.next)
     }
 
-    /// Whether others ask this member for delivered messages that they lack.
+    /// Whether this member is one of those that retain delivered messages for others to fetch.
     fn is_asked(&self) -> bool {
         let protocol = self.member.protocol();
         !protocol.is_learner() && holders(protocol.latest()).any(|it| it.life == protocol.own())
@@ -285,7 +304,8 @@ impl Engine {
         is_taken
     }
 
-    /// Asks to join, from this member's next message on, or resumes from its file.
+    /// Resumes from the state restored from the write-ahead log, or else asks to join the group
+    /// starting at this member's next message number.
     pub(super) fn join(&mut self, now: Duration, join: Join) {
         let Some(((position, state), messages)) = self.restored.take() else {
             self.input(now, Input::Join(Join { next: self.next, ..join }));
@@ -306,21 +326,23 @@ impl Engine {
         self.input(now, Input::Resume { next: self.next });
     }
 
-    /// The number for a message of this member, which [`sent`](Self::sent) takes later.
+    /// Allocates the sequence number of this member's next message, to be passed to
+    /// [`sent`](Self::sent) later.
     pub(super) const fn number(&mut self) -> u64 {
         self.next += 1;
         self.next - 1
     }
 
-    /// Records this member's messages as they are sent. While they wait for the network, they are
-    /// not sequenced yet: others would miss them.
+    /// Makes this member's messages eligible for ordering once they have been transmitted. Ordering
+    /// them while still queued would leave others without the payloads.
     pub(super) fn sent(&mut self, now: Duration, messages: Vec<OwnBatch>) {
         let sender = self.own;
         let runs = messages.into_iter().map(|(first, messages)| Run { sender, first, messages });
         self.on_payloads(now, runs);
     }
 
-    /// Handles received payloads.
+    /// Stores received message payloads, queues them for the write-ahead log if any, and reports
+    /// them to the consensus protocol.
     pub(super) fn on_payloads(&mut self, now: Duration, runs: impl IntoIterator<Item = Run>) {
         self.take_payloads(now, runs, false);
     }
@@ -360,13 +382,14 @@ impl Engine {
         }
     }
 
-    /// Passes a member's rights to the protocol, if there are rules.
+    /// Informs the consensus protocol whether the access rules bar `member` from being a voting
+    /// replica. Does nothing without rules.
     pub(super) fn set_rights(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
         self.handle_inputs(now, right.map(|right| Input::Barred(member, !right.keeps)));
     }
 
-    /// Handles a control message from a member with these rights. One that is not valid changes
-    /// nothing.
+    /// Verifies a control message and routes it to consensus, payload repair, snapshot transfer or
+    /// reads, subject to the sender's permissions. Invalid messages are ignored.
     pub(super) fn on_control(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
         let (from, right) = from;
         self.set_rights(now, from.member, right);
@@ -431,8 +454,8 @@ impl Engine {
         }
     }
 
-    /// The answer to a member's call. Payloads and snapshots are named so that those of different
-    /// groups cannot be confused, so no gate checks it.
+    /// Returns the payloads or snapshot that another member requested. No admission check is
+    /// needed, since their ids cannot collide between groups.
     pub(super) fn serve(&self, caller: MemberId, request: Bytes) -> Option<Bytes> {
         match ControlMessage::read(self.topic, caller, request)? {
             ControlMessage::Lacks(sender, packets) => Some(self.serve_payloads(sender, packets)),
@@ -441,12 +464,13 @@ impl Engine {
         }
     }
 
-    /// The next call to make.
+    /// Takes the next queued request for missing payloads or a snapshot, to be sent as a remote
+    /// call.
     pub(super) fn poll_fetch(&mut self) -> Option<Fetch> {
         self.fetches.pop_front()
     }
 
-    /// Takes the result of such a call.
+    /// Applies the payloads, snapshot or error returned by a call that `poll_fetch` requested.
     pub(super) fn on_fetched(
         &mut self,
         now: Duration,
@@ -468,7 +492,7 @@ impl Engine {
         self.reads.add(reader);
     }
 
-    /// Runs everything that is due.
+    /// Fires the expired timers for consensus, payload fetches, snapshot transfers and resends.
     pub(super) fn on_timeout(&mut self, now: Duration) {
         self.member.handle_timeout(now);
         if self.missing.deadline().is_some_and(|deadline| deadline <= now) {
@@ -494,9 +518,9 @@ impl Engine {
         own.or_else(other).map(|member| (member.sender(), member.next))
     }
 
-    /// Sends the sequencer messages that stay out of the log. If the multicast has lost the last
-    /// ones permanently, no later message shows the gap. Their callers hang, and each member that
-    /// has them takes the sequencer for stuck, and pauses.
+    /// Resends messages that remain unordered directly to the leader. If multicast loses a sender's
+    /// last messages, no later one reveals the gap: their callers hang, and members that have them
+    /// consider the leader stuck and pause.
     fn resend(&mut self, now: Duration) {
         let Some(message @ (sender, from)) = self.first_unordered() else {
             self.unordered = None;
@@ -521,7 +545,7 @@ impl Engine {
         self.unordered = Some((message, doublings, now + wait * (1 << doublings)));
     }
 
-    /// When something is due next.
+    /// The earliest deadline among the engine's timers, at which `on_timeout` must be called.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let (missing, snapshot) = (self.missing.deadline(), self.snapshot_deadline());
         let resend = self.unordered.map(|(.., due)| due);
@@ -546,12 +570,14 @@ impl Engine {
         self.chunks.is_sending()
     }
 
-    /// The next bytes for the member's file.
+    /// Takes the next pending write for the write-ahead log, unless the protocol allows deferring
+    /// it.
     pub(super) fn poll_write(&mut self) -> Option<Write> {
         self.written.as_mut().filter(|_| !self.member.protocol().may_defer_records())?.poll()
     }
 
-    /// The next thing for the application, which must have applied the previous one.
+    /// Returns the next delivery, snapshot request or status change for the application, which must
+    /// have applied the previous one.
     pub(super) fn poll_step(&mut self, now: Duration) -> Option<Step> {
         loop {
             if let Some(step) = self.steps.pop_front() {
@@ -571,7 +597,8 @@ impl Engine {
         }
     }
 
-    /// Begins a new file with the application's state, as a [`Step::Store`] asked.
+    /// Starts a new write-ahead log file from the application snapshot `state`, in response to a
+    /// [`Step::Store`].
     pub(super) fn begin_file(&mut self, record: u64, state: &[u8]) {
         let delivered = self.member.protocol().delivered();
         let next = |sender| sent_by(delivered, sender).map_or(0, |member| member.next);
@@ -586,8 +613,8 @@ impl Engine {
         self.input(now, Input::StateMade { at, state });
     }
 
-    /// Releases old messages and reports views at a witness, which has no deliveries to trigger
-    /// that. It gives up a group whose members are gone.
+    /// On a witness, releases old payloads and reports membership changes, which deliveries trigger
+    /// elsewhere. Dissolves the group if only witnesses remain.
     fn pass(&mut self, now: Duration) {
         let protocol = self.member.protocol();
         let roster = protocol.delivered();
@@ -613,7 +640,8 @@ impl Engine {
         }
     }
 
-    /// Reports a view, and forgets the messages of members that are gone.
+    /// Queues a membership change for the application, and discards the payloads of members that
+    /// have left.
     fn change_view(&mut self, view: &View) {
         let protocol = self.member.protocol();
         let (own, latest, delivered) = (self.own, protocol.latest(), protocol.delivered());
@@ -671,7 +699,8 @@ impl Engine {
         }
     }
 
-    /// Carries out what the protocol wants.
+    /// Drains the consensus protocol's outputs: queues its outgoing messages and log records, and
+    /// acts on its notifications.
     fn process_outputs(&mut self, now: Duration) {
         loop {
             while let Some((to, message)) = self.member.poll_message() {
@@ -731,14 +760,14 @@ impl Engine {
     }
 }
 
-/// The members that hold delivered messages for others: the keepers, and the oldest ones, which are
-/// the likeliest to replace them.
+/// The members that retain delivered messages for others: the voting replicas, and the
+/// longest-standing members, which are likeliest to replace them.
 fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
     let members = roster.members.iter().enumerate();
     members.filter(|(index, it)| it.is_keeper || *index < HOLDERS).map(|(_, member)| member)
 }
 
-/// The member of a group that sends as this incarnation.
+/// Finds the roster member whose messages carry the id and incarnation `sender`.
 fn sent_by(roster: &Roster, sender: Life) -> Option<&ViewMember> {
     roster.members.iter().find(|member| member.sender() == sender)
 }
@@ -764,7 +793,8 @@ mod tests {
         std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
-    /// The member's first group may live on without it.
+    /// A member's second ordered group must rank below its first, which may still be running
+    /// without it.
     #[test]
     fn a_member_that_founds_again_starts_a_generation_that_yields_to_its_first() {
         let (mut engine, now) = (founder(1, None), Duration::ZERO);
@@ -780,7 +810,8 @@ mod tests {
         assert!([first.number, second.number] == [1, 1] && second.yields_to(first));
     }
 
-    /// Two members that found a group, and are then cut apart.
+    /// Returns two engines that created a group and were then partitioned from each other, and the
+    /// current time.
     fn cut_pair() -> ([Engine; 2], Duration) {
         let (mut pair, mut now) = ([founder(1, None), founder(2, None)], Duration::ZERO);
         for tick in 0..1_500 {
@@ -805,7 +836,8 @@ mod tests {
         assert!(leaver.end().0 > listed.attempt);
     }
 
-    /// The one that asks may be a modified program, which does not check its own rights.
+    /// Voters must check the permission to recover, since the requester may be a modified program
+    /// that skips its own check.
     #[test]
     fn a_recall_is_granted_only_to_a_member_that_may_recover() {
         let (mut pair, now) = cut_pair();
@@ -826,7 +858,8 @@ mod tests {
         }
     }
 
-    /// Takes all steps, and syncs all writes. Returns the number of syncs.
+    /// Drains the engine's application steps, and acknowledges each pending log write as durable.
+    /// Returns the number of those syncs.
     fn sync(engine: &mut Engine, now: Duration) -> usize {
         while let Some(step) = engine.poll_step(now) {
             if let Step::Store(record) = step {
@@ -927,7 +960,8 @@ mod tests {
         assert!(matches!(request, ControlMessage::Lacks(_, Packets { from: 0, until: 1 })));
     }
 
-    /// It may wait a long time to commit.
+    /// A node that has not joined yet must not buffer payloads for its write-ahead log, since its
+    /// join may take long to commit.
     #[test]
     fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));

@@ -16,7 +16,8 @@ use crate::ordered::snapshot_transfer::{PATIENCE, STATE_BYTES_MAX, root_of};
 pub(super) struct Wanted {
     at: Index,
     state: StateName,
-    /// A failure is reported no earlier, since the next request makes another snapshot.
+    /// The earliest time to report a failed snapshot fetch, since each retry makes the provider
+    /// take another snapshot.
     not_before: Duration,
     has_failed: bool,
 }

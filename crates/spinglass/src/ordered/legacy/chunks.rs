@@ -11,31 +11,34 @@ use super::window::{Credit, Window};
 use crate::ordered::control::ControlMessage;
 use crate::ordered::snapshot_transfer::{PATIENCE, SENT_MAX, STATE_BYTES_MAX, Snapshots, root_of};
 
-/// The most bytes in one control message.
+/// The maximum size of the snapshot chunk in one control message.
 pub(super) const PART_BYTES: usize = 64 << 10;
-/// Concurrent transfers of states that fit one: all members of a group may join at once.
+/// The maximum number of concurrent transfers of single-chunk snapshots. It is high because all
+/// members may join at once.
 const SMALL_SENT_MAX: usize = 256;
 
-/// The transfers in progress.
+/// The incoming and outgoing snapshot transfers that are sent in chunks over topics instead of a
+/// connection.
 #[derive(Debug, Default)]
 pub(crate) struct ChunkTransfer {
     sent: VecDeque<Sent>,
     fetched: Option<Fetched>,
 }
 
-/// An outgoing transfer.
+/// The progress of sending one snapshot in chunks to one member.
 #[derive(Debug)]
 struct Sent {
     to: MemberId,
     root: [u8; 16],
     state: Bytes,
     next: usize,
-    /// The end of the receiver's credit, and when it last granted any.
+    /// The snapshot offset up to which the receiver has granted flow-control credit. `credited` is
+    /// the time of its last grant.
     until: usize,
     credited: Duration,
 }
 
-/// An incoming transfer.
+/// A snapshot being received in chunks, with its timeout and flow-control window.
 #[derive(Debug)]
 struct Fetched {
     at: Index,
@@ -81,13 +84,14 @@ impl ChunkTransfer {
         }
     }
 
-    /// The next credit for the provider of the incoming transfer.
+    /// Returns the next flow-control credit to grant to the sender of the incoming snapshot, if one
+    /// is due.
     pub(crate) fn poll_credit(&mut self, now: Duration) -> Option<Credit> {
         let Fetched { state, bytes, window, .. } = self.fetched.as_mut()?;
         window.as_mut()?.poll(now, state.root, bytes.len() as u64)
     }
 
-    /// Whether a chunk can be sent.
+    /// Whether any outgoing snapshot transfer has unsent data and the credit to send it.
     pub(crate) fn is_sending(&self) -> bool {
         self.sent.iter().any(|it| it.next < it.until)
     }
@@ -104,7 +108,8 @@ impl ChunkTransfer {
         Some((to, part))
     }
 
-    /// Handles a chunk. Returns the snapshot once it is complete.
+    /// Appends a chunk to the incoming snapshot if it is next in order. Returns the snapshot once
+    /// it is complete and its hash matches.
     pub(crate) fn on_part(
         &mut self,
         now: Duration,
@@ -187,7 +192,8 @@ mod tests {
         }
     }
 
-    /// The link carries 5 Mbit/s, drops what would wait for over 0.2 s, and loses one chunk.
+    /// Transfers a 5 MB snapshot over a 5 Mbit/s link that queues at most 0.2 s and loses one
+    /// chunk.
     #[test]
     fn a_large_state_crosses_a_slow_link() {
         let (mut source, mut receiver) = (ChunkTransfer::default(), ChunkTransfer::default());

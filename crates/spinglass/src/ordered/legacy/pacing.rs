@@ -5,14 +5,17 @@ use std::time::Duration;
 
 use super::chunks::PART_BYTES;
 
-/// A chunk takes at least 1/`SHARES` of the queue, and leaves 2/`SHARES` free.
+/// Divides the node's send queue for snapshot pacing: a chunk takes at least 1/`SHARES` of it, and
+/// leaves 2/`SHARES` free.
 const SHARES: usize = 8;
-/// The time after which a chunk is sent even if others fill the queue: they may never pause.
+/// The delay after which a snapshot chunk is sent even though other traffic fills the send queue,
+/// to prevent starvation.
 const STARVES_AFTER: Duration = Duration::from_millis(20);
-/// The time after which the queue is checked again.
+/// The interval for rechecking whether the send queue has space for the next snapshot chunk.
 pub(crate) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 
-/// When the last chunk was sent.
+/// Paces snapshot chunks so that they leave send queue space for other traffic. Holds the time of
+/// the last chunk.
 #[derive(Debug, Default)]
 pub(crate) struct SnapshotPacing(Duration);
 

@@ -4,14 +4,18 @@ use std::time::Duration;
 
 use spinglass_order::Life;
 
-/// A larger response may still be in flight when its request is repeated.
+/// The size above which a payload response counts as large, since it may still be in flight when
+/// its request is retried.
 pub(crate) const LARGE_ANSWER_BYTES: usize = 64 << 10;
-/// The time for which large responses are remembered, and the first pause before one is repeated.
+/// How long a sent large response is remembered, to throttle repeats. The first repeat waits for
+/// `REPEAT_AFTER`.
 const LARGE_KEPT: Duration = Duration::from_secs(40);
 const REPEAT_AFTER: Duration = Duration::from_secs(2);
-/// Maximum responses per second. Further requesters retry at another member.
+/// The maximum number of missing-payload requests answered per second. Further requesters retry at
+/// another member.
 const RESPONSES_MAX: u32 = 32;
-/// The longest time that a member gets once it has announced a large response.
+/// The maximum time to wait for a large response that another member has announced, before
+/// requesting it again.
 const ANNOUNCED_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// The sender and the number of the first payload that is requested.
@@ -19,7 +23,7 @@ type First = (Life, u64);
 
 #[derive(Debug, Default)]
 pub(crate) struct Responses {
-    /// The second of the last responses, and how many there were.
+    /// The rate limiter's state: the current second, and the number of responses sent in it.
     count: (u64, u32),
     /// The requesters of recent large responses, and their times.
     large: Vec<((Life, First), Duration)>,
@@ -28,7 +32,8 @@ pub(crate) struct Responses {
 }
 
 impl Responses {
-    /// Whether to respond to a request.
+    /// Whether a missing-payload request may be answered now, given the rate limit and the backoff
+    /// for repeated large responses.
     pub(crate) fn admit(&mut self, now: Duration, request: (Life, First)) -> bool {
         if self.count.0 != now.as_secs() {
             self.count = (now.as_secs(), 0);

@@ -7,21 +7,23 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Bytes that may always be in flight.
+/// The minimum flow-control window of a snapshot transfer, in bytes.
 const WINDOW_MIN: u64 = 16 << 10;
-/// The window also holds what has arrived in two round trips and this time.
+/// The allowance for queueing delay. The snapshot window grows by the bytes received in the last
+/// two round trips plus this time.
 const QUEUE_TIME: Duration = Duration::from_millis(20);
-/// A longer round trip is taken for a queue.
+/// The cap on the RTT used to size the snapshot window. Anything longer is attributed to queueing.
 const TRIP_MAX: Duration = Duration::from_millis(300);
-/// After this long without a chunk, the provider is asked to resume.
+/// After this long without a snapshot chunk, the sender is asked to resume from the last received
+/// offset.
 const STALL: Duration = Duration::from_millis(1500);
 
-/// Lets a provider send a snapshot up to an offset.
+/// A flow-control grant that allows a snapshot's sender to transmit up to a byte offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Credit {
     pub(crate) root: [u8; 16],
     pub(crate) until: u64,
-    /// The offset at which to start, or to start again.
+    /// If set, the snapshot offset from which the sender must start, or retransmit after a stall.
     pub(crate) resume: Option<u64>,
 }
 
@@ -46,7 +48,8 @@ impl Window {
         self.stalls_at = now + STALL;
     }
 
-    /// The credit that is due when so many bytes have been `received`.
+    /// Returns a new flow-control credit if the transfer has stalled, or if the `received` bytes
+    /// have advanced the window enough.
     pub(super) fn poll(&mut self, now: Duration, root: [u8; 16], received: u64) -> Option<Credit> {
         let span = self.shortest_trip.unwrap_or_default() * 2 + QUEUE_TIME;
         self.arrivals.drain(..self.arrivals.partition_point(|(at, _)| *at + span < now));

@@ -5,24 +5,27 @@ use std::time::Duration;
 
 use super::sent::{Cause, Tag};
 
-/// The time that a message waits for missing ones. What was lost has been repaired by then, or is
-/// permanently lost.
+/// How long a message is held back for missing causal dependencies. By then, lost ones have been
+/// retransmitted or never will be.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);
-/// Messages that may wait, and their bytes. Beyond that the oldest is delivered at once.
+/// The maximum number of messages held back for causal order; `BYTES_MAX` limits their size. Beyond
+/// either, the oldest is delivered immediately.
 const MESSAGES_MAX: usize = 65_536;
 const BYTES_MAX: usize = 16 << 20;
-/// Senders remembered. When there are more, those without waiting messages are forgotten: a message
-/// that names one of theirs may wait in vain.
+/// The number of tracked senders at which those without held-back messages are forgotten. Messages
+/// that depend on those may then wait until the timeout.
 const SENDERS_MAX: usize = 4_096;
 
-/// The next message of each sender is either ready, or blocked by a message of another sender.
+/// A queue that holds messages back until their causal dependencies are delivered. Each sender's
+/// next message is either ready or blocked on another sender.
 #[derive(Debug)]
 pub(super) struct Holdback<M> {
     senders: BTreeMap<Tag, Sender<M>>,
     ready: VecDeque<Tag>,
-    /// The senders whose next message waits for one of this sender.
+    /// For each sender, the other senders whose next message is blocked on one of its messages.
     blocked: BTreeMap<Tag, Vec<Tag>>,
-    /// All messages in the order of arrival. Those that were read go once they are the first.
+    /// The arrival time, sender and sequence number of each held message, oldest first. Delivered
+    /// ones are removed when they reach the front.
     arrived: VecDeque<(Duration, Tag, u64)>,
     count: usize,
     bytes: usize,
@@ -30,7 +33,7 @@ pub(super) struct Holdback<M> {
 
 #[derive(Debug)]
 struct Sender<M> {
-    /// The number after its last message that was read.
+    /// One past the sequence number of this sender's last delivered message.
     next: u64,
     messages: VecDeque<(Cause, usize, M)>,
 }
@@ -50,8 +53,8 @@ impl<M> Default for Holdback<M> {
 }
 
 impl<M> Holdback<M> {
-    /// The number of a message that arrived without one: it is delivered right after its sender's
-    /// last one.
+    /// Chooses a sequence number for a message without causal headers, so that it is delivered
+    /// right after its sender's previous one.
     pub(super) fn number_behind(&self, from: Tag) -> u64 {
         let sender = self.senders.get(&from);
         let next = sender.map_or(0, |sender| sender.next);
@@ -59,7 +62,8 @@ impl<M> Holdback<M> {
         last.map_or(next, |(cause, ..)| cause.number)
     }
 
-    /// Adds a message of the given size.
+    /// Queues a received message of `bytes` bytes until the dependencies in `cause` have been
+    /// delivered.
     pub(super) fn take(&mut self, now: Duration, cause: Cause, bytes: usize, message: M) {
         if self.senders.len() >= SENDERS_MAX {
             self.senders.retain(|_, sender| !sender.messages.is_empty());
@@ -76,7 +80,8 @@ impl<M> Holdback<M> {
         }
     }
 
-    /// Notes that a sender's messages up to this one need no waiting for.
+    /// Marks the messages of `from` up to `number` as delivered, which unblocks those that depend
+    /// on them.
     pub(super) fn pass(&mut self, from: Tag, number: u64) {
         let next = &mut self.senders.entry(from).or_default().next;
         if *next <= number {
@@ -85,7 +90,8 @@ impl<M> Holdback<M> {
         }
     }
 
-    /// The next message that may be read.
+    /// Removes and returns a message whose dependencies are met, or the oldest one if it has timed
+    /// out or the queue is full.
     pub(super) fn next(&mut self, now: Duration) -> Option<(Cause, M)> {
         self.forget_read();
         let oldest = self.arrived.front().copied();
@@ -105,7 +111,8 @@ impl<M> Holdback<M> {
         None
     }
 
-    /// When the oldest message has waited long enough.
+    /// When the oldest held-back message times out, and is delivered without its missing
+    /// dependencies.
     pub(super) fn due(&self) -> Option<Duration> {
         self.arrived.front().map(|(since, ..)| *since + PATIENCE)
     }
@@ -122,7 +129,8 @@ impl<M> Holdback<M> {
         Some((cause, message))
     }
 
-    /// A sender of which something is missing before another one's next message may be read.
+    /// Returns a sender with an undelivered message on which the next message of `from` depends, if
+    /// any.
     fn blocker(&self, from: Tag) -> Option<Tag> {
         let (cause, ..) = self.senders.get(&from)?.messages.front()?;
         let is_missing = |(from, number): &&(Tag, u64)| {
@@ -134,7 +142,8 @@ impl<M> Holdback<M> {
         cause.after.iter().find(is_missing).map(|(missing, _)| *missing)
     }
 
-    /// Finds out whether a sender's next message is ready, if there is one.
+    /// Puts `from` on the ready or the blocked list, depending on the dependencies of its next
+    /// message.
     fn check(&mut self, from: Tag) {
         match self.blocker(from) {
             Some(missing) => self.blocked.entry(missing).or_default().push(from),
@@ -145,7 +154,7 @@ impl<M> Holdback<M> {
         }
     }
 
-    /// Checks the messages that wait for a sender again.
+    /// Rechecks the dependencies of all messages that are blocked on the sender `from`.
     fn unblock(&mut self, from: Tag) {
         let blocked = self.blocked.remove(&from).unwrap_or_default();
         blocked.into_iter().for_each(|from| self.check(from));
@@ -176,12 +185,13 @@ mod tests {
         Cause { from, number, after: after.to_vec(), ..Cause::default() }
     }
 
-    /// A message, and all that its sender had read or sent before.
+    /// A message's causal history: the (sender, sequence number) of everything that its sender had
+    /// read or sent before it.
     type Known = BTreeSet<(Tag, u64)>;
 
     proptest! {
-        /// Members read and reply, and each link has its own delay: nobody reads a message before
-        /// one that its sender had read.
+        /// With arbitrary delays on each link, no member is delivered a message before one that its
+        /// sender had already read.
         #[test]
         fn a_reply_never_comes_before_what_it_replies_to(
             steps in prop::collection::vec((0..4_usize, 0..4_usize, any::<bool>()), 1..300),

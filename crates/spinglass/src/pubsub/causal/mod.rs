@@ -34,10 +34,11 @@ use crate::pubsub::group::Group;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::Subscription;
 
-/// The time until the next check while nothing waits.
+/// The timer duration used while no message is held back, long enough to be effectively idle.
 const IDLE: Duration = Duration::from_secs(3600);
 
-/// A topic in causal order, as one reader sees it. See [`Group::causal`].
+/// A subscription that delivers a topic's messages in causal order, and can publish replies. See
+/// [`Group::causal`].
 #[derive(Debug)]
 pub struct Causal {
     group: Group,
@@ -56,9 +57,9 @@ pub struct CausalSender {
 }
 
 impl Group {
-    /// Subscribes to this topic in causal order, from now on: a message comes after all that its
-    /// sender had read when it was published, if that also used this order. Each sender's messages
-    /// keep their order, as always; messages that do not know of each other come in any.
+    /// Subscribes to this topic in causal order from now on: a message is delivered after all that
+    /// its sender had read before publishing it, provided that the sender also uses causal order.
+    /// Each sender's messages keep their order; concurrent messages arrive in any order.
     ///
     /// A message waits up to a second for one that is missing. If that is permanently lost, it is
     /// delivered anyway. For views, or the same order everywhere, see [`ordered`](Self::ordered).
@@ -121,7 +122,8 @@ impl Causal {
         }
     }
 
-    /// Publishes a message after all that [`next`](Self::next) has returned.
+    /// Publishes a message that causally follows every message that [`next`](Self::next) has
+    /// returned.
     ///
     /// # Errors
     /// As [`Group::publish`]. Its headers may have 200 bytes.
@@ -129,7 +131,8 @@ impl Causal {
         self.sender().publish(message).await
     }
 
-    /// A handle that publishes while another task reads.
+    /// Returns a cloneable handle for publishing in causal order from another task while this one
+    /// reads.
     #[must_use]
     pub fn sender(&self) -> CausalSender {
         CausalSender { group: self.group.clone(), sent: Arc::clone(&self.sent) }
@@ -137,7 +140,8 @@ impl Causal {
 }
 
 impl CausalSender {
-    /// Publishes a message after all that this node's readers of the topic have read.
+    /// Publishes a message that causally follows everything that this node's causal subscriptions
+    /// to the topic have read.
     ///
     /// # Errors
     /// As [`Group::publish`]. Its headers may have 200 bytes.

@@ -12,32 +12,41 @@ use crate::error::TryPublishError;
 use crate::pubsub::counter_header::{count_of, with_count};
 use crate::pubsub::group::Group;
 
-/// The header with a message's number among those of its sender on the topic.
+/// The name of the header that carries a causally ordered message's per-sender sequence number on
+/// its topic.
 const NUMBER: &str = "cause.number";
-/// The header with the messages that it comes after: for each sender a [`Tag`] and a number.
+/// The name of the header that lists a message's causal dependencies, each as a sender's [`Tag`]
+/// and a sequence number.
 const AFTER: &str = "cause.after";
-/// The header of a message that only names others, for one that has no space for all.
+/// The name of the header that marks a message as carrying only causal dependencies, which did not
+/// fit in the message that follows.
 const ONLY: &str = "cause.only";
-/// Bytes for a sender and a number, and how many of them a message has.
+/// The encoded size of one causal dependency (sender and sequence number). A message lists at most
+/// `CAUSES_MAX`.
 const CAUSE_BYTES: usize = 16;
 const CAUSES_MAX: usize = 48;
 
-/// One incarnation of a sender: a prefix of its id that is unique within a topic.
+/// A compact id for one incarnation of a sender, derived from a prefix of its member id and unique
+/// within a topic.
 pub(super) type Tag = u64;
 
-/// A message's sequence number among those of its sender, and the messages that it comes after.
+/// A message's causal metadata: its sender, its per-sender sequence number, and the messages that
+/// it depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Cause {
     pub(super) from: Tag,
     pub(super) number: u64,
     pub(super) after: Vec<(Tag, u64)>,
-    /// Whether the message has no content of its own.
+    /// Whether the message only carries causal dependencies, and is not delivered to the
+    /// application.
     pub(super) is_only: bool,
-    /// Whether the message was published without a number, so that others can't name it.
+    /// Whether the message was published without causal headers, so that other messages cannot
+    /// depend on it.
     pub(super) is_plain: bool,
 }
 
-/// A node's messages in causal order on each topic.
+/// A node's state for publishing in causal order, by topic: its next sequence number and pending
+/// dependencies.
 #[derive(Debug, Default)]
 pub(crate) struct Causes(Mutex<BTreeMap<TopicId, Arc<Sent>>>);
 
@@ -53,19 +62,22 @@ pub(super) struct Sent(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// The number of the next message.
+    /// The sequence number of this node's next causally ordered message on the topic.
     next: u64,
-    /// The last message of each sender that was read here since this node's last one.
+    /// For each sender, the latest sequence number read since this node last published. These are
+    /// the next message's dependencies.
     read: BTreeMap<Tag, u64>,
 }
 
 impl Sent {
-    /// Notes that a message was read.
+    /// Records a delivered message as a causal dependency of the next message that this node
+    /// publishes.
     pub(super) fn read(&self, from: Tag, number: u64) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).read.insert(from, number);
     }
 
-    /// Publishes a message behind all that were read.
+    /// Publishes a message that depends on all messages read so far. Dependencies that do not fit
+    /// are sent first, in extra messages.
     pub(super) fn publish(&self, group: &Group, message: &Draft) -> Result<(), TryPublishError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         while state.read.len() > CAUSES_MAX {
@@ -103,7 +115,8 @@ fn with(message: Draft, name: &str, value: Value) -> Draft {
     message.header(name, value).unwrap_or(without)
 }
 
-/// A message's cause. `None`: it was published without one.
+/// Parses a message's sequence number and causal dependencies from its headers; `None` if it has no
+/// causal headers.
 pub(super) fn cause_of(message: &Message) -> Option<Cause> {
     let number = count_of(message, NUMBER)?;
     let after = match message.headers.get(AFTER) {
@@ -123,7 +136,8 @@ fn read_one(mut bytes: &[u8]) -> (Tag, u64) {
     (bytes.get_u64_le(), bytes.get_u64_le())
 }
 
-/// The sender of a message.
+/// Derives the 64-bit tag that identifies a message's sender and incarnation in causal
+/// dependencies.
 pub(super) fn tag_of(message: &Message) -> Tag {
     let stream = &message.stream;
     let mut name = Bytes::copy_from_slice(&stream.sender.0);

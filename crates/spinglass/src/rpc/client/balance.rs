@@ -15,11 +15,13 @@ use crate::rpc::directory::Entry;
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
-/// A job may move once it has waited at a worker for this long.
+/// How long a job must wait in a worker's queue before it may be moved to an idle worker.
 pub(super) const WAIT_MIN: Duration = Duration::from_millis(10);
-/// The pause between two looks at waiting jobs, unless a worker reports that it is idle.
+/// The interval between attempts to move waiting jobs to idle workers. A report of an idle worker
+/// triggers one sooner.
 const INTERVAL: Duration = Duration::from_millis(50);
-/// A member is asked again after this time, in case its workers have changed.
+/// The interval at which a request to report idle workers is renewed, in case the member's workers
+/// have changed.
 const WATCH_TIME: Duration = Duration::from_secs(5);
 
 impl Client {
@@ -62,7 +64,8 @@ impl Client {
         entry.matches(&work.topic) && (cx.allows)(member, &Action::Subscribe(&work.topic))
     }
 
-    /// The idle workers for a call, with their room. Asks the others to report when they are idle.
+    /// Returns the idle workers that could take job `id` from `holder`, with their free capacity.
+    /// Asks the busy ones to report when they become idle.
     fn idle_workers(
         &mut self,
         (holder, held): (MemberId, Entry),

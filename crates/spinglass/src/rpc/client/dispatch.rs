@@ -13,39 +13,41 @@ use crate::rpc::directory::Entry;
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
-/// Responsive workers among which one call chooses.
+/// The maximum number of responsive workers considered when choosing one for a job.
 pub(super) const CANDIDATES_MAX: usize = 64;
-/// The silence after which an accepted request with retry goes to another worker.
+/// How long a worker may be unresponsive before a retryable request that it accepted is sent to
+/// another worker.
 const RETRY_SILENCE: Duration = Duration::from_millis(300);
-/// The silence after which a begun job goes to another worker, if its group allows repeats. No
-/// caller waits for such a job with a timeout.
+/// How long a worker may be unresponsive before a queue job that it started is redelivered, if its
+/// group allows that. No caller waits on such a job with a timeout.
 const REPEAT_SILENCE: Duration = Duration::from_secs(2);
-/// The longest pause between two checks of waiting calls.
+/// The maximum interval between attempts to find workers for unassigned jobs.
 const RECHECK: Duration = Duration::from_millis(50);
-/// A waiting call may go to another region once the workers of its own have finished nothing for
-/// this time, and for the round trips that a job there takes.
+/// A waiting job may go to another region once local workers have finished nothing for this long,
+/// plus the round trips that a remote job takes.
 const REGION_STALL: Duration = Duration::from_millis(250);
 const FAR_ROUND_TRIPS: u32 = 3;
 
 enum Choice {
     Worker(MemberId, Entry),
-    /// All responsive workers are full. Ask again at this time.
+    /// All responsive workers are at capacity. Holds the time at which to try the job again.
     Busy(Instant),
-    /// No worker has answered yet.
+    /// Workers for the job are known, but none has yet been confirmed as responsive.
     Silent,
     Nobody,
 }
 
 impl Client {
-    /// Whether another region is likely to finish a call sooner than workers here, which have last
-    /// finished a job at this time.
+    /// Whether another region would probably finish job `id` sooner than the local workers, which
+    /// last finished a job at `finished_at`.
     pub(super) fn may_leave_region(&self, id: CallId, finished_at: Instant, now: Instant) -> bool {
         let (call, detour) = (&self.calls[&id], self.round_trip * FAR_ROUND_TRIPS);
         now >= call.created.max(finished_at) + REGION_STALL + detour
             && call.deadline.is_none_or(|deadline| now + detour < deadline)
     }
 
-    /// Prefers the own region, then the fewest open jobs, then the worker unused for longest.
+    /// Chooses a worker for job `id`, preferring the local region, then the fewest outstanding
+    /// jobs, then the least recently used.
     fn choose(&mut self, id: CallId, cx: &Cx<'_>) -> Choice {
         let (call, now) = (&self.calls[&id], cx.now);
         let (mut choice, mut busy, mut finished_at) = (Choice::Nobody, None, Instant::START);
@@ -102,7 +104,8 @@ impl Client {
         busy.map_or(choice, Choice::Busy)
     }
 
-    /// Sends waiting calls, the lane with the oldest one first. Returns when to try the rest again.
+    /// Sends waiting jobs to workers, starting with the queue that has the oldest job. Returns when
+    /// to retry those that remain.
     pub(super) fn dispatch(&mut self, cx: &Cx<'_>) -> Option<Instant> {
         let mut due = cx.now + RECHECK;
         let mut lanes: Vec<_> =
@@ -159,7 +162,8 @@ impl Client {
         peer.channel.send(number, Body::Job(call.work.clone(), timeout_ms), now);
     }
 
-    /// Takes the calls that may move from a silent member, if another worker responds.
+    /// Requeues an unresponsive member's jobs that have not started or may be retried, provided
+    /// that another worker is responsive.
     pub(super) fn fail_over(&mut self, member: MemberId, cx: &Cx<'_>) {
         let Some(peer) = self.peers.get(&member) else { return };
         let silence = peer.channel.silence();

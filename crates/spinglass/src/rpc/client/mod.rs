@@ -22,34 +22,40 @@ use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 use super::{Reply, RpcError, RpcStats, TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX};
 
-/// Open calls of one queue group, or requests, and their bytes.
+/// The maximum number of unfinished jobs per queue group, and separately of requests.
+/// `BACKLOG_BYTES_MAX` limits their size.
 pub(super) const BACKLOG_MAX: usize = 16_384;
 pub(super) const BACKLOG_BYTES_MAX: usize = 64 << 20;
-/// A full queue group that has finished nothing for this long stops holding its publishers up.
+/// A full queue group that has finished no job for this long stops blocking its publishers, and
+/// drops new messages instead.
 const STALL_MAX: Duration = Duration::from_secs(5);
-/// An unused connection ends after this time, and a silent one after that.
+/// An unused connection to a worker's member is closed after this long. An unresponsive one is
+/// closed after `SILENCE_MAX`.
 const IDLE_MAX: Duration = Duration::from_secs(20);
 const SILENCE_MAX: Duration = Duration::from_secs(30);
-/// The first pause after a `Busy`, and how often it doubles.
+/// The initial backoff after a worker answers `Busy`. It doubles up to `BUSY_DOUBLINGS_MAX` times.
 const BUSY_PAUSE: Duration = Duration::from_millis(2);
 const BUSY_DOUBLINGS_MAX: u32 = 4;
-/// How long a worker that has withdrawn is not asked again.
+/// How long to send no jobs to a worker after it answers that it no longer serves the topic.
 const ABSENCE: Duration = Duration::from_millis(250);
-/// Further attempts of a request whose workers end. The call itself may be what ends them.
+/// The maximum number of retries of a request whose workers die. It is bounded because the request
+/// itself may be crashing them.
 const RETRIES: u32 = 3;
 /// Round trips that are added to the default timeout: two to find the worker, one to connect, one
 /// for the job, and one for a retransmission.
 const DEFAULT_ROUND_TRIPS: u32 = 5;
 
 pub(super) type CallId = u64;
-/// Calls with the same first matching entry and the same target wait in one lane.
+/// Identifies a queue of unsent jobs: their first matching worker advertisement (or their group if
+/// none matches), and any target member.
 type LaneKey = (Result<Entry, GroupId>, Option<MemberId>);
 
-/// The terms of a request.
+/// A request's deadline, retry setting and optional target member.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Terms {
     pub(super) deadline: Instant,
-    /// When the request was made, if it has the default timeout. That follows the round trip.
+    /// When the request was made, if it uses the default timeout, which is extended as longer round
+    /// trips are measured.
     pub(super) default_since: Option<Instant>,
     pub(super) retries: bool,
     pub(super) target: Option<MemberId>,
@@ -66,10 +72,11 @@ enum Place {
 struct Call {
     work: Work,
     created: Instant,
-    /// A published message has none.
+    /// When the request times out; `None` for a message published to a queue group.
     deadline: Option<Instant>,
     default_since: Option<Instant>,
-    /// How often the job goes to another worker after one that has begun it is lost.
+    /// The maximum number of times that the job is redelivered after a worker that started it is
+    /// lost.
     repeats: u32,
     target: Option<MemberId>,
     place: Place,
@@ -80,7 +87,7 @@ struct Call {
 struct Lane {
     calls: BTreeSet<CallId>,
     is_busy: bool,
-    /// When the lane last had a worker.
+    /// When a worker was last known to exist for the jobs in this queue.
     staffed: Instant,
 }
 
@@ -94,25 +101,27 @@ struct Backlog {
 #[derive(Debug)]
 pub(super) struct Client {
     pub(super) directory: Directory,
-    /// Whether the directory is recent enough to conclude that nobody serves a topic.
+    /// Whether the directory of workers is current enough to conclude that a topic has none.
     pub(super) is_complete: bool,
-    /// Set when a call has found no free worker in the region. The host clears it.
+    /// Set when a job finds no free worker in this region. The node's task clears it, and queries
+    /// other regions for workers.
     pub(super) wants_far: bool,
-    /// The round trip to the farthest worker. The host sets it.
+    /// The round-trip time to the farthest worker, which the node's task keeps up to date.
     pub(super) round_trip: Duration,
     calls: BTreeMap<CallId, Call>,
     deadlines: BTreeSet<(Instant, CallId)>,
     lanes: BTreeMap<LaneKey, Lane>,
     backlogs: BTreeMap<GroupId, Backlog>,
     peers: BTreeMap<MemberId, Peer>,
-    /// Distinguishes this run from the member's others. It is above all numbers of attempts.
+    /// A random id by which workers detect that this sender has restarted. It exceeds every job
+    /// attempt number.
     instance: u64,
     is_detached: bool,
     balance_at: Option<Instant>,
     pub(super) tally: Tally,
     pub(super) last_call: CallId,
     last_attempt: u64,
-    /// The results of calls. The host empties this.
+    /// The results of finished jobs, which the node's task drains and delivers to the callers.
     pub(super) finished: Vec<(CallId, Result<Reply, RpcError>)>,
     pub(super) stats: RpcStats,
     rng: Prng,
@@ -211,7 +220,7 @@ impl Client {
         published.filter(is_unaccepted).map(|it| it.work.content.bytes().max(1)).sum()
     }
 
-    /// Whether a message on this topic, up to the call `last`, is open in a queue group.
+    /// Whether a queue group job on `topic` with an id up to `last` is still unfinished.
     pub(super) fn has_open_jobs(&self, topic: &str, last: CallId) -> bool {
         let mut works = self.calls.range(..=last).map(|(_, call)| &call.work);
         works.any(|it| it.group.needs_claims() && *it.topic == *topic)
@@ -272,7 +281,8 @@ impl Client {
         call.place = Place::Waiting(key);
     }
 
-    /// Takes a call out of its lane, or cancels its open attempt.
+    /// Removes a job from its send queue or, if it was already sent, cancels the attempt at its
+    /// worker.
     fn detach(&mut self, id: CallId, now: Instant) -> Option<()> {
         let call = self.calls.get_mut(&id)?;
         match std::mem::replace(&mut call.place, Place::Nowhere) {

@@ -12,28 +12,34 @@ use crate::rpc::directory::{Advert, Entry};
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::{Body, Kind};
 
-/// The interval of pings while jobs are open.
+/// The interval of liveness pings to a worker's member while it has unfinished jobs from this
+/// sender.
 const PING_INTERVAL: Duration = Duration::from_millis(200);
-/// After this silence, a connection without open jobs is replaced.
+/// A connection without unfinished jobs is replaced after being unresponsive for this long, so that
+/// cancelled jobs cannot arrive later.
 const STALE_SILENCE: Duration = Duration::from_millis(300);
 /// A member that has been silent for this long must answer a ping before it gets a job.
 const FRESH: Duration = Duration::from_secs(1);
 
-/// The workers behind one entry of a member.
+/// A sender's view of the load and backoff of one member's workers for one topic and group.
 #[derive(Debug, Default)]
 pub(super) struct Slot {
     pub(super) open: u64,
-    /// Zero until the first receipt.
+    /// The number of jobs that these workers can hold, as last reported; zero until they first
+    /// accept one.
     pub(super) capacity: u64,
-    /// `Busy` answers in a row, and the end of the pause after the last one.
+    /// The number of consecutive `Busy` answers, which sets the backoff. `busy_until` is when the
+    /// backoff ends.
     pub(super) refusals: u32,
     pub(super) busy_until: Instant,
-    /// The row that announces the entry is outdated, until this time at least.
+    /// No jobs are sent before this time, because the member answered that its advertised worker no
+    /// longer exists.
     pub(super) absent_until: Instant,
     pub(super) last_attempt: u64,
-    /// When they last finished a job of this sender.
+    /// When these workers last finished a job from this sender.
     pub(super) finished_at: Instant,
-    /// Until when the member owes a report of an idle worker, and whether that has just come.
+    /// When this sender's request to be notified of an idle worker expires. `is_idle` is set when
+    /// that notification arrives.
     pub(super) watched_until: Instant,
     pub(super) is_idle: bool,
 }
@@ -49,9 +55,10 @@ pub(super) struct Attempt {
     pub(super) call: CallId,
     pub(super) entry: Entry,
     pub(super) is_accepted: bool,
-    /// Whether the worker has a permit to begin it, or needs none.
+    /// Whether the worker may have started this job, because the sender has permitted that or no
+    /// permission is needed.
     pub(super) may_run: bool,
-    /// When the job was sent, or else accepted.
+    /// When the worker accepted the job or, until it does, when the job was sent.
     pub(super) since: Instant,
 }
 
@@ -62,14 +69,16 @@ pub(super) struct Peer {
     pub(super) connection: u64,
     pub(super) token: u64,
     instance: u64,
-    /// Whether the member has agreed to ask for permits.
+    /// Whether this peer's workers have agreed to ask the sender for permission before starting a
+    /// queued job.
     pub(super) uses_permits: bool,
     pub(super) attempts: BTreeMap<u64, Attempt>,
     pub(super) slots: BTreeMap<Entry, Slot>,
     pub(super) heard: Instant,
     /// When the peer was last a candidate for a job, or had one.
     pub(super) used: Instant,
-    /// Whether this connection replaces a silent one.
+    /// Whether this connection replaces an unresponsive one, so that the peer counts as
+    /// unresponsive until it answers.
     was_silent: bool,
 }
 
@@ -117,7 +126,7 @@ impl Peer {
         Some(attempt)
     }
 
-    /// Lets the member begin all jobs without asking.
+    /// Allows the peer's workers to start all of this sender's jobs without asking for permission.
     pub(super) fn detach(&mut self, now: Instant) {
         if std::mem::take(&mut self.uses_permits) {
             self.attempts.values_mut().for_each(|attempt| attempt.may_run = true);

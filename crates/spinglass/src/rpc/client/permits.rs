@@ -10,7 +10,8 @@ use crate::rpc::endpoint::{Cx, Remote};
 use crate::rpc::wire::{Body, Kind, Message, Packet};
 
 impl Client {
-    /// Handles the messages about permits and idle workers.
+    /// Grants or takes back a worker's permission to start a job, and schedules rebalancing when a
+    /// worker may be idle.
     pub(super) fn on_permit_message(
         &mut self,
         member: MemberId,
@@ -68,7 +69,8 @@ impl Client {
         self.peers.values_mut().for_each(|peer| peer.detach(now));
     }
 
-    /// Whether a responsive worker has yet to get the permit for a published message.
+    /// Whether a responsive worker holds a queue group job for which it has not yet received
+    /// permission to start.
     pub(in crate::rpc) fn owes_permits(&self) -> bool {
         self.peers.values().filter(|it| it.channel.silence() < STALL_MAX).any(|peer| {
             let mut published =

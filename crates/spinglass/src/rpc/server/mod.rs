@@ -18,20 +18,24 @@ use super::endpoint::{Cx, Remote};
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 
 const CONNECTIONS_MAX: usize = 8192;
-/// A member's further connection replaces its least recent one.
+/// The maximum number of connections from one member. A new one evicts the least recently active.
 const MEMBER_CONNECTIONS_MAX: usize = 4;
-/// A connection is forgotten after this silence. Its client has given it up by then.
+/// A connection is dropped after this long without a packet from its client, which has abandoned it
+/// by then.
 const IDLE_MAX: Duration = Duration::from_secs(40);
-/// Retransmissions pause after this silence, since a client that waits sends pings.
+/// Retransmissions to a client pause after this long without a packet from it, since a waiting
+/// client sends pings.
 const QUIET_AFTER: Duration = Duration::from_secs(1);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
-/// Queued bytes of a worker, or unsent ones of a connection, from which jobs are refused.
+/// New jobs are refused as busy once a worker's queue or a connection's buffers hold this many
+/// bytes.
 const BUSY_BYTES: usize = 32 << 20;
 /// Buffered bytes of all connections above which the largest ones are reset.
 const BUFFERED_BYTES_MAX: usize = 256 << 20;
 
 pub(super) type WorkerId = u64;
-/// A client, and its number for the connection.
+/// Identifies a connection by the client's member id and the random number that the client chose
+/// for it.
 type ConnectionId = (MemberId, u64);
 
 #[derive(Debug)]
@@ -41,9 +45,11 @@ struct Connection {
     address: SocketAddr,
     heard: Instant,
     round_trip: Duration,
-    /// Distinguishes the runs of a client that grants permits; `None` for any other.
+    /// The client's random per-process id, used to detect restarts. `None` unless workers must ask
+    /// this client before starting its jobs.
     instance: Option<u64>,
-    /// The sender's jobs without a permit, while it is silent.
+    /// Jobs removed from worker queues because their sender became unresponsive before permitting
+    /// them to start.
     parked: Vec<Queued>,
 }
 
@@ -54,13 +60,14 @@ impl Connection {
     }
 }
 
-/// Where the outcome of a job goes.
+/// Identifies a job's worker, and the connection and attempt to which its outcome must be reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Ticket {
     connection: ConnectionId,
     attempt: u64,
     worker: WorkerId,
-    /// The job's id, if it runs although its sender is gone.
+    /// The job's id if it was orphaned by a lost sender and runs without its permission; otherwise
+    /// `None`.
     adopted: Option<u64>,
 }
 
@@ -80,16 +87,20 @@ pub(super) struct Server {
     workers: BTreeMap<WorkerId, Worker>,
     /// Workers that may have queued jobs.
     loaded: BTreeSet<WorkerId>,
-    /// The clients that wait for a worker behind an entry to be idle.
+    /// For each advertised topic and group, the client connections to notify when one of its
+    /// workers becomes idle.
     watchers: BTreeMap<Entry, BTreeSet<ConnectionId>>,
-    /// The senders and ids of adopted jobs that are done.
+    /// The (sender, id) of jobs finished after their sender was presumed lost, so that a resend
+    /// does not run them again.
     adopted: BTreeSet<(MemberId, u64)>,
     has_adopted: bool,
-    /// When a member with workers last went out of sight. The host sets it.
+    /// When a member with workers last disappeared from the worker directory. The node's task sets
+    /// it.
     pub(super) worker_vanished_at: Option<Instant>,
-    /// Whether the host has to poll after [`Self::take`]. It clears this.
+    /// Set when [`Self::take`] has created work that requires polling the server. The caller clears
+    /// it.
     pub(super) needs_poll: bool,
-    /// Workers that have got a job. The host empties this.
+    /// The workers to wake because a job may be ready for them. The node's task drains this set.
     pub(super) woken: BTreeSet<WorkerId>,
     pub(super) accepted: u64,
     sweep_at: Instant,
@@ -151,7 +162,7 @@ impl Server {
         self.woken.insert(id);
     }
 
-    /// Also returns its queued jobs to their senders.
+    /// Closes a worker to new jobs, and returns its queued jobs to their senders.
     pub(super) fn return_jobs(&mut self, id: WorkerId, now: Instant) {
         self.close(id);
         while let Some(job) = self.workers.get_mut(&id).and_then(|it| it.remove(0)) {
@@ -165,7 +176,8 @@ impl Server {
         self.workers.remove(&id);
     }
 
-    /// Begins a worker's next job. `is_polled` says that its program will not wait for one.
+    /// Dequeues a worker's next runnable job. `is_polled` means that the application is polling and
+    /// will not wait for one.
     pub(super) fn take(&mut self, id: WorkerId, is_polled: bool, now: Instant) -> Option<Delivery> {
         if is_polled && !self.workers.get(&id)?.was_read {
             self.assume_permits(id, now);
@@ -189,7 +201,8 @@ impl Server {
         self.send(ticket.connection, ticket.attempt, Body::Ended(outcome), now);
     }
 
-    /// Whether no job runs, and all clients that still listen have their outcomes.
+    /// Whether no job is running, and all responsive clients have acknowledged their jobs'
+    /// outcomes.
     pub(super) fn is_flushed(&self) -> bool {
         let mut active = self.active.iter().filter_map(|id| self.connections.get(id));
         active.all(|it| it.channel.is_flushed()) && self.workers.values().all(|it| it.running == 0)
@@ -328,7 +341,8 @@ impl Server {
         }
     }
 
-    /// The worker that has a job in its queue, which is woken, and the job's place there.
+    /// Finds the queued job that `is_wanted` selects, marks its worker for waking, and returns that
+    /// worker and the job's queue index.
     fn find(&mut self, is_wanted: impl Fn(Ticket) -> bool) -> Option<(&mut Worker, usize)> {
         let (id, at) = self.loaded.iter().find_map(|id| {
             let queue = &self.workers.get(id)?.queue;

@@ -10,20 +10,24 @@ use super::{ConnectionId, Server, Ticket, WorkerId};
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::{Body, Kind, Outcome, Packet};
 
-/// An unused permit is given up after this time and a few round trips.
+/// A worker returns its permission to start a job if it has not used it within this time plus a few
+/// round trips.
 const UNUSED_MAX: Duration = Duration::from_millis(20);
 const ROUND_TRIPS: u32 = 4;
-/// Maximum number of times that the timeout of an unused permit doubles, for a program that asks
-/// for jobs and then does not take them.
+/// The maximum number of doublings of the timeout for an unused job-start permit, for an
+/// application that requests jobs and then does not take them.
 const DOUBLINGS_MAX: u32 = 12;
-/// A sender pings while it has jobs here. After this silence, they stop blocking those of others.
+/// How long a sender, which normally pings, may be silent before its unstarted jobs are set aside
+/// so that they do not block others.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
-/// The further time in which the failure detector shows which member is gone.
+/// How long a silent sender's jobs stay set aside before they may run without it, which gives the
+/// failure detector time to decide.
 const ADOPT_AFTER: Duration = Duration::from_secs(12);
 const ADOPTED_MAX: usize = 65_536;
 
 impl Server {
-    /// Claims and gives up permits, and reports idle workers. Returns when to do so again.
+    /// Requests and returns senders' permits to start queued jobs, and reports idle workers to
+    /// senders. Returns when to run again.
     pub(super) fn review_queues(&mut self, cx: &Cx<'_>) -> Option<Instant> {
         self.loaded.retain(|id| self.workers.get(id).is_some_and(|it| !it.queue.is_empty()));
         if self.loaded.is_empty() && self.watchers.is_empty() {
@@ -41,7 +45,7 @@ impl Server {
         self.loaded.clone().into_iter().filter_map(|id| self.review_queue(id, cx)).min()
     }
 
-    /// Gives an idle worker a job that waits at a busy one of this member.
+    /// Moves a queued job from a busy worker on this member to the `idle` one.
     fn steal_for(&mut self, idle: WorkerId) -> Option<()> {
         let busy = *self.loaded.iter().find(|id| {
             let busy = &self.workers[id];
@@ -103,8 +107,9 @@ impl Server {
         Some(due)
     }
 
-    /// A program that begins by looking for queued jobs expects to find them. Their senders may be
-    /// moving them just now, so they are marked.
+    /// Makes all of a worker's queued jobs runnable without their senders' permission, for an
+    /// application that starts by polling. They are marked `again`, since senders may be moving
+    /// them.
     pub(super) fn assume_permits(&mut self, id: WorkerId, now: Instant) {
         let Some(worker) = self.workers.get_mut(&id) else { return };
         let (repeats, mut tickets) = (worker.repeats, Vec::new());
@@ -118,7 +123,8 @@ impl Server {
             .for_each(|it| self.send(it.connection, it.attempt, Body::Claim(repeats), now));
     }
 
-    /// Lets all jobs of a sender that is about to stop begin without it.
+    /// Makes all jobs from `connection` runnable without their sender's permission, because that
+    /// sender is shutting down.
     pub(super) fn detach(&mut self, connection: ConnectionId) {
         self.connections.entry(connection).and_modify(|it| it.instance = None);
         for (id, worker) in &mut self.workers {
@@ -131,7 +137,8 @@ impl Server {
         }
     }
 
-    /// Returns the jobs of a sender that is reachable again to their queues.
+    /// Puts the jobs that were set aside while their sender was unresponsive back into their
+    /// workers' queues.
     pub(super) fn unpark(&mut self, id: ConnectionId, now: Instant) {
         let parked = self.connections.get_mut(&id).map(|it| std::mem::take(&mut it.parked));
         for job in parked.into_iter().flatten() {
@@ -143,8 +150,8 @@ impl Server {
         }
     }
 
-    /// Asks silent senders whether they still know their connections, and adopts the jobs of those
-    /// that are gone. If a worker has vanished too, it may be doing them behind a partition.
+    /// Asks silent senders whether their connections still exist, and runs the jobs of dead ones,
+    /// unless a worker has vanished too and may be running them across a partition.
     pub(super) fn review_parked(&mut self, cx: &mut Cx<'_>) {
         let mut gone = Vec::new();
         for (id, it) in &self.connections {
@@ -157,7 +164,8 @@ impl Server {
         gone.into_iter().for_each(|id| self.adopt(id));
     }
 
-    /// Handles the answer that a sender has given a connection up, or has restarted.
+    /// Drops a connection that its sender reports as closed. If the sender has restarted, runs its
+    /// orphaned queue group jobs.
     pub(in crate::rpc) fn on_closed(&mut self, id: ConnectionId, instance: u64) {
         if self.connections.get(&id).is_some_and(|it| it.instance != Some(instance)) {
             self.adopt(id);
@@ -165,7 +173,8 @@ impl Server {
         self.connections.remove(&id);
     }
 
-    /// Runs a lost sender's messages without permits. It may have moved them, so they are marked.
+    /// Queues a lost sender's queue group jobs to run without its permission. They are marked
+    /// `again`, since it may have moved them to another worker.
     fn adopt(&mut self, id: ConnectionId) {
         let parked = self.connections.remove(&id).into_iter().flat_map(|it| it.parked);
         for mut job in parked.filter(|it| it.delivery.deadline.is_none()) {
@@ -176,7 +185,8 @@ impl Server {
         }
     }
 
-    /// Remembers a finished job that was adopted: its sender may only have been cut off.
+    /// Records that an orphaned job has finished, to deduplicate a resend if its sender was only
+    /// partitioned.
     pub(super) fn remember_adopted(&mut self, ticket: Ticket, outcome: &Outcome) {
         if let (Some(id), Outcome::Reply(_)) = (ticket.adopted, outcome) {
             if self.adopted.len() >= ADOPTED_MAX {

@@ -10,19 +10,22 @@ use super::{BUSY_BYTES, Delivery};
 use crate::rpc::directory::{Entry, GroupId};
 use crate::rpc::wire::Work;
 
-/// A refused sender keeps its turn for this long. It asks again sooner, if it still has jobs.
+/// How long a sender that was refused as busy keeps its position in line. It retries sooner if it
+/// still has jobs.
 const PLACE_KEPT: Duration = Duration::from_millis(100);
 
-/// Whether a queued job may begin.
+/// Whether a queued job's sender has permitted the worker to start it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Permit {
-    /// No. Its sender knows that it has not begun, and may give it to another worker.
+    /// The job may not start. Its sender knows that it has not, and may move it to another worker.
     None,
     /// The worker has asked the job's sender for a permit, and awaits the answer.
     Claimed,
-    /// Yes. The worker gives that up if it does not begin soon.
+    /// The sender has permitted the job to start. The worker returns the permission unless it
+    /// starts the job soon.
     Granted,
-    /// Yes, for good: its sender is a released one, or has left.
+    /// The job may start at any time, because its sender has left or runs an older release without
+    /// permits.
     Permanent,
 }
 
@@ -30,7 +33,7 @@ pub(super) enum Permit {
 pub(super) struct Queued {
     pub(super) delivery: Delivery,
     pub(super) permit: Permit,
-    /// When the permit last changed.
+    /// When the job was queued, or its permission to start last changed.
     pub(super) since: Instant,
 }
 
@@ -51,22 +54,27 @@ pub(super) struct Worker {
     pub(super) queue: VecDeque<Queued>,
     queued_bytes: usize,
     pub(super) running: usize,
-    /// The number of its last job, so that equally busy workers take turns.
+    /// The sequence number of the last job assigned to this worker, so that equally busy workers
+    /// are chosen round-robin.
     pub(super) last_job: u64,
-    /// Senders that were refused, in order, and when they last asked. Each is owed a place.
+    /// The senders refused as busy, in order, with the time of their last attempt. One queue slot
+    /// is reserved for each.
     pub(super) refused: VecDeque<(MemberId, Instant)>,
     /// Whether the worker's program has asked for a job, and has not got one.
     pub(super) is_waiting: bool,
-    /// Whether the worker's program only looks for jobs, and cannot wait for a permit.
+    /// Whether the application polls for jobs without blocking, and so cannot wait for a sender's
+    /// permission to start one.
     pub(super) is_polled: bool,
     pub(super) was_read: bool,
-    /// Permits that its program has lately asked for, and has not used in time.
+    /// The number of recent job-start permits that expired unused although the application had
+    /// asked for a job. Each doubles the permit timeout.
     pub(super) missed: u32,
-    /// When the worker's program took a job, until it asks for the next one; and the mean of that
-    /// time.
+    /// When the application took its current job; cleared when it asks for the next. `job_time` is
+    /// the moving average of that interval.
     pub(super) taken_at: Option<Instant>,
     job_time: Option<Duration>,
-    /// The mean time from a claim to its grant.
+    /// The moving average of the time from asking a sender for permission to start a job until it
+    /// is granted.
     claim_time: Option<Duration>,
 }
 
@@ -118,7 +126,8 @@ impl Worker {
         self.is_open && self.wants_job() && self.queue.is_empty()
     }
 
-    /// Whether a place is left for a sender after those that were refused before it.
+    /// Whether the worker can accept a job from `sender` after reserving a slot for each sender
+    /// that was refused earlier.
     pub(super) fn has_room(&mut self, sender: MemberId, now: Instant) -> bool {
         self.refused.retain(|(_, at)| now < *at + PLACE_KEPT);
         let ahead = self.refused.iter().take_while(|(it, _)| *it != sender).count();
@@ -141,7 +150,8 @@ impl Worker {
         self.queue.remove(at).inspect(|it| self.queued_bytes -= it.delivery.work.content.bytes())
     }
 
-    /// Begins the next job that has a permit, and whose sender still waits.
+    /// Dequeues the next job that is permitted to start and has not timed out, and counts it as
+    /// running.
     pub(super) fn take(&mut self, now: Instant) -> Option<Delivery> {
         if let Some(at) = self.taken_at.take() {
             self.job_time = Some(smoothed(self.job_time, now.since(at)));
@@ -166,8 +176,8 @@ impl Worker {
         }
     }
 
-    /// The number of queued jobs that should have or await a permit: those that the program would
-    /// begin within two round trips. Only these are in doubt if it crashes.
+    /// The number of queued jobs for which to hold or request permission to start: those that would
+    /// start within two round trips. Only these are in doubt after a crash.
     pub(super) fn demand(&self, now: Instant) -> usize {
         let present_job = self.taken_at.map(|at| now.since(at));
         let is_active = self.is_waiting || present_job.is_some();

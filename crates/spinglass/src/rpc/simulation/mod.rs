@@ -53,7 +53,7 @@ fn each_job_is_done_or_fails_and_none_runs_twice_unmarked() {
     assert!(seeds.count() < 200 || failed > 0 && repeated > 0, "the faults have no effect");
 }
 
-/// Makes one call per millisecond at the first member.
+/// Submits `count` jobs from member 0, one per simulated millisecond.
 fn steady(world: &mut World, count: usize, request: Option<(u64, bool)>) {
     for _ in 0..count {
         world.call(0, 100, request);
@@ -193,7 +193,8 @@ fn a_queue_group_outlasts_its_last_worker_by_a_minute() {
     }
 }
 
-/// Workers that do one job at a time.
+/// Builds a simulation whose workers each run one job at a time, taking `job_ms` milliseconds per
+/// job.
 fn sequential(seed: u64, capacities: &[usize], job_ms: u64, repeats: u32) -> World {
     let mut world = World::new(seed, capacities);
     world.repeats = repeats;

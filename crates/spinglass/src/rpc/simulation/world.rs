@@ -32,7 +32,7 @@ pub(super) struct Member {
     workers: Vec<WorkerId>,
     capacity: usize,
     running: Vec<(Instant, Delivery)>,
-    /// Jobs that run at once, and the time of each.
+    /// The maximum number of jobs that this simulated member runs at once. Each takes `job_time`.
     pub(super) concurrency: usize,
     pub(super) job_time: Duration,
     pub(super) side: u64,
@@ -46,7 +46,7 @@ pub(super) struct Call {
     sender: usize,
     payload: Bytes,
     is_request: bool,
-    /// The mark `again` of each run.
+    /// For each execution of the job, whether it was flagged as a possible duplicate (`again`).
     pub(super) runs: Vec<bool>,
     pub(super) result: Option<Result<(), RpcError>>,
 }
@@ -57,22 +57,25 @@ pub(super) struct World {
     pub(super) now: Instant,
     pub(super) rng: Prng,
     pub(super) loss_ppm: u32,
-    /// The share of packets that arrive once more, up to a minute later.
+    /// The probability, in parts per million, that a packet is delivered a second time, up to a
+    /// minute later.
     pub(super) replay_ppm: u32,
     pub(super) delay: Duration,
     pub(super) jitter_us: u64,
-    /// The share of steps in which a member's paths have no room.
+    /// The probability, in parts per million, that congestion control blocks a member's sends
+    /// during a simulation step.
     pub(super) blocked_ppm: u32,
     flying: BTreeMap<(Instant, u64), (usize, usize, Bytes)>,
     pub(super) packets: u64,
-    /// The repeats that new workers allow.
+    /// The number of job redeliveries that newly started simulated workers allow.
     pub(super) repeats: u32,
-    /// Whether the failure detector has removed a silent member.
+    /// Whether the simulated failure detector reports silent members as gone.
     pub(super) are_others_gone: bool,
 }
 
 impl World {
-    /// Members with workers of these capacities; zero for none.
+    /// Creates a simulation with one member per entry of `capacities`, which gives its workers' job
+    /// capacity. Zero means no workers.
     pub(super) fn new(seed: u64, capacities: &[usize]) -> Self {
         let member = |capacity: &usize| Member {
             endpoint: Endpoint::new(0),
@@ -116,7 +119,7 @@ impl World {
         self.set_serving(at, true);
     }
 
-    /// Drops a member's workers, and may start new ones.
+    /// Removes the workers of member `at`, and starts new ones if `serves` is set.
     pub(super) fn set_serving(&mut self, at: usize, serves: bool) {
         let Member { endpoint: Endpoint { server, .. }, workers, capacity, due, .. } =
             &mut self.members[at];
@@ -130,7 +133,8 @@ impl World {
         *due = Some(self.now);
     }
 
-    /// Gives a member the present rows of all.
+    /// Updates the worker directory of member `at` with every member's current advertisements, as
+    /// gossip would.
     pub(super) fn learn(&mut self, at: usize) {
         let adverts = self.members.iter().enumerate().map(|(at, it)| {
             let ((id, address), entries) = (remote(at), it.endpoint.server.entries());
@@ -143,7 +147,8 @@ impl World {
         (member.endpoint.client.is_complete, member.due) = (true, Some(self.now));
     }
 
-    /// Makes a request with a timeout and a choice of retry, or else publishes.
+    /// Sends a request if `request` gives (timeout in ms, retry), or else publishes a message to
+    /// the queue group.
     pub(super) fn call(
         &mut self,
         sender: usize,
@@ -170,7 +175,8 @@ impl World {
         id
     }
 
-    /// Members are polled only when they have asked for it, so a missing timer shows.
+    /// Advances the simulation by `time`. Members are polled only on input or at the times they
+    /// request, which exposes missing timers.
     pub(super) fn run(&mut self, time: Duration) {
         let (end, mut steps_at_once) = (self.now + time, 0);
         loop {
@@ -251,20 +257,23 @@ impl World {
         }
     }
 
-    /// Whether a member would publish to the queue group.
+    /// Whether member `at` still lists the test's queue group, and so would send published messages
+    /// to it.
     pub(super) fn knows_group(&mut self, at: usize) -> bool {
         let directory = &mut self.members[at].endpoint.client.directory;
         directory.expire(self.now);
         directory.queue_groups("a/b").contains(&QUEUE)
     }
 
-    /// Moves the packets that are on their way to the present, in the order of their sending.
+    /// Makes all in-flight packets, including delayed duplicates, arrive now, with the duplicates
+    /// in the order of sending.
     pub(super) fn hasten_replays(&mut self) {
         let flying = std::mem::take(&mut self.flying).into_iter();
         self.flying = flying.map(|((_, number), it)| ((self.now, !number), it)).collect();
     }
 
-    /// Checks all calls. Returns how many have failed, and how many have run more than once.
+    /// Asserts that every job has a result consistent with its executions. Returns how many failed,
+    /// and how many ran more than once.
     pub(super) fn check(&self) -> (usize, usize) {
         for Call { runs, result, .. } in self.calls.values() {
             assert!(runs.iter().filter(|again| !**again).count() <= 1, "it ran twice unmarked");

@@ -15,7 +15,7 @@ use crate::pubsub::names::{Name, Names};
 use crate::pubsub::options::takes;
 use crate::pubsub::subscription::SharedQueue;
 
-/// All subscriptions that want their own member's messages.
+/// Delivers the messages that this member publishes to the local subscriptions that ask for them.
 #[derive(Debug, Default)]
 pub(crate) struct Echo {
     names: Names,
@@ -24,19 +24,20 @@ pub(crate) struct Echo {
     /// The topics on which messages wait, or were sent since the last delivery.
     sending: BTreeSet<TopicId>,
     pub(super) patterns: Vec<(Pattern, Reader)>,
-    /// The number of packets made before the last delivery.
+    /// This member's count of published packets at the last local delivery, to detect new ones.
     packets_delivered: u64,
 }
 
 /// A topic, and the subscriptions to it.
 #[derive(Debug)]
 struct Topic {
-    /// How far the topic's two streams were read: the usual one, and the one for all subscribers.
+    /// The read positions in the topic's two outgoing streams: the normal one, and the one that
+    /// goes to all subscribers whatever their share.
     read: [OwnReader; 2],
     queues: Vec<SharedQueue>,
     /// Whether the topic has had a subscription by name.
     is_named: bool,
-    /// The topic's text, if a pattern has matched it.
+    /// The topic name, if a wildcard pattern has matched it.
     name: Option<Name>,
 }
 
@@ -52,7 +53,7 @@ impl Topic {
         }
     }
 
-    /// The events since the last read.
+    /// Returns the messages and gaps in this member's own streams on the topic since the last read.
     fn read(&mut self, node: &CoreNode) -> Vec<Event> {
         let mut events = Vec::new();
         let mut emit = |event| events.extend(Event::of(event));
@@ -66,8 +67,8 @@ impl Echo {
         Self { names, ..Self::default() }
     }
 
-    /// Subscribes a reader to this member's messages on a topic from now on, or first the ones that
-    /// are kept.
+    /// Subscribes a reader to this member's own messages on a topic, beginning with the retained
+    /// ones if the reader asks for them.
     pub(crate) fn add(&mut self, node: &CoreNode, topic: TopicId, reader: &Reader) {
         let mut begun = Topic::new(node, topic, reader.start);
         // If the queue is closed, the next delivery removes it.
@@ -78,8 +79,8 @@ impl Echo {
         self.sending.extend(node.is_sending(topic).then_some(topic.plain()));
     }
 
-    /// Does the same for all topics that a pattern matches. `allows` says whether the member may
-    /// subscribe to a topic.
+    /// Subscribes a reader to this member's own messages on all topics that a pattern matches.
+    /// `allows` says whether the member may subscribe to a topic.
     pub(crate) fn add_pattern(
         &mut self,
         node: &CoreNode,
@@ -105,7 +106,8 @@ impl Echo {
             .for_each(|topic| self.match_patterns(node, topic, &allows));
     }
 
-    /// Called before this member publishes on a topic.
+    /// Marks a topic for local delivery and attaches matching pattern subscriptions. Call it before
+    /// this member publishes on the topic.
     pub(crate) fn meet(&mut self, node: &CoreNode, topic: TopicId, allows: impl Fn(&str) -> bool) {
         let topic = topic.plain();
         let may_be_read = !self.patterns.is_empty() || self.topics.contains_key(&topic);
@@ -114,7 +116,7 @@ impl Echo {
         }
     }
 
-    /// Gives a topic the readers of matching patterns.
+    /// Attaches to a topic the subscriptions whose wildcard patterns match its name.
     fn match_patterns(&mut self, node: &CoreNode, id: TopicId, allows: impl Fn(&str) -> bool) {
         let Some(text) = node.topic_text(id) else { return };
         for (_, reader) in self.patterns.iter().filter(|(it, _)| it.matches(text) && allows(text)) {
@@ -124,8 +126,8 @@ impl Echo {
         }
     }
 
-    /// Delivers the messages sent since the last call. Readers without a share of their own get the
-    /// one that `rating` gives. Returns whether there were any, and how many were dropped.
+    /// Delivers own messages sent since the last call. `rating` gives the default fraction of a
+    /// topic that readers get. Returns whether there were any, and how many were dropped.
     pub(crate) fn hand_over(
         &mut self,
         node: &CoreNode,

@@ -30,57 +30,61 @@ pub(crate) struct Hub {
     /// Topics to which the core subscribes by name. Patterns have matched the others.
     named: BTreeSet<TopicId>,
     patterns: Vec<Patterned>,
-    /// Whether readers by a pattern have gone since the last [`sweep`](Self::sweep).
+    /// Whether any pattern subscription has ended since the last [`sweep`](Self::sweep).
     has_lost_patterns: bool,
     /// Topics that patterns have matched since the last [`take_met`](Self::take_met).
     met: Vec<(TopicId, Arc<str>)>,
-    /// Matched topics without a stream, which go once their last events are handed over.
+    /// Pattern-matched topics with no sender's stream left; they are removed once their last events
+    /// are delivered.
     idle: BTreeSet<TopicId>,
-    /// Topics with gathered events or with floors.
+    /// Topics that have undelivered events, or replay cut-offs (floors) that are still in force.
     pending: Vec<TopicId>,
-    /// Whether anything was gathered since the last [`hand_over`](Self::hand_over), and messages
-    /// that were dropped since.
+    /// Whether any event was buffered since the last [`hand_over`](Self::hand_over). `dropped`
+    /// counts the messages dropped since then.
     gathered: bool,
     dropped: u64,
-    /// Shares that the application asked for.
+    /// The fraction of each topic's messages that the application has asked to receive.
     ratings: BTreeMap<TopicId, Rating>,
     /// Topics that have lost subscribers since the last [`take_deserted`](Self::take_deserted).
     deserted: BTreeSet<TopicId>,
-    /// The subscription for which the core is starting replays just now.
+    /// The subscription for which the core is currently starting a replay of retained messages;
+    /// others skip the replay.
     replaying_for: Option<SharedQueue>,
     /// Subscriptions that also want this member's own messages.
     own: Echo,
 }
 
-/// The subscriptions by one pattern.
+/// All subscriptions that use the same wildcard pattern.
 #[derive(Debug)]
 struct Patterned {
     pattern: Pattern,
-    /// The share for readers that have none of their own.
+    /// The fraction of messages to receive for subscribers that set no fraction themselves.
     rating: Rating,
     readers: Vec<Reader>,
 }
 
 #[derive(Debug, Default)]
 struct Topic {
-    /// The topic's text, if a pattern has matched it.
+    /// The topic name, if a wildcard pattern has matched it.
     name: Option<Name>,
     is_pending: bool,
-    /// Each with the packets that it has been offered before the current replays.
+    /// The topic's subscribers, each with the stream positions below which current replays are
+    /// hidden from it.
     readers: Vec<(Reader, Floors)>,
     events: Vec<Delivery>,
-    /// The packets that precede live delivery, for readers that join during a replay.
+    /// The stream positions at which live delivery starts, for live-only subscribers that join
+    /// during a replay.
     live: Floors,
 }
 
-/// A subscription.
+/// The delivering end of a subscription: its event queue and delivery options.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
     pub(crate) queue: SharedQueue,
-    /// Live, or with kept messages first.
+    /// Whether the subscription gets only new messages, or retained messages first.
     pub(crate) start: Start,
-    /// Whether the reader receives the events about members here. A subscription by a pattern
-    /// receives them beside its topics, once it has one.
+    /// Whether membership events are delivered through this entry. A pattern subscription gets them
+    /// through its pattern's entry, once a topic has matched.
     pub(crate) wants_member_events: bool,
 }
 
@@ -113,7 +117,8 @@ impl Hub {
         }
     }
 
-    /// The start of a pattern's topics, if there are subscriptions by it.
+    /// Returns `Buffered` if any subscriber of a pattern wants retained messages, otherwise `Live`;
+    /// `None` if it has no subscribers.
     pub(crate) fn start_of(&self, pattern: &Pattern) -> Option<Start> {
         let known = self.patterns.iter().find(|known| known.pattern == *pattern)?;
         let is_buffered = |reader: &Reader| reader.start == Start::Buffered;
@@ -121,8 +126,8 @@ impl Hub {
         Some(if any_buffered { Start::Buffered } else { Start::Live })
     }
 
-    /// The share to receive of a pattern's topics: the largest that any reader wants, the new
-    /// `reader` included. Readers without a share of their own want `rating`.
+    /// Returns the largest fraction of messages that any subscriber of a pattern wants, the new
+    /// `reader` included. `rating` is the default for those that set none.
     pub(crate) fn rating_of(
         &self,
         pattern: &Pattern,
@@ -134,13 +139,13 @@ impl Hub {
         most(readers, rating).unwrap_or(rating)
     }
 
-    /// Sets the share of a pattern's topics for readers that have none of their own.
+    /// Sets the default fraction of messages that a pattern's subscribers receive.
     pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
         let mut known = self.patterns.iter_mut().filter(|known| known.pattern == *pattern);
         known.by_ref().for_each(|known| known.rating = rating);
     }
 
-    /// Adds a topic whose text patterns match.
+    /// Attaches a newly matched topic to every subscription whose pattern matches its name.
     pub(crate) fn meet(&mut self, id: TopicId, text: &Arc<str>) {
         self.met.push((id, Arc::clone(text)));
         self.idle.remove(&id);
@@ -153,12 +158,13 @@ impl Hub {
         }
     }
 
-    /// Notes that a matched topic has no stream left.
+    /// Marks a pattern-matched topic for removal, because it has no sender's stream left.
     pub(crate) fn on_idle(&mut self, id: TopicId) {
         self.idle.insert(id);
     }
 
-    /// Gives a gap of a topic that was not matched to the readers that it may concern.
+    /// Reports missing messages on a topic that was never matched to the subscribers whose patterns
+    /// may cover it.
     pub(crate) fn on_missed(&mut self, gap: Gap, text: Option<&str>, start: Start) {
         let matching =
             self.patterns.iter().filter(|it| text.is_none_or(|text| it.pattern.matches(text)));
@@ -177,7 +183,8 @@ impl Hub {
         std::mem::take(&mut self.met)
     }
 
-    /// Removes the pattern readers that are gone. Returns the patterns whose share changes by this.
+    /// Removes the pattern subscribers that `is_gone` selects. Returns each pattern whose wanted
+    /// fraction of messages changes, with the new fraction.
     fn remove_pattern_readers(
         &mut self,
         is_gone: impl Fn(&Pattern, &SharedQueue) -> bool,
@@ -197,29 +204,30 @@ impl Hub {
         changed
     }
 
-    /// Notes the share that is asked for of a topic. Returns whether that matters now: the topic
-    /// has subscribers, or had no share before.
+    /// Records the requested fraction of a topic's messages. Returns whether the core must be
+    /// updated: the topic has subscribers, or had no fraction before.
     pub(crate) fn rate(&mut self, id: TopicId, rating: Rating) -> bool {
         let was_known = self.ratings.insert(id, rating).is_some();
         !was_known || self.topics.contains_key(&id)
     }
 
-    /// The share to receive of a topic: the largest that any subscriber wants.
+    /// Returns the fraction of a topic's messages to receive: the largest that any subscriber
+    /// wants.
     pub(crate) fn rating(&self, id: TopicId) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
         let topic = self.topics.get(&id);
         topic.and_then(|topic| most(topic.readers.iter().map(|it| &it.0), asked)).unwrap_or(asked)
     }
 
-    /// The share to receive of a topic once `reader` has been added.
+    /// Returns the fraction of a topic's messages to receive once `reader` has been added.
     fn rating_with(&self, id: TopicId, reader: &Reader) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
         let present = self.topics.get(&id).into_iter().flat_map(|it| &it.readers);
         most(present.map(|it| &it.0).chain([reader]), asked).unwrap_or(asked)
     }
 
-    /// Takes the topics that have lost subscribers since the last call, each with the share that is
-    /// wanted now, if any: other subscribers may have arrived since.
+    /// Takes the topics that have lost subscribers since the last call, each with the fraction of
+    /// messages still wanted, if any: new subscribers may have arrived.
     pub(crate) fn take_deserted(&mut self) -> Vec<(TopicId, Option<Rating>)> {
         let mut changes = Vec::new();
         for id in std::mem::take(&mut self.deserted) {
@@ -232,7 +240,8 @@ impl Hub {
         changes
     }
 
-    /// Gathers an event for its readers: a topic's subscribers, or all of them.
+    /// Buffers a topic's event for its subscribers, or broadcasts a membership event to all
+    /// subscriptions.
     pub(crate) fn gather(&mut self, event: CoreEvent) {
         self.gathered = true;
         let id = match &event {
@@ -260,7 +269,7 @@ impl Hub {
         }
     }
 
-    /// Gives each subscription an event about a member, behind the events that were gathered.
+    /// Delivers a membership event once to each subscription, after the events already buffered.
     fn broadcast(&mut self, event: CoreEvent) {
         for id in &self.pending {
             let topic = self.topics.get_mut(id);
@@ -277,8 +286,8 @@ impl Hub {
         }
     }
 
-    /// Notes that a stream's kept messages come next. Events that were gathered before are not part
-    /// of them.
+    /// Starts a replay of a stream's retained messages: delivers earlier events first, and hides
+    /// the replay from subscribers that it is not meant for.
     fn begin_kept(&mut self, stream: StreamId, until: Sequence) {
         let id = stream.topic.plain();
         if let Some(topic) = self.topics.get_mut(&id) {
@@ -355,8 +364,8 @@ impl Hub {
     }
 }
 
-/// The largest share that any of the readers wants; `None` if there are no readers. Those without a
-/// share of their own want `asked`.
+/// Returns the largest fraction of messages that any reader wants, with `asked` as their default;
+/// `None` if there are no readers.
 fn most<'a>(readers: impl IntoIterator<Item = &'a Reader>, asked: Rating) -> Option<Rating> {
     readers.into_iter().map(|reader| reader.queue.rating().unwrap_or(asked)).reduce(Rating::union)
 }
@@ -405,7 +414,7 @@ impl Topic {
         dropped
     }
 
-    /// Forgets the floors that delivery has passed. Returns whether any are left.
+    /// Removes the replay cut-offs (floors) that delivery has passed. Returns whether any are left.
     fn forget_passed(&mut self, position: &impl Fn(&StreamId) -> Option<Sequence>) -> bool {
         let all = self.readers.iter_mut().map(|(_, floors)| floors).chain([&mut self.live]);
         all.fold(false, |any, floors| {

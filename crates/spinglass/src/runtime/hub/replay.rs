@@ -20,7 +20,8 @@ impl Floors {
         *floor = to.max(*floor);
     }
 
-    /// The part of an event that is meant for the subscriber.
+    /// Trims from an event the replayed packets that this subscriber must not see; `None` if
+    /// nothing remains.
     pub(super) fn clip(&self, event: &Event) -> Option<Event> {
         let floor = |stream| self.0.get(stream).map_or(0, |floor| floor.0);
         match event {
@@ -34,7 +35,7 @@ impl Floors {
         }
     }
 
-    /// Forgets the streams whose delivery has reached their floor, or that have ended.
+    /// Removes the replay cut-off of each stream whose delivery has reached it, or that has ended.
     pub(super) fn forget_passed(&mut self, position: impl Fn(&StreamId) -> Option<Sequence>) {
         self.0.retain(|stream, floor| position(stream).is_some_and(|next| next < *floor));
     }

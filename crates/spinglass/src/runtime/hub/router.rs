@@ -9,7 +9,8 @@ use super::{Hub, Reader};
 use crate::pubsub::event::Event;
 use crate::pubsub::subscription::SharedQueue;
 
-/// A member's core and its host, at one moment.
+/// Borrows a member's protocol core and I/O host to keep the core's subscriptions in step with the
+/// application's.
 pub(crate) struct Router<'a, H> {
     pub(crate) driver: &'a mut Driver,
     pub(crate) host: &'a mut H,
@@ -39,7 +40,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         self.flush_replays(queue);
     }
 
-    /// `allows` says whether this member may subscribe to a topic.
+    /// Subscribes a queue to all topics that match a pattern. `allows` says whether this member may
+    /// subscribe to a topic.
     pub(crate) fn subscribe_pattern(
         &mut self,
         pattern: Pattern,
@@ -71,7 +73,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         self.flush_replays(queue);
     }
 
-    /// Sets the share of a topic's subscriptions that have none of their own.
+    /// Sets the default fraction of a topic's messages that its subscriptions receive.
     pub(crate) fn rate(&mut self, topic: TopicId, rating: Rating) {
         let hub = self.host.as_mut();
         if hub.rate(topic, rating) {
@@ -79,7 +81,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// Sets the share to receive of the topics that match a pattern.
+    /// Sets the fraction of messages to receive on the topics that match a pattern.
     pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
         let hub = self.host.as_mut();
         if let Some(start) = hub.start_of(pattern) {
@@ -90,7 +92,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// Must be called before this member publishes on a topic.
+    /// Sets up local delivery of this member's own messages on a topic. Must be called before
+    /// publishing on it.
     pub(crate) fn prepare(&mut self, topic: TopicId, allows: impl Fn(&str) -> bool) {
         self.host.as_mut().own.meet(self.driver.node(), topic, allows);
     }
@@ -114,7 +117,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// Lowers the share of topics that have lost readers, or unsubscribes from them.
+    /// For topics that have lost subscribers, lowers the received fraction of messages, or
+    /// unsubscribes if none are left.
     pub(crate) fn release_topics(&mut self) {
         for (topic, rating) in self.host.as_mut().take_deserted() {
             match rating {
@@ -134,7 +138,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         (has_events || has_own, dropped + own_dropped)
     }
 
-    /// Dispatches in the middle of a turn. The turn's last dispatch reports the counts.
+    /// Delivers pending events in the middle of an event-loop iteration, and saves the counts for
+    /// the iteration's last dispatch to report.
     fn flush(&mut self) {
         self.driver.drain_events(self.host);
         let counts = self.dispatch();

@@ -27,7 +27,8 @@ pub(super) struct Client {
 }
 
 impl Client {
-    /// Makes a call. Returns its result and the store that gave it, unless that is uncertain.
+    /// Runs a store request with a timeout. Returns the store's id and the result; `None` on
+    /// timeout, or if it is uncertain which store answered.
     pub(super) async fn call<T>(
         &self,
         limit: Duration,

@@ -29,16 +29,17 @@ use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
 
 pub(super) const LOG: &str = "state.store";
 
-/// The place of one node: its disk, its links and its settings.
+/// One simulated node's settings and the state that outlasts its restarts, with its agent if that
+/// is running.
 pub(super) struct Machine {
-    /// Nodes with equal numbers share the hardware.
+    /// The id of the physical machine; nodes with the same id share it.
     pub(super) hardware: usize,
     pub(super) role: VotingRole,
     /// Whether the node is a program that uses the library, and not an agent.
     pub(super) is_program: bool,
     pub(super) is_durable: bool,
     pub(super) region: usize,
-    /// Whether programs use the store there.
+    /// Whether simulated clients run a store workload on this node.
     pub(super) is_busy: bool,
     pub(super) agent: Option<Agent>,
     key: SigningKey,
@@ -103,12 +104,12 @@ impl Cluster {
         number
     }
 
-    /// The running nodes on some hardware.
+    /// The indices of the running nodes on the given physical machines.
     pub(super) fn on(&self, hardware: &[usize]) -> Vec<usize> {
         self.up().into_iter().filter(|at| hardware.contains(&self.machines[*at].hardware)).collect()
     }
 
-    /// The running keepers, as a member that serves sees them.
+    /// The indices of the running voting replicas (keepers), according to a member that is serving.
     pub(super) fn keepers(&self) -> Vec<usize> {
         let up = self.up();
         let status = up.iter().find_map(|at| self.store(*at).status().filter(|it| !it.is_paused));
@@ -238,7 +239,7 @@ impl Cluster {
         }
     }
 
-    /// Has some agents leave, all at once.
+    /// Makes the given agents leave the store gracefully, all at once.
     pub(super) async fn stop(&mut self, machines: &[usize]) {
         self.stop_as(machines, false).await;
     }
@@ -270,7 +271,7 @@ impl Cluster {
         Self::disk(machine, |disk| disk.content_mut(Path::new(LOG)).map_or(0, |log| log.len()))
     }
 
-    /// Damages a log in a way that shows: at its beginning.
+    /// Corrupts the start of a machine's log, where the damage is detectable.
     pub(super) fn damage_log(machine: usize) {
         note(format_args!("damage the log of {machine}"));
         let (zeroes, bit) = (chance(50), below(8 * 60));
@@ -284,7 +285,7 @@ impl Cluster {
         });
     }
 
-    /// The keys of displaced stores, in files and in memory.
+    /// The keys rescued from superseded stores, in all machines' files and memory.
     pub(super) fn saved_keys(&self) -> BTreeSet<String> {
         let files = (0..self.machines.len()).flat_map(|machine| {
             Self::disk(machine, |disk| {
@@ -301,7 +302,7 @@ impl Cluster {
         files.chain(memory).flat_map(|it| it.entries).map(|(key, _)| key).collect()
     }
 
-    /// Waits for a condition.
+    /// Polls until `holds` is true, and fails the test if that takes longer than `limit`.
     pub(super) async fn until(&self, limit: Duration, what: &str, holds: impl Fn(&Self) -> bool) {
         let deadline = time() + limit;
         while !holds(self) {

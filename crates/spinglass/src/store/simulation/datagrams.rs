@@ -48,7 +48,7 @@ impl connection::Network for View {
     }
 }
 
-/// Drives a host's connections.
+/// Runs a host's connection layer, exchanging its datagrams with the simulated network.
 pub(super) async fn drive(
     network: Network,
     host: usize,

@@ -12,7 +12,7 @@ pub(super) fn chance(percent: usize) -> bool {
     below(100) < percent
 }
 
-/// A time between two numbers of milliseconds.
+/// Returns a random duration from `least` to `most` milliseconds.
 pub(super) fn between(least: u64, most: u64) -> Duration {
     Duration::from_micros(1_000 * least + env::random() % (1_000 * (most - least) + 1))
 }

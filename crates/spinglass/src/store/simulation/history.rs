@@ -13,14 +13,16 @@ use crate::store::placement::KEEPERS;
 use crate::store::{Locked, Snapshot, StoreId, StoreOptions, StoreRole};
 
 const AGENTS_MAX: usize = 9;
-/// The time in which a quorum whose members see each other serves.
+/// The time limit for the store to serve requests once a quorum of its voters is connected.
 pub(super) const SERVICE_WITHIN: Duration = Duration::from_secs(10);
-/// The time in which all agents have their roles, and stores that met are one.
+/// The time limit for all agents to reach their final roles, and for rival stores to be reduced to
+/// one.
 const SETTLED_WITHIN: Duration = Duration::from_secs(25);
-/// The time in which a dead holder's lock passes on.
+/// The time limit for a crashed holder's lock to pass to the next waiter.
 const LOCK_FREE_WITHIN: Duration = Duration::from_secs(15);
 
-/// The keepers that this many agents on as many machines should have.
+/// The expected number of voting replicas (keepers) among this many agents, each on its own
+/// machine.
 const fn keepers_for(agents: usize) -> usize {
     match agents {
         0..=3 => agents,
@@ -34,13 +36,15 @@ struct History {
     /// The percentage of machines with a disk.
     disks: usize,
     regions: usize,
-    /// Whether a second store may be founded.
+    /// Whether the fleet's start conditions allow a second, rival store to be created.
     may_split: bool,
-    /// Since when faults have followed each other.
+    /// The simulated time at which the current series of faults began; `None` while the store is
+    /// stable.
     disturbed_since: Option<Duration>,
 }
 
-/// Runs a history. Returns a fingerprint of it.
+/// Simulates a random fleet through random faults and checks the store's guarantees. Returns the
+/// message count as a fingerprint of the run.
 pub(super) async fn run() -> u64 {
     let agents = 1 + below(AGENTS_MAX);
     let expect = if agents > 1 && chance(40) { agents / 2 + 1 } else { 0 };
@@ -66,7 +70,8 @@ impl History {
         self.cluster.add(chance(self.disks), below(self.regions), is_busy)
     }
 
-    /// Staggered starts, perhaps in parts that do not reach each other, or without seeds.
+    /// Starts the agents at staggered times, possibly in network partitions or without seeds, and
+    /// waits until they share one store.
     async fn boot(&mut self, agents: usize, expect: usize) {
         let all = shuffled((0..agents).map(|_| self.add()).collect());
         let (is_parted, lacks_seeds) = (chance(35), chance(20));
@@ -95,7 +100,8 @@ impl History {
         assert!(winner.is_none() || winner == survivor, "{survivor:?} replaced {winner:?}");
     }
 
-    /// Of two stores that have all their agents as members, the one with more keepers.
+    /// Predicts which of two stable rival stores with writes must survive: the one with more voting
+    /// replicas. `None` if there is no clear winner.
     fn foregone_winner(&self) -> Option<StoreId> {
         let mut sizes = BTreeMap::new();
         for report in self.cluster.up().into_iter().map(|at| self.cluster.store(at).report()) {
@@ -111,8 +117,8 @@ impl History {
         (first != second).then_some(if first > second { one } else { other })
     }
 
-    /// Whether there is one store, all agents are ready, and it has the keepers that it should.
-    /// Two agents may still count a third keeper that is gone.
+    /// Whether there is one store, all agents are ready, and it has the expected voting replicas.
+    /// Two agents may still count a third voter that is gone.
     fn is_settled(&self) -> bool {
         let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.cluster.keepers());
         let ids: BTreeSet<_> = up.iter().map(|at| cluster.store(*at).report().id).collect();
@@ -233,7 +239,7 @@ impl History {
         }
     }
 
-    /// Machines with a disk crash or stop, and come back.
+    /// Crashes or stops the given machines, which have disks, and later restarts them.
     async fn outage(&mut self, machines: &[usize], duration: Duration) {
         if chance(70) {
             self.cluster.crash(machines).await;
@@ -283,7 +289,8 @@ impl History {
         }
     }
 
-    /// Machines crash permanently, each as soon as the successor of the one before is ready.
+    /// Permanently crashes and replaces the given machines one at a time, waiting until each
+    /// replacement is ready.
     async fn replace_crashed(&mut self, old: &[usize]) {
         if self.cluster.up().len() < 3 {
             return;
@@ -296,7 +303,7 @@ impl History {
         }
     }
 
-    /// New machines start, one perhaps behind a firewall.
+    /// Starts up to three new machines, one of which may be cut off from the others at first.
     async fn grow(&mut self) {
         for _ in 0..(1 + below(3)).min(AGENTS_MAX - self.cluster.up().len()) {
             let (others, new) = (self.cluster.up(), self.add());
@@ -324,7 +331,7 @@ impl History {
         keepers.len() >= 3 || !keepers.contains(&machine)
     }
 
-    /// A machine crashes, and its memory or its log is lost.
+    /// Crashes a machine so that it loses its memory or its log, if the store can tolerate that.
     async fn destroy(&mut self, machine: usize, duration: Duration) {
         if !self.tolerates(machine) {
             return;
@@ -338,7 +345,8 @@ impl History {
         self.settle().await;
     }
 
-    /// The agent of a lock's holder crashes, and may be back at once.
+    /// Crashes a lock holder's agent, possibly restarting it at once, and checks that the next
+    /// waiter gets the lock in time.
     async fn kill_holder(&mut self, all: &[usize]) {
         let [holder, other, ..] = *all else { return };
         if !self.tolerates(holder) {

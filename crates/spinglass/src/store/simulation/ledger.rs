@@ -12,17 +12,18 @@ use crate::env::simulated::time;
 use crate::ordered::Position;
 use crate::store::{Entry, Snapshot, StoreId};
 
-/// The most by which a clock runs fast or slow.
+/// The maximum rate error of a simulated clock, as a fraction.
 pub(super) const DRIFT: f64 = 0.04;
 
-/// A stretch of a watch: it claims to have every change in a range of revisions.
+/// An uninterrupted part of a watch, which must contain every change in its range of revisions.
 #[derive(Debug)]
 pub(super) struct Stretch {
     pub(super) after: Position,
     pub(super) seen: Vec<Position>,
 }
 
-/// A key with a TTL, and the ledger's `disturbed` and `blackout` when it was set.
+/// The record of a key with a TTL: when it was set and acknowledged, and the accumulated outage
+/// times at that point.
 #[derive(Debug)]
 struct Timed {
     ttl: Duration,
@@ -32,7 +33,7 @@ struct Timed {
     blackout: Duration,
 }
 
-/// The record of one store.
+/// Everything that clients observed of one store, recorded for consistency checks.
 #[derive(Debug, Default)]
 pub(super) struct Book {
     /// Every change that a client has seen: its key, and the value unless it was deleted.
@@ -54,7 +55,8 @@ pub(super) struct Book {
 pub(super) struct Ledger {
     pub(super) books: BTreeMap<StoreId, Book>,
     timed: BTreeMap<String, Timed>,
-    /// The time in which faults may have stopped the store, and in which they surely have.
+    /// The total time during which faults may have stopped the store; `blackout` is the time during
+    /// which they certainly did.
     pub(super) disturbed: Duration,
     pub(super) blackout: Duration,
     pub(super) next_value: u64,
@@ -86,7 +88,7 @@ impl Ledger {
         self.timed.get_mut(key).unwrap().acknowledged = Some(time());
     }
 
-    /// Checks a key that was seen to expire.
+    /// Asserts that a key that was seen to expire did not do so before its TTL had passed.
     pub(super) fn expired(&self, key: &str) {
         let Timed { ttl, begun, blackout, .. } = &self.timed[key];
         let lived = time() - *begun;
@@ -98,7 +100,7 @@ impl Ledger {
         );
     }
 
-    /// Checks a key that was seen to exist by a read that began at `at`.
+    /// Asserts that a key found by a read that began at `at` was not overdue for expiry.
     pub(super) fn still_exists(&self, key: &str, at: Duration) {
         let Timed { ttl, acknowledged: Some(acknowledged), disturbed, .. } = &self.timed[key]
         else {
@@ -131,7 +133,8 @@ impl Book {
         }
     }
 
-    /// Notes the revision of a key that a finished call saw. `floor` is as of the call's start.
+    /// Records the revision of a key that a finished request saw. Asserts that it is at least
+    /// `floor`, the newest revision seen when the request began.
     pub(super) fn saw(&mut self, key: &str, revision: Position, floor: Option<&Position>) {
         let floor = floor.copied().unwrap_or_default();
         assert!(

@@ -14,17 +14,18 @@ use crate::env::simulated::time;
 use crate::env::sleep;
 use crate::store::{StoreOptions, StoreRole, VotingRole};
 
-/// The time in which the leader stops counting a keeper that has failed.
+/// The time limit for the leader to stop counting a failed voting replica.
 pub(super) const DETECTED_WITHIN: Duration = Duration::from_secs(10);
-/// The further time in which a node learns of that, if it has lost the leader's beacon.
+/// The extra time that a node needs to learn of a voter's failure if it missed the leader's status
+/// announcement.
 const ANNOUNCED_WITHIN: Duration = Duration::from_secs(5);
-/// The time in which the right nodes have the votes.
+/// The time limit for the votes to move to the nodes that the placement rules prefer.
 pub(super) const PLACED_WITHIN: Duration = Duration::from_secs(40);
 
 struct Fleet {
     cluster: Cluster,
     machines: usize,
-    /// Nodes that run, and are deaf or have a disk that hangs.
+    /// The nodes that are running, but receive no traffic or have a hung disk.
     faulty: Vec<usize>,
 }
 
@@ -48,7 +49,8 @@ pub(super) async fn run() {
 }
 
 impl Fleet {
-    /// Most machines have an agent, a few have two, and some have programs.
+    /// Adds random nodes to the machines: most get one agent, a few get two, and some get programs
+    /// that embed the library.
     fn populate(&mut self) {
         let (disks, has_agents) = ([0, 50, 100, 100][below(4)], chance(90));
         let servers = if chance(50) { 0 } else { [1, 2, 3, 3, 3, 5][below(6)] };
@@ -76,7 +78,7 @@ impl Fleet {
         self.cluster.up().into_iter().filter(|at| !self.faulty.contains(at)).collect()
     }
 
-    /// The most failures that any healthy node promises.
+    /// The highest number of tolerated machine failures that any healthy node reports.
     fn tolerated(&self) -> usize {
         let reports = self.healthy().into_iter().map(|at| self.cluster.store(at).report());
         reports.map(|report| report.tolerated_failures).max().unwrap_or(0)

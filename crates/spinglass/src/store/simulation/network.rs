@@ -29,10 +29,11 @@ use crate::runtime::inbox::{Capacity, Command};
 const ROUND: Duration = Duration::from_millis(250);
 const REMOVED_AFTER: Duration = Duration::from_secs(5);
 const CUT_OFF_AFTER: Duration = Duration::from_secs(8);
-/// Messages that a cut has held back for less than this are repaired when it heals.
+/// Messages that a network partition has blocked for less than this are delivered when it heals;
+/// older ones are lost.
 const REPAIRED_WITHIN: Duration = Duration::from_secs(3);
 
-/// A run of an agent.
+/// One incarnation of an agent on the simulated network.
 pub(super) struct Host {
     pub(super) machine: usize,
     pub(super) process: Process,
@@ -46,15 +47,17 @@ struct Entry {
     host: Host,
     /// The member's subscriptions, and from when others know each.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
-    /// The hosts that it counts as members, and when it last saw each.
+    /// The hosts that this host considers fleet members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
-    /// `None` if it accepts no connections, as a released agent.
+    /// The host's inbox for connection datagrams; `None` if it accepts no connections, like an
+    /// agent of an earlier release.
     datagrams: Option<mpsc::UnboundedSender<Datagram>>,
     /// When the member's link has sent all datagrams.
     busy_until: Duration,
 }
 
-/// A message that a cut holds back: since when, its sender and its receiver.
+/// A message blocked by a network partition, with the time it was blocked, its sender and its
+/// receiver.
 type Held = (Duration, usize, usize, Message);
 
 #[derive(Default)]
@@ -69,7 +72,7 @@ struct State {
     held: Vec<Held>,
     /// Of a million messages, those that need a repair. A tenth as many are permanently lost.
     loss_ppm: u64,
-    /// The time that a stream takes for each byte.
+    /// The simulated transmission time per byte, which limits bandwidth.
     byte_time: Duration,
     /// Whether some hosts accept no connections.
     is_mixed: bool,
@@ -234,7 +237,7 @@ impl Network {
         number
     }
 
-    /// The latest host of a member.
+    /// Returns the host index of a member's latest incarnation.
     pub(super) fn host_of(&self, member: MemberId) -> Option<usize> {
         self.0.0.borrow().hosts.iter().rposition(|it| it.host.id == member)
     }
@@ -254,7 +257,8 @@ impl Network {
         });
     }
 
-    /// Empties a node's inbox.
+    /// Stands in for a node's event loop: registers its subscriptions and sends its published
+    /// messages on the simulated network.
     async fn serve(self, host: usize, shared: Arc<Shared>) {
         let most = 4 << 20;
         let capacity = Capacity {
@@ -312,12 +316,13 @@ impl Network {
         self.0.0.borrow_mut().loss_ppm = loss_ppm;
     }
 
-    /// Takes the messages that cuts hold back, so that they are not repaired.
+    /// Removes and returns the messages blocked by network partitions, so that healing does not
+    /// deliver them.
     pub(super) fn take_held(&self) -> Vec<Held> {
         std::mem::take(&mut self.0.0.borrow_mut().held)
     }
 
-    /// Delivers such messages, even across a cut.
+    /// Delivers messages returned by `take_held`, even across a network partition.
     pub(super) fn deliver(&self, messages: &[Held]) {
         for (.., to, message) in messages {
             let topic = message.stream.topic.plain();

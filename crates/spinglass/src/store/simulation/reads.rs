@@ -147,7 +147,8 @@ fn a_delayed_response_confirms_no_later_read() {
     });
 }
 
-/// The clients of the random histories pause for about a second, so few of their calls overlap.
+/// Tests heavily overlapping requests, which the random histories rarely produce: their clients
+/// pause for about a second.
 #[test]
 fn busy_clients_see_no_stale_value_across_short_faults() {
     check(super::seeds(0..8), || async {

@@ -16,7 +16,8 @@ use crate::store::{Availability, Locked, StoreError, StoreOptions, StoreRole, Wa
 
 const S: Duration = Duration::from_secs(1);
 
-/// Agents without programs of their own, and a store with all its keepers.
+/// Starts a simulated fleet without client workloads, and waits until all its agents are voting
+/// replicas of one store.
 pub(super) async fn fleet(agents: usize, is_durable: bool) -> Cluster {
     let mut cluster = Cluster::new(StoreOptions::default(), 0);
     for _ in 0..agents {
@@ -77,7 +78,7 @@ fn a_lone_agent_serves_at_once_unless_it_has_seeds() {
     });
 }
 
-/// The log has more entries than a member holds, or more bytes.
+/// Covers logs with more entries, or more bytes, than a member keeps in memory.
 #[test]
 fn a_long_log_is_replayed_after_a_power_failure() {
     check(0..1, || async {
@@ -204,7 +205,8 @@ fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
     });
 }
 
-/// The multicast gives the messages up, and their agents send no later one.
+/// The multicast layer gives up repairing the requests, and their senders publish no later message
+/// that would reveal the loss.
 #[test]
 fn calls_lost_in_a_long_partition_do_not_hang() {
     check(0..10, || async {
@@ -284,7 +286,8 @@ fn the_keys_of_a_store_that_gave_way_are_saved_though_its_successor_is_gone() {
     });
 }
 
-/// Beyond 16 MiB the others have dropped messages, and a snapshot takes several heartbeats.
+/// If the voter misses more than 16 MiB, the others have dropped the messages, and it needs a
+/// snapshot that takes several heartbeats to send.
 #[test]
 fn a_keeper_that_missed_large_writes_catches_up_and_is_not_counted_meanwhile() {
     check(0..8, || async {
@@ -309,7 +312,8 @@ fn a_keeper_that_missed_large_writes_catches_up_and_is_not_counted_meanwhile() {
     });
 }
 
-/// A restarted keeper does not know which entries of its log were committed.
+/// A restarted voting replica does not know which entries of its log were committed, but must still
+/// save the writes that the recovery lost.
 #[test]
 fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watches() {
     check(0..20, || async {
@@ -409,7 +413,8 @@ fn a_keeper_that_leaves_takes_no_other_out_of_the_quorum() {
     });
 }
 
-/// The missed entries alternate between two writers, of which one is gone.
+/// The log entries that the partitioned voter misses alternate between two writers, one of which
+/// then crashes.
 #[test]
 fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
     check(0..4, || async {
@@ -429,8 +434,8 @@ fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
     });
 }
 
-/// The dropped members can serve each other their stale log and state, and may know none of the
-/// present keepers: those have joined again after a restart.
+/// The removed members can serve each other their stale log and state, and may know none of the
+/// current voters, which have rejoined after a restart.
 #[test]
 fn members_that_were_dropped_together_rejoin() {
     check(0..20, || async {

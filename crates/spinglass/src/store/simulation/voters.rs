@@ -365,8 +365,8 @@ fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
     });
 }
 
-/// The leader alone has a write and the view that removes it. It cannot lead again, and votes only
-/// for a member that has both.
+/// Only the departed leader has a last write and the membership change that removes it. It cannot
+/// lead again, and votes only for a member that has both.
 #[test]
 fn the_store_resumes_after_its_leader_left_while_the_other_keeper_was_down() {
     check(seeds(0..20), || async {

@@ -11,17 +11,19 @@ use crate::store::beacon::{Beacon, FRESH, Query, Stage};
 use crate::store::identity::StoreId;
 use crate::store::{VotingRole, bootstrap, legacy};
 
-/// The least time between two beacons of an agent.
+/// The minimum interval between two store status announcements (beacons) of an agent.
 const GAP: Duration = Duration::from_millis(190);
-/// The interval of a query: at first, and once it has gone on for a while.
+/// The initial interval at which an agent polls others for their store status; `SLOW_QUERY_EVERY`
+/// applies after a while.
 const QUERY_EVERY: Duration = Duration::from_millis(290);
 const SLOW_QUERY_EVERY: Duration = Duration::from_millis(990);
-/// All agents receive each beacon. So the interval at which an agent repeats one grows with their
-/// number, by this time each, as in RTCP. It ends at [`SLOW_QUERY_EVERY`].
+/// Each agent in the fleet adds this much to the interval between repeated status announcements, as
+/// in RTCP, since all agents receive them. The cap is [`SLOW_QUERY_EVERY`].
 const REPEAT_GAP_EACH: Duration = Duration::from_millis(80);
-/// The interval of the leader's beacon.
+/// The interval between the store leader's periodic status announcements (beacons).
 pub(super) const LEADER_EVERY: Duration = Duration::from_secs(4);
-/// The interval of calls and answers for released agents.
+/// The minimum interval between store discovery requests, or replies, sent to agents of earlier
+/// releases.
 const RELEASED_EVERY: Duration = Duration::from_millis(500);
 /// Agents that answer a poll in a large fleet, on average.
 const SAMPLE: u64 = 64;
@@ -29,13 +31,14 @@ const SAMPLE: u64 = 64;
 #[derive(Debug, Default)]
 pub(super) struct Announcer {
     last: Option<(Instant, Beacon)>,
-    /// Whether a beacon is due as soon as the gap allows.
+    /// Whether a status announcement (beacon) should be sent as soon as the minimum interval has
+    /// passed.
     is_due: bool,
-    /// Whether an agent waits for it that acts soon if it gets no answer.
+    /// Whether another agent awaits this agent's status announcement, and will soon act without it.
     is_urgent: bool,
-    /// When this agent's present query began, or begins.
+    /// When this agent's current poll for others' store status began, or is scheduled to begin.
     query_since: Option<Instant>,
-    /// When another agent last asked the keepers, whose answers all agents receive.
+    /// When another agent last polled the voting replicas, whose replies all agents receive.
     asked_at: Option<Instant>,
     called_at: Option<Instant>,
     answered_at: Option<Instant>,
@@ -75,15 +78,14 @@ impl Supervisor {
         self.announcer.asked_at = Some(Instant::now());
     }
 
-    /// Whether this is a program that never votes. Those come and go, and each beacon reaches the
-    /// whole fleet, so they send one only if they need the store, or it needs their answer.
+    /// Whether this node is a non-agent program that never votes. Those come and go, and status
+    /// announcements reach the whole fleet, so they send one only if they or the store need it.
     fn is_bystander(&self) -> bool {
         !self.options.is_agent && self.options.role == VotingRole::Client
     }
 
-    /// Whether a beacon polls for volunteers, and this agent can't be one. A serving leader polls
-    /// its store's agents for nothing else, and for as long as it has a vacancy. Each answer would
-    /// go to all agents.
+    /// Whether a beacon is a serving leader's poll for new voters, and this agent can't volunteer.
+    /// Such polls last as long as a vacancy does, and each reply would go to all agents.
     fn is_needless_poll(&self, beacon: &Beacon) -> bool {
         let is_recruiting = beacon.stage == Stage::Serving && beacon.store == self.known;
         let Some(leader) = beacon.leader.as_ref().filter(|_| is_recruiting) else { return false };
@@ -210,7 +212,8 @@ impl Supervisor {
         REPEAT_GAP_EACH.saturating_mul(agents).clamp(GAP, SLOW_QUERY_EVERY)
     }
 
-    /// Whether a released agent's call must be answered, so that it founds no store.
+    /// Returns whether to answer a discovery request from an agent of an earlier release now, so
+    /// that it creates no second store. If so, records the time.
     fn answers_released(&mut self, beacon: &Beacon) -> bool {
         let (called_at, answered_at) = (self.released.called_at, self.announcer.answered_at);
         let answers = beacon.stage != Stage::Outside

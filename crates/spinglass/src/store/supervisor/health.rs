@@ -17,26 +17,29 @@ use crate::ordered::Progress;
 use crate::store::beacon::{FRESH, Leader, Traits};
 use crate::store::report::StoreReport;
 
-/// The time before a view's commit in which its keepers acknowledged it.
+/// How long before a membership change commits its voters may have acknowledged it. A voter heard
+/// from since then counts as present.
 const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
-/// The time that a keeper may take to confirm an entry, beyond twice the time that a quorum took.
+/// The time that a voting replica may take to confirm a log entry, beyond twice the time that a
+/// quorum took.
 const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
-/// A longer commit is an outage, which must not excuse the next one: the alarm would come only
-/// after calls have timed out.
+/// The cap on the measured commit latency. A longer commit is an outage, and must not raise the
+/// limit for voters: the next alarm would come only after requests have timed out.
 const COMMIT_TIME_MAX: Duration = Duration::from_secs(2);
 
 const KEEPER: &str = "store_keeper";
 const SINGLE: &str = "store_single";
 
-/// An entry that is awaited, and since when.
+/// The index of a log entry whose confirmation is outstanding, and when the wait began.
 type Awaited = Option<(Index, Instant)>;
 
-/// Measures how long the keepers take to confirm entries. An idle keeper owes nothing.
+/// Measures how long each voting replica takes to confirm log entries. The time runs only while an
+/// entry is outstanding.
 #[derive(Debug, Default)]
 pub(super) struct Confirmations {
     keepers: BTreeMap<MemberId, Awaited>,
-    /// The keepers that have confirmed nothing to this leader, and may have failed before its term.
-    /// `None` before the first update.
+    /// The voting replicas that have confirmed no entry to this leader, and may have failed before
+    /// its term. `None` before the first update.
     unproven: Option<BTreeSet<MemberId>>,
     quorum: Awaited,
     /// The time that the last measured entry took to commit.
@@ -80,19 +83,23 @@ impl Confirmations {
     }
 }
 
-/// When the conditions of the alarms began.
+/// The state behind the alarms about failing voters and a single remaining voter, including when
+/// each condition began.
 #[derive(Debug, Default)]
 pub(super) struct Health {
     failing_since: Option<Instant>,
     single_since: Option<Instant>,
-    /// The numbers of members on each machine, while they are needed for an estimate.
+    /// The number of fleet members on each machine; kept only to estimate fault tolerance when the
+    /// leader does not report it.
     pub(super) crowds: Vec<usize>,
-    /// Whether the store has had several keepers.
+    /// Whether the store has ever had several voting replicas, in which case having only one raises
+    /// an alarm.
     pub(super) was_replicated: bool,
 }
 
 impl Supervisor {
-    /// The part of the leader's beacon that describes its keepers.
+    /// Assesses the voting replicas for the leader's status announcement: which are failing or
+    /// lost, and how many machine failures are tolerated.
     ///
     /// There are two thresholds. A *failing* keeper lowers the reported fault tolerance at the
     /// first doubt, since operators stop machines by that figure. A *lost* keeper is also left out
@@ -141,7 +148,8 @@ impl Supervisor {
         }
     }
 
-    /// Counts the other members on each machine, if a released leader leaves that to this agent.
+    /// Counts the other members on each machine, to estimate fault tolerance when a leader of an
+    /// earlier release does not report it.
     pub(super) async fn count_crowds(&mut self) {
         let leader = self.known.and_then(|known| self.peers.leader(known));
         if self.member.is_some() || leader.is_none_or(|(_, it)| it.tolerated_failures.is_some()) {
@@ -155,8 +163,8 @@ impl Supervisor {
         self.health.crowds = self.node.shared().inspect(count).await.unwrap_or_default();
     }
 
-    /// The machines of the keepers and how many may fail, under a released leader. That reports
-    /// only how many keepers are silent, or nothing.
+    /// Estimates the number of voters' machines and how many may fail, under a leader of an earlier
+    /// release, which at most reports how many voters are silent.
     pub(super) fn estimate_tolerance(&self, keepers: usize, silent: usize) -> (usize, usize) {
         let machines: Vec<u64> = match self.member.as_ref().filter(|member| member.is_inside) {
             Some(Member { status, profiles, .. }) => {
@@ -169,7 +177,8 @@ impl Supervisor {
         (machines.iter().collect::<BTreeSet<_>>().len(), tolerated.saturating_sub(silent))
     }
 
-    /// Raises the alarms about failing keepers, and about a single one, at the keepers.
+    /// If this agent votes, raises or clears the alarms about failing voters and about being the
+    /// only voter left.
     pub(super) fn raise_keeper_alarms(&mut self, report: &StoreReport) {
         let (alarms, own) = (&self.node.shared().alarms, self.traits());
         let is_keeper = |it: &&Member| it.is_inside && it.status.view.keepers.contains(&self.own);
@@ -206,7 +215,8 @@ impl Supervisor {
     }
 }
 
-/// Whether the store has several keepers, other than for a handover to a better class.
+/// Whether the store has several long-lived voters, not counting a temporary overlap while votes
+/// move to higher-priority nodes.
 fn is_replicated(member: &Member, own: &Traits) -> bool {
     let keepers = member.status.view.keepers.iter().filter_map(|id| member.profiles.traits(*id));
     let lasting: Vec<Traits> = keepers.filter(|traits| !traits.is_transient).collect();
@@ -214,7 +224,8 @@ fn is_replicated(member: &Member, own: &Traits) -> bool {
     !own.is_transient && (peers >= 2 || lasting.len() >= 3)
 }
 
-/// The machines of unknown keepers, if they share them as far as the members do.
+/// Returns the worst-case machine of each unknown voter, by filling the machines with the most
+/// members (`crowds`) first.
 fn worst_placement(crowds: &[usize], keepers: usize) -> Vec<u64> {
     let mut crowds = crowds.to_vec();
     crowds.sort_unstable();

@@ -16,15 +16,18 @@ use crate::store::identity::{Absorbed, Rank, StoreId};
 use crate::store::placement::{self, Agent, KEEPERS};
 use crate::store::{REPLICAS_MAX, legacy};
 
-/// The time for which the leader polls for volunteers after the group or the fleet has changed.
+/// How long the leader polls for agents that could become voters, after the consensus group or the
+/// fleet has changed.
 const POLL_FOR: Duration = Duration::from_millis(1_500);
-/// The time for which a new store waits for its keepers before it serves without them.
+/// How long a new store waits for its voting replicas to join before it serves without them.
 pub(super) const KEEPERS_WITHIN: Duration = Duration::from_secs(3);
-/// The time without a message of a released agent after which a legacy store is upgraded.
+/// A legacy store is upgraded once no agent of an earlier release has been heard for this long.
 const UPGRADE_AFTER: Duration = Duration::from_secs(5);
-/// The time without a rival after which the frozen rank is dropped. No rival acts on an older one.
+/// How long after a rival store was last seen this store discards the rank that it froze for the
+/// comparison. No rival acts on an older rank.
 const THAW_AFTER: Duration = Duration::from_secs(30);
-/// The time in which the members of a legacy rival are counted.
+/// How long the leader counts the members of a rival legacy store before it decides which store
+/// survives.
 const COUNT_FOR: Duration = Duration::from_secs(3);
 
 /// The state of a member while it leads.
@@ -34,13 +37,16 @@ pub(super) struct Leadership {
     confirmations: Confirmations,
     /// The number of the view, and when it began.
     view: (u64, Instant),
-    /// Agents that know the store, until it is open.
+    /// The agents that have acknowledged the new store's id, collected until the store opens for
+    /// requests.
     acknowledged: BTreeSet<MemberId>,
-    /// The rivals for which the rank was frozen, and when one was last seen.
+    /// The rival stores for which this store has frozen its rank. `rival_at` is when one was last
+    /// seen.
     rivals: BTreeSet<StoreId>,
     rival_at: Instant,
     legacy_rival_since: Option<Instant>,
-    /// The outcome of the last turn, for beacons.
+    /// The leader's latest assessment of its group, to be sent in its status announcements
+    /// (beacons).
     pub(super) announced: Leader,
     pub(super) query: Query,
     pub(super) calls_released: bool,
@@ -83,7 +89,8 @@ impl Supervisor {
         others.filter(|id| !is_leaving(**id)).map(|id| (*id, traits(*id))).collect()
     }
 
-    /// Agents outside the group that could keep the store.
+    /// Returns the agents outside the consensus group that are eligible and available to become
+    /// voters.
     pub(super) fn volunteers(&self, member: &Member) -> Vec<Agent> {
         let is_free = |store: Option<StoreId>| store.is_none() || store == self.known;
         let outside =
@@ -118,7 +125,8 @@ impl Supervisor {
         self.member = Some(member);
     }
 
-    /// Chooses the agents that should join. Returns the number of keepers that the fleet allows.
+    /// Chooses the agents to invite as replicas, and updates the leader's announcement. Returns the
+    /// number of voters that the fleet can provide.
     fn recruit(&self, member: &Member, leadership: &mut Leadership) -> usize {
         let view = &member.status.view;
         if leadership.view.0 != view.number {
@@ -157,7 +165,8 @@ impl Supervisor {
         placement::keepers_among(all())
     }
 
-    /// Lets a new store serve once enough agents know it, and it has its keepers.
+    /// Opens a new store for requests once enough agents know its id and its voting replicas have
+    /// joined.
     ///
     /// Two agents may found stores at about the same time. A store that is not open has accepted no
     /// writes, so it can give way without losing any. The wait for keepers is bounded, so that a
@@ -183,7 +192,8 @@ impl Supervisor {
         }
     }
 
-    /// Upgrades a legacy store once all members support that, and no released agent is active.
+    /// Upgrades a legacy store once all members support the new format, and no agent of an earlier
+    /// release is active.
     ///
     /// The upgrade cannot be undone, and released agents cannot apply the commands that follow it.
     /// The command lists the members that were checked, since the view may change before it
@@ -203,7 +213,8 @@ impl Supervisor {
         }
     }
 
-    /// Freezes this store's rank while a rival is seen, and gives way to a higher one.
+    /// Resolves a conflict with a rival store: commits this store's rank, then ends this store if
+    /// the rival's rank is higher.
     ///
     /// Live ranks change with every write, and beacons arrive late. If leaders compared those, each
     /// could conclude that it had lost, and both stores would end. So each store first commits its
@@ -251,9 +262,9 @@ impl Supervisor {
         }
     }
 
-    /// Meets a legacy store, which has no rank. A store without writes gives way to it. Otherwise
-    /// its keys are saved and it is evicted, unless it has more members: then both go on, with an
-    /// alarm, until it is upgraded.
+    /// Resolves a conflict with a legacy store, which has no rank. This store yields if it has no
+    /// writes. Otherwise it saves the rival's keys and evicts it, unless the rival has more
+    /// members: then both continue, with an alarm, until the rival is upgraded.
     fn meet_legacy(&mut self, member: &mut Member, leadership: &mut Leadership) {
         let (leader_at, sees_founder) = {
             let mut observed = member.gate.observed();

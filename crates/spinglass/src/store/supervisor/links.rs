@@ -15,15 +15,17 @@ use crate::env::{self, Instant};
 use crate::store::gate;
 
 const SEND_EVERY: Duration = Duration::from_millis(1_900);
-/// Three messages. The leader notices sooner if their sender has failed.
+/// The silence after which the link from another voter counts as broken: three check messages. The
+/// leader notices sooner if that voter has failed.
 const MISSED_AFTER: Duration = Duration::from_millis(6_500);
 
 #[derive(Debug, Default)]
 pub(super) struct Links {
     sent_at: Option<Instant>,
-    /// The other keepers, and since when their messages are due.
+    /// The other voting replicas, and since when link check messages have been expected from each.
     expected_since: BTreeMap<MemberId, Instant>,
-    /// Whether this keeper misses another that the leader counts.
+    /// Whether this voter misses the link checks of another voter that the leader considers
+    /// healthy.
     pub(super) is_broken: bool,
 }
 

@@ -24,26 +24,31 @@ use crate::store::signals::Signals;
 use crate::store::state::{Lost, State};
 use crate::store::{REPLICAS_MAX, VotingRole};
 
-/// The time for which the leader of a store that gave way stays, so that its members learn of it.
+/// How long the leader of a superseded store stays, so that its followers learn that the store has
+/// ended.
 const LINGER: Duration = Duration::from_millis(400);
-/// The time without a leader after which an agent follows an operator who presumed its store dead.
+/// How long an agent's store must lack a leader before the agent moves to the store that an
+/// operator recovered in its place.
 const PRESUMED_DEAD_AFTER: Duration = Duration::from_secs(8);
-/// The time in which the members of a store contact their seed after its restart.
+/// How long a restarted seed waits for members of an existing store to contact it, before it may
+/// create a new store.
 const CONTACTED_WITHIN: Duration = Duration::from_secs(2);
-/// The time between two attempts to open the log, or to write the record.
+/// The base delay before retrying to open the replica's log or to write the store's id file.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
-/// The time after which a proposal is given up. The next turn makes it again if it is needed.
+/// The timeout of the supervisor's background proposals. Its next pass proposes the command again
+/// if it is still needed.
 const CHORE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How a member begins.
+/// How this agent's replica starts: by joining a store, creating one, or recovering one.
 #[derive(Clone, Copy)]
 pub(super) enum Start {
     /// The member resumes from its log, or joins.
     Join,
     Found,
-    /// The member founds a store that released agents can join.
+    /// The member creates a store in the legacy format, which agents of earlier releases can join.
     FoundLegacy,
-    /// The member founds a store in place of the known one, from the agent's copy.
+    /// The member creates a store to replace the lost one, from the agent's saved copy of its
+    /// state.
     Recover,
 }
 
@@ -68,7 +73,8 @@ impl Member {
 }
 
 impl Supervisor {
-    /// Reads the files of an earlier run.
+    /// Loads the store id and saved state that the agent left on disk, and completes any
+    /// interrupted switch to a successor store.
     pub(super) async fn restore(&mut self) {
         let found = self.files.load().await;
         (self.known, self.recorded) = (found.record.store, found.record);
@@ -82,7 +88,8 @@ impl Supervisor {
         }
     }
 
-    /// Reads the member's status, and acts on what has happened to it.
+    /// Refreshes the local replica's status, and reacts if it has joined or left the group, or its
+    /// store has been superseded.
     pub(super) async fn follow_member(&mut self) {
         let traits = self.traits();
         let Some(member) = &mut self.member else { return };
@@ -140,8 +147,9 @@ impl Supervisor {
         }
     }
 
-    /// Keeps the member's state as the copy. An earlier copy that the store has not accounted for
-    /// stays instead: other members have this state. Returns whether the copy is on disk.
+    /// Saves the replica's state as this agent's recovery copy. An unreconciled copy of another
+    /// store is kept instead, since other members have this state. Returns whether the copy is on
+    /// disk.
     pub(super) async fn keep_copy(&mut self, is_displaced: bool) -> bool {
         let known = self.known.unwrap_or(StoreId::LEGACY);
         if let Some(member) = self.member.as_mut().filter(|member| member.is_inside) {
@@ -164,7 +172,8 @@ impl Supervisor {
         }
     }
 
-    /// Deletes a client's files, once the group has committed a view without it.
+    /// Deletes the log and saved state of an agent with the client role, once the group has
+    /// committed its removal.
     async fn forget_replica(&mut self) {
         self.files.discard_log(true).await;
         self.files.remove_copy().await;
@@ -204,7 +213,8 @@ impl Supervisor {
         }
     }
 
-    /// Has the store account for this agent's copy, and then drops the copy.
+    /// Reconciles this agent's saved copy of earlier state with the current store, saving diverged
+    /// writes aside, and then deletes the copy.
     ///
     /// Clients may hold revisions and fencing tokens from the store that the copy came from. If the
     /// present store issued lower ones, a stale lock holder would outrank the current one. `Absorb`
@@ -284,7 +294,8 @@ impl Supervisor {
         }
     }
 
-    /// Writes the record if it has changed.
+    /// Writes the known store's id, recovery count and replication flag to disk if they have
+    /// changed.
     pub(super) async fn record(&mut self) {
         let (recoveries, was_replicated) = (self.revision.recoveries(), self.health.was_replicated);
         let record = Record { store: self.known, recoveries, was_replicated };
@@ -297,7 +308,8 @@ impl Supervisor {
         }
     }
 
-    /// Joins the known store or founds one, if this agent should.
+    /// Starts a replica that joins the known store, or campaigns to create a store, if this agent
+    /// should.
     pub(super) async fn enter(&mut self) {
         let has_failed = env::is_within(self.failure.as_ref().map(|(_, at)| *at), RETRY_AFTER);
         (self.is_candidate, self.founding) = (false, None);
@@ -330,7 +342,8 @@ impl Supervisor {
             || known == StoreId::LEGACY && is_called && self.traits().may_keep
     }
 
-    /// Whether this agent may found a store, and knows of none that should do so in its place.
+    /// Whether this agent may create a store, and sees no higher-priority agent that should do so
+    /// instead.
     pub(super) fn may_found(&self) -> bool {
         let own = self.traits();
         own.may_keep && !bootstrap::sees_better_founder(&own, &self.peers)

@@ -68,7 +68,8 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// The interval between turns: while something is under way, with a replica, and otherwise.
+/// The interval between the supervisor's reconciliation passes while work is in progress.
+/// `TURN_MEMBER` applies with a replica, and `TURN_IDLE` otherwise.
 const TURN_BUSY: Duration = Duration::from_millis(100);
 const TURN_MEMBER: Duration = Duration::from_secs(1);
 const TURN_IDLE: Duration = Duration::from_secs(10);
@@ -77,15 +78,16 @@ const WANTED_FOR: Duration = Duration::from_secs(5);
 /// The time by which a replica may be behind the others, and still be counted on.
 const LAG_MAX: Duration = Duration::from_millis(1_500);
 
-/// A request of a handle.
+/// A request from a `Store` handle to the supervisor task.
 #[derive(Debug)]
 pub(super) enum Request {
-    /// The agent stops: for good, or to restart.
+    /// Hand over this agent's role in the store before it stops, for good or to restart.
     End {
         is_restart: bool,
         done: oneshot::Sender<()>,
     },
-    /// Recovery at an agent that is outside the group; only a question unless `recovers`.
+    /// Recover the store at an agent outside the consensus group; without `recovers`, only check
+    /// whether that is possible.
     Recover {
         recovers: bool,
         answer: oneshot::Sender<Result<Survivors, StoreError>>,
@@ -93,41 +95,46 @@ pub(super) enum Request {
     Dismiss,
 }
 
-/// This agent's member of the store's group.
+/// This agent's replica in the store's consensus group, with the state that the supervisor tracks
+/// for it.
 struct Member {
     replica: Replica,
     gate: Arc<StoreGate>,
     incarnation: Incarnation,
-    /// The group's status and the store's identity as of this turn.
+    /// The consensus group's status as of the supervisor's current pass; `identity` is read in the
+    /// same pass.
     status: OrderedStatus,
     identity: Option<Identity>,
     /// Whether the member has had the store's state since it last joined.
     is_inside: bool,
-    /// Since when the member is live, and the store has accounted for this agent's copy.
+    /// When the replica, in contact with a leader, finished reconciling this agent's saved copy
+    /// with the store; `None` until then.
     reconciled_at: Option<Instant>,
-    /// Whether the member has become a keeper since it was reconciled, or is not needed as one.
+    /// Whether the replica has reached its final role since reconciliation: it has become a voter,
+    /// or is not needed as one.
     has_role: bool,
-    /// The number of its view, and since when it has that.
+    /// The number of the replica's current membership view, and when the replica first saw it.
     view_since: Option<(u64, Instant)>,
     /// Whether the member was restored from its log, and has not asked the fleet about the store
     /// yet.
     is_unconfirmed: bool,
     /// Whether another agent serves a store that was recovered in place of this one.
     is_superseded: bool,
-    /// A revision of the store that it has not reached yet, and since when it knows of that.
+    /// A store revision that this replica has not applied yet, and when it learned of that
+    /// revision; used to measure lag.
     behind: Option<(Position, Instant)>,
-    /// The keepers that the leader reports as lost.
+    /// The ids of the voting replicas that the leader reports as lost after a long silence.
     lost_keepers: Vec<u128>,
     profiles: Profiles,
     progress: Progress,
     /// Whether the member has asked the group to remove it.
     has_resigned: bool,
-    /// When the member first saw that the store gave way.
+    /// When this replica first saw that its store had been superseded by another.
     ended_at: Option<Instant>,
     /// The member's proposal in flight. There is at most one.
     chore: Option<Scoped>,
     leadership: Option<Leadership>,
-    /// The server for other agents' calls, and key expiry.
+    /// The background tasks that serve other agents' requests and expire keys and locks.
     tasks: Vec<Scoped>,
 }
 
@@ -159,14 +166,15 @@ impl Member {
 }
 
 pub(super) struct Supervisor {
-    /// The topics of the group, of its control messages, and of beacons.
+    /// The node that the store runs on. The next three fields are its topics for the consensus
+    /// group, control messages and status announcements.
     node: NodeHandle,
     group: Group,
     control: Group,
     beacons: Group,
     own: MemberId,
     options: StoreOptions,
-    /// See [`Traits::machine`].
+    /// The id of the machine that this agent runs on; see [`Traits::machine`].
     machine: u64,
     link: Arc<Link>,
     route: watch::Sender<Route>,
@@ -178,11 +186,13 @@ pub(super) struct Supervisor {
     grown_at: Option<Instant>,
     peers: Peers,
     released: LegacyPeers,
-    /// Control messages, while this agent listens for released agents from outside the group.
+    /// A subscription to the group's control messages, held while this agent listens from outside
+    /// for agents of earlier releases.
     listener: Option<Subscription>,
 
     known: Option<StoreId>,
-    /// The record as it is on disk, and when writing it last failed.
+    /// The store's id record as last written to disk. `record_failed_at` is when a write of it last
+    /// failed.
     recorded: Record,
     record_failed_at: Option<Instant>,
     /// The highest revision that the known store is known to have reached.
@@ -191,7 +201,8 @@ pub(super) struct Supervisor {
     live_at: Option<Instant>,
     has_log: bool,
     copy: Option<Copy>,
-    /// Former stores that the present one can't record, since it is not upgraded.
+    /// Replaced stores that this agent remembers locally, because the current store can't record
+    /// them until it is upgraded.
     formers: Vec<Absorbed>,
     member: Option<Member>,
     /// The reason why the member could not be started, and when.
@@ -202,7 +213,7 @@ pub(super) struct Supervisor {
     /// Why there is no store yet, while one is wanted. `Starting` during a campaign.
     founding: Option<Availability>,
     is_candidate: bool,
-    /// Whether the node's fast rejoin is on.
+    /// Whether the supervisor has asked the node to rejoin quickly after network partitions.
     rejoins_fast: bool,
     announcer: Announcer,
     router: Router,
@@ -331,8 +342,8 @@ impl Supervisor {
         true
     }
 
-    /// Keeps messages that a partition has cost from delaying later ones. The store repeats or
-    /// fetches all that it needs.
+    /// Lets the store's topics skip messages lost in a network partition, so that they do not delay
+    /// later ones. The store resends or fetches all that it needs.
     async fn skip_stale(&self) {
         let [calls, answers] = [CALLS, ANSWERS].map(|name| self.node.topic(name));
         let own = [&self.control, &calls, &answers].map(|it| it.for_member(self.own).topic());
@@ -410,7 +421,7 @@ impl Supervisor {
         env::is_within(self.wanted_at, WANTED_FOR)
     }
 
-    /// Whether every agent that uses the store has a replica.
+    /// Whether the fleet is small enough for every agent that uses the store to have a replica.
     const fn is_small(&self) -> bool {
         self.fleet.size <= self.options.replicas_max
     }
@@ -446,7 +457,8 @@ async fn next_message(listener: &mut Option<Subscription>) -> Option<Message> {
     }
 }
 
-/// Resolves when the member's status or the store's identity differs from that of the last turn.
+/// Resolves when the replica's status or the store's metadata has changed since the supervisor's
+/// last pass.
 async fn member_changed(member: Option<&Member>) {
     let Some(Member { replica, status: known, .. }) = member else { return pending().await };
     let facts = |it: &OrderedStatus| {

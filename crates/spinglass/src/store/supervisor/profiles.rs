@@ -14,13 +14,12 @@ use crate::store::options::machine_number;
 use crate::store::placement::{self, Agent};
 use crate::store::replica::LeaseTerms;
 
-/// The time for which an absent keeper with a disk keeps its vote, unless another agent replaces
-/// it: one that has announced its restart, and a server. Without a limit, keepers that are gone for
-/// good would lower the failures that the others tolerate for ever.
+/// How long an unreplaced voter with a disk keeps its vote after announcing a restart; servers get
+/// `SERVER_RETURNS_WITHIN`. Without a limit, dead voters would lower fault tolerance for ever.
 pub(in crate::store) const RESTART_WITHIN: Duration = Duration::from_secs(600);
 pub(in crate::store) const SERVER_RETURNS_WITHIN: Duration = Duration::from_secs(3_600);
 
-/// The facts about the members of the present view.
+/// The roles, machines, addresses and announced shutdowns of the store's current members.
 #[derive(Debug, Default)]
 pub(super) struct Profiles {
     /// The last traits that each member has sent.
@@ -29,8 +28,8 @@ pub(super) struct Profiles {
     /// The members that have announced that they stop. This outlasts their beacons, which are
     /// forgotten once they are down.
     stopping: BTreeMap<MemberId, Stop>,
-    /// The members with their machines. A member that was never seen is here only as a keeper, with
-    /// presumed traits.
+    /// Each member's voting properties, with its machine resolved. A member never heard from is
+    /// listed only if it votes, with presumed properties.
     agents: BTreeMap<MemberId, Traits>,
 }
 
@@ -38,7 +37,7 @@ pub(super) struct Profiles {
 #[derive(Debug, Clone, Copy)]
 struct Stop {
     announced_at: Instant,
-    /// Whether the member is a keeper that is expected back with its log.
+    /// Whether the member is a voter that is only restarting, and is expected back with its log.
     is_restart: bool,
 }
 
@@ -81,8 +80,8 @@ impl Profiles {
         self.stopping.get(&member).filter(|stop| stop.is_restart).map(|stop| stop.announced_at)
     }
 
-    /// Completes the traits of an agent that names no machine. It counts by its address, and so
-    /// shares the machine of any member with the same one.
+    /// Fills in the machine id for an agent that reports none, by its IP address: members with the
+    /// same address count as one machine.
     pub(super) fn with_machine(&self, member: MemberId, traits: Traits) -> Traits {
         if traits.machine != 0 {
             return traits;
@@ -101,13 +100,14 @@ impl Profiles {
 }
 
 impl Supervisor {
-    /// The traits of an agent of `13de4b8a`, which sends none.
+    /// The voting properties assumed for an agent built from commit `13de4b8a`, which sends none.
     pub(super) fn presumed_traits(&self) -> Traits {
         let failure_domain = self.fleet.failure_domain();
         Traits { may_keep: true, is_durable: true, failure_domain, ..Traits::default() }
     }
 
-    /// Describes the members to the group, and learns how far its keepers have confirmed the log.
+    /// Gives the consensus group the member profiles by which it chooses voters, and reads how far
+    /// each voter has confirmed the log.
     pub(super) async fn place(&mut self) {
         let Some(mut member) = self.member.take() else { return };
         self.learn_traits(&mut member);
@@ -147,7 +147,8 @@ impl Supervisor {
         sent.insert(self.own, observed.own);
     }
 
-    /// Looks up the members' addresses and round trips, and updates the terms of leases.
+    /// Looks up the members' addresses and the voters' round-trip times, and updates the inputs
+    /// that determine lease lengths.
     async fn learn_paths(&self, member: &mut Member) {
         let view = &member.status.view;
         let (members, keepers) = (view.members.clone(), view.keepers.clone());

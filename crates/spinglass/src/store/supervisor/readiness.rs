@@ -17,19 +17,23 @@ use crate::store::{REPLICAS_MAX, StoreId, VotingRole};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
-/// The time for which it then listens for a store. A released leader is seen once a second.
+/// How long a starting agent listens for an existing store after meeting other members. A leader of
+/// an earlier release is heard once a second.
 const PROBE_FOR: Duration = Duration::from_millis(1_600);
-/// The time after meeting others in which a store that has a quorum shows a leader.
+/// How long after meeting other members an agent waits for the store's leader to appear, which it
+/// should if there is a quorum.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 pub(super) struct Readiness {
-    /// When this agent first saw another member, and whether it has since looked for a store.
+    /// When this agent first saw another member. `has_probed` says whether its initial search for a
+    /// store has finished.
     met_at: Option<Instant>,
     has_probed: bool,
     /// When this agent was last cut off from all other members.
     cut_off_at: Option<Instant>,
-    /// Whether the store has had all its keepers without this agent, since the agent's start.
+    /// Whether, since this agent's start, the store has been seen to have all the voters that it
+    /// needs without this agent.
     is_spare: bool,
 }
 
@@ -121,8 +125,8 @@ impl Supervisor {
             || latest.is_some_and(|latest| latest.recoveries() > applied.recoveries());
     }
 
-    /// Notes that the store does not need this agent. The agent may replace a keeper that crashed
-    /// just before its start, so only a report counts that is late enough to show that silence.
+    /// Marks this agent as spare if the store does not need it as a voter. Only leader reports late
+    /// enough to reveal a voter that crashed just before this agent's start count.
     fn note_spare(&mut self) {
         let own = self.traits();
         self.readiness.is_spare |= match self.known.and_then(|known| self.peers.leader(known)) {
@@ -142,8 +146,8 @@ impl Supervisor {
         };
     }
 
-    /// Notes when the member has its role: it is a keeper, or enough others answer. The agent may
-    /// replace one that has crashed, and that still counts as a keeper.
+    /// Records whether the replica has reached its final role: it votes, or enough other voters
+    /// respond. It may have to replace a crashed agent that still counts as a voter.
     fn note_role(&mut self) {
         let (leader, traits) = (self.known.and_then(|it| self.peers.leader(it)), self.traits());
         let Some(member) = &mut self.member else { return };

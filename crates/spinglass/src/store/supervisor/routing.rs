@@ -21,7 +21,8 @@ use crate::store::report::{Availability, StoreReport, StoreRole};
 
 /// The time after the last sign of a leader for which a store counts as working.
 pub(super) const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::from_secs(2));
-/// The age up to which the leader's report of its keepers counts. One beacon may be lost.
+/// The age up to which the leader's report on its voters is trusted; long enough for one
+/// announcement to be lost.
 const REPORT_COUNTS_FOR: Duration = WORKS_FOR.saturating_add(LEADER_EVERY);
 /// The time for which a problem must last before it raises an alarm.
 pub(super) const ALARM_AFTER: Duration = Duration::from_secs(5);
@@ -37,10 +38,10 @@ pub(super) struct Router {
     client: Option<Arc<Client>>,
     remote: Option<Remote>,
     unavailable_since: Option<Instant>,
-    /// Since when the leader reports so many keepers as failing that it cannot commit.
+    /// Since when the leader has reported too many failing voters to commit writes.
     stalled_since: Option<Instant>,
     rival_since: Option<Instant>,
-    /// The stores that the alarm is about.
+    /// The ids of the superseded stores that the `store_displaced` alarm currently names.
     displaced: Vec<StoreId>,
 }
 
@@ -107,7 +108,8 @@ impl Supervisor {
         self.router.remote = chosen.map(|(server, run)| client.connect(server, run));
     }
 
-    /// The leader, if leases need it. In a legacy store, only a session's own agent can renew it.
+    /// Returns a direct route to the leader if lease renewals are late. `None` in a legacy store,
+    /// where only a session's own agent can renew it.
     fn lease_server(&mut self) -> Option<Backend> {
         let member = self.member.as_ref().filter(|_| self.link.leases.are_late())?;
         let (store, leader) = (member.identity.as_ref()?.id, member.status.sequencer);
@@ -153,7 +155,8 @@ impl Supervisor {
         self.reported(|leader| &leader.failing_keepers)
     }
 
-    /// The members in a list of the leader's report.
+    /// Returns the member ids in the list that `list` selects from the leader's current report;
+    /// none if the report is stale.
     fn reported(&self, list: fn(&Leader) -> &[u128]) -> Vec<MemberId> {
         let ids = self.current_leader().into_iter().flat_map(list);
         ids.map(|id| MemberId(id.to_le_bytes())).collect()

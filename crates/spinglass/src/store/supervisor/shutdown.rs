@@ -13,19 +13,23 @@ use crate::store::beacon::{FRESH, Stage};
 use crate::store::placement::{Agent, KEEPERS};
 use crate::store::{StoreError, VotingRole};
 
-/// The longest handover. It is fixed, since service managers kill an agent that takes too long.
+/// The time limit for handing over this agent's store role at shutdown. It is fixed, since service
+/// managers kill an agent that takes too long.
 const HANDOVER_MAX: Duration = Duration::from_secs(18);
 /// The time in which agents report their revisions, before a recovery.
 const INQUIRY: Duration = Duration::from_secs(2);
 
-/// The waits of a handover, which grow with the round trip of the longest path.
+/// The timeouts for handing over an agent's store role at shutdown; they grow with the longest
+/// round-trip time.
 #[derive(Debug, Clone, Copy)]
 struct Waits {
     /// The wait for other agents to say whether they stop too, or could take over.
     answers: Duration,
-    /// The wait for a quorum of the other keepers to answer one that would keep its vote.
+    /// How long a restarting voter that wants to keep its vote waits for a quorum of the other
+    /// voters to respond.
     quorum: Duration,
-    /// The wait for a leader, or for the member's replacement if others stay.
+    /// How long a stopping member waits for a leader, or for its replacement to join if other
+    /// members stay.
     successor: Duration,
 }
 
@@ -46,7 +50,7 @@ pub(super) struct Handover {
     since: Instant,
     /// Whether the agent is expected back.
     is_restart: bool,
-    /// The callers learn of the end when these are dropped.
+    /// One sender per caller that waits for the handover; dropping it signals completion.
     waiting: Vec<oneshot::Sender<()>>,
 }
 
@@ -76,7 +80,8 @@ impl Supervisor {
             && member.identity.is_some()
     }
 
-    /// Whether a quorum of the keepers has answered within `age` that it works and stays.
+    /// Whether enough other voters for a quorum have reported within `age` that they are healthy
+    /// and not leaving.
     fn has_quorum_without_own(&self, member: &Member, age: Duration) -> bool {
         let (keepers, failing) = (&member.status.view.keepers, self.failing_keepers());
         let working = self.peers.within(age).filter(|(id, it)| {
@@ -99,7 +104,8 @@ impl Supervisor {
         Waits::new(self.node.shared().inspect(Node::longest_rtt).await.unwrap_or_default())
     }
 
-    /// Takes the next step of a handover. Returns true once it is over.
+    /// Advances the handover of this agent's store role at shutdown. Returns `true` once it is
+    /// over.
     ///
     /// A member leaves the view, so that the others keep their quorum without it. It stays if it
     /// will restart from its log, and is a server or not needed for a quorum meanwhile. If all
@@ -138,8 +144,8 @@ impl Supervisor {
         false
     }
 
-    /// Has a client give up the replica that it has from an earlier role, or that it needed to have
-    /// a store account for its copy.
+    /// Makes an agent with the client role give up a replica that is left from an earlier role, or
+    /// that it started only to reconcile its saved copy.
     pub(super) async fn shed_replica(&mut self) {
         let is_client = self.options.role == VotingRole::Client && self.handover.is_none();
         let member = self.member.as_ref().filter(|member| is_client && !member.is_in_doubt());

@@ -9,11 +9,12 @@ use crate::broker::state::account::{Account, Charge};
 use crate::broker::wire::{Envelope, MessageId};
 use crate::broker::{Delivery, Message, SubscribeOptions};
 
-/// Counts once in the broker's memory, however many queues have it.
+/// A message shared by session queues. Its memory is accounted once, however many queues hold it.
 #[derive(Debug)]
 pub(crate) struct Held {
     pub(crate) message: Arc<Message>,
-    /// `None` for a message that is in no stream, such as a retained one.
+    /// The message's stream and sequence number. `None` if it comes from no stream, such as a
+    /// replayed retained message.
     pub(crate) id: Option<MessageId>,
     pub(crate) bytes: usize,
     pub(super) wall_ms: u64,
@@ -40,15 +41,17 @@ impl Held {
     }
 }
 
-/// The fields that most places lack. A broadcast to sleeping clients has millions of places.
+/// Rarely used fields of a queue entry, boxed to keep entries small. A broadcast to offline clients
+/// creates millions of entries.
 #[derive(Debug, Default)]
 struct Extra {
     identifiers: Box<[u32]>,
-    /// The job of a shared subscription, which ends with the acknowledgement.
+    /// The queue-group job behind a shared-subscription message. It completes when the client
+    /// acknowledges the message.
     job: Option<Box<Job>>,
 }
 
-/// A message for one session.
+/// An entry in one session's queue: a shared message with that session's delivery options.
 #[derive(Debug)]
 pub(crate) struct Queued {
     pub(crate) held: Arc<Held>,
@@ -60,7 +63,8 @@ pub(crate) struct Queued {
 }
 
 impl Queued {
-    /// One copy for all matching subscriptions.
+    /// Creates a single queue entry for a message, combining the options of all the session's
+    /// matching subscriptions.
     pub(crate) fn new(
         held: Arc<Held>,
         options: impl Iterator<Item = SubscribeOptions> + Clone,
@@ -88,7 +92,7 @@ impl Queued {
         self.extra.as_ref().map(|it| it.identifiers.to_vec()).unwrap_or_default()
     }
 
-    /// The memory of this place beyond its queue's buffer.
+    /// Returns the heap bytes that this entry uses outside its queue's buffer.
     pub(super) fn extra_bytes(&self) -> usize {
         self.extra.as_ref().map_or(0, |it| size_of::<Extra>() + size_of_val(&*it.identifiers))
     }

@@ -15,28 +15,34 @@ use super::account::{Account, Charge};
 use super::retained::Retained;
 use crate::broker::{Delivery, SubscribeOptions, topic};
 
-/// Bytes of one session's messages. An empty queue takes any message.
+/// The maximum bytes of messages queued for one session. An empty queue accepts a message of any
+/// size.
 pub(super) const QUEUE_BYTES_MAX: usize = 16 << 20;
-/// Unacknowledged messages and their bytes. A client may ask for fewer.
+/// The maximum number of unacknowledged deliveries per client, which may ask for fewer.
+/// `WINDOW_BYTES_MAX` limits their size.
 const WINDOW_MAX: u16 = 1024;
 const WINDOW_BYTES_MAX: usize = 1 << 20;
-/// Open deliveries of QoS 2 for a client that states no limit. One of 3.1.1 cannot, and a mosquitto
-/// bridge acknowledges and drops all messages while it has 20.
+/// The limit on in-flight `QoS` 2 deliveries for a client that states none. MQTT 3.1.1 clients
+/// cannot, and a mosquitto bridge acknowledges and drops all messages while it has 20.
 const UNSTATED_QOS_2_MAX: usize = 16;
-/// The work of one poll, in bytes. A message that is skipped counts as `STEP_BYTES`.
+/// The maximum bytes of messages that one poll of a queue processes. A skipped message counts as
+/// `STEP_BYTES`.
 const POLL_BYTES_MAX: usize = 128 << 10;
 const STEP_BYTES: usize = 32;
-/// The memory of a pending replay.
+/// The bytes accounted for a queued replay of retained messages, excluding its filter.
 const REPLAY_BYTES: usize = 128;
-/// A larger buffer shrinks when three quarters of it are unused.
+/// The capacity that a queue's buffer may keep when idle. A larger buffer shrinks when three
+/// quarters of it are unused.
 const IDLE_CAPACITY_MAX: usize = 32;
 
-/// The retained messages of a new subscription. They are read as the client takes them.
+/// A cursor over the retained messages that match a new subscription. They are read lazily, as the
+/// client consumes them.
 #[derive(Debug)]
 struct Replay {
     filter: Arc<str>,
     options: SubscribeOptions,
-    /// Later changes follow as live messages.
+    /// The revision of the retained messages when the client subscribed. Later changes are not
+    /// replayed, since they arrive as live messages.
     revision: u64,
     last: Option<Arc<str>>,
 }
@@ -48,7 +54,8 @@ enum Waiting {
 }
 
 impl Waiting {
-    /// The entry's size within the queue's limit, and its own memory beyond the queue's buffer.
+    /// Returns the bytes that the entry counts towards the queue's size limit, and the heap bytes
+    /// that it uses outside the queue's buffer.
     fn sizes(&self) -> (usize, usize) {
         match self {
             Self::Message(queued) => (queued.held.bytes, queued.extra_bytes()),
@@ -73,17 +80,20 @@ pub(super) struct Queue {
     /// connection.
     unacked: VecDeque<(u16, Queued)>,
     unacked_bytes: usize,
-    /// The message that filled the last poll. A stalled connection keeps it in memory.
+    /// The last `QoS` 0 message of a poll that hit its byte limit. It stays accounted for, because
+    /// a stalled connection keeps it in memory.
     pub(super) writing: Option<Arc<Held>>,
     sent: usize,
     window: usize,
-    /// The unacknowledged messages of QoS 2, and their limit.
+    /// The number of unacknowledged `QoS` 2 deliveries, which `qos_2_max` limits.
     open_qos_2: usize,
     qos_2_max: usize,
     last_id: u16,
-    /// A sparse bitmap of the client's own packet ids that wait for their release.
+    /// A sparse bitmap of the packet ids of the client's `QoS` 2 publications that await its
+    /// PUBREL.
     unreleased: BTreeMap<u16, u64>,
-    /// The entries of `waiting` that the file has: `saved` ones behind the first `unsaved_front`.
+    /// The number of entries at the front of `waiting` that are not yet on disk. The `saved`
+    /// entries after them are.
     unsaved_front: usize,
     saved: usize,
     pub(super) is_changed: bool,
@@ -122,8 +132,8 @@ impl Queue {
         self.waiting_bytes + self.unacked_bytes + self.writing.as_ref().map_or(0, |it| it.bytes)
     }
 
-    /// The memory of this queue's messages with their places in all queues, and this queue's equal
-    /// part of that memory.
+    /// Returns the memory that this queue's messages use across all queues, and this queue's
+    /// proportional part of it.
     pub(super) fn footprint(&mut self) -> (usize, usize) {
         let sizes = |held: &Arc<Held>| {
             let whole = held.bytes + size_of::<Waiting>() * Arc::strong_count(held);
@@ -142,7 +152,8 @@ impl Queue {
         self.unacked.iter_mut().map(|it| &mut it.1).chain(waiting)
     }
 
-    /// Updates the charges after a change. The small buffers of an empty queue do not count.
+    /// Trims the buffers and updates the broker's and the user's memory accounting after a change.
+    /// An empty queue's small buffers do not count.
     fn settle(&mut self) {
         let buffers = trim(&mut self.waiting) + trim(&mut self.unacked);
         self.memory.set(if self.len() == 0 { 0 } else { buffers + self.extra_bytes });
@@ -180,7 +191,8 @@ impl Queue {
         Some(entry)
     }
 
-    /// Starts a connection, which gets the unacknowledged messages again.
+    /// Resets the queue for a new connection with this receive window, so that unacknowledged
+    /// messages are sent again.
     pub(super) fn rewind(&mut self, window: Option<u16>) {
         self.qos_2_max = window.map_or(UNSTATED_QOS_2_MAX, |_| usize::MAX);
         (self.sent, self.window) = (0, window.unwrap_or(WINDOW_MAX).clamp(1, WINDOW_MAX).into());
@@ -244,7 +256,8 @@ impl Queue {
         before - self.len()
     }
 
-    /// A client that resubscribes as it returns to a full queue must not be refused.
+    /// Whether a replay of retained messages may be queued. The limit is tripled, so that a client
+    /// that reconnects to a full queue can resubscribe.
     pub(super) fn has_room_for_replay(&self) -> bool {
         self.bytes() < 3 * QUEUE_BYTES_MAX
     }
@@ -259,7 +272,8 @@ impl Queue {
         self.settle();
     }
 
-    /// Handles PUBREC. Returns whether the packet id is in use.
+    /// Marks the `QoS` 2 delivery with this packet id as received by the client (PUBREC). Returns
+    /// whether there is such a delivery.
     pub(super) fn mark_received(&mut self, id: u16) -> bool {
         self.is_changed = true;
         let found = self.unacked.iter_mut().find(|it| it.0 == id && it.1.qos == 2);
@@ -291,7 +305,8 @@ impl Queue {
         self.is_changed = true;
     }
 
-    /// Appends what may be sent now. Returns whether it has stopped only to bound its work.
+    /// Appends the deliveries that may be sent now to `out`. Returns whether it stopped at
+    /// `POLL_BYTES_MAX`, so that more may be ready.
     pub(super) fn poll(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> bool {
         let mut work = 0;
         while work < POLL_BYTES_MAX
@@ -304,7 +319,8 @@ impl Queue {
         work >= POLL_BYTES_MAX
     }
 
-    /// Handles the next entry, unless it has to wait. Returns the bytes to send for it.
+    /// Processes the next queue entry and appends its delivery, if any, to `out`. Returns the bytes
+    /// to send, or `None` if nothing can be sent now.
     fn step(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> Option<usize> {
         if let Some((id, queued)) = self.unacked.get(self.sent) {
             (self.sent < self.window).then_some(())?;
@@ -341,8 +357,8 @@ impl Queue {
         Some(bytes)
     }
 
-    /// A free packet id, if the window has room. Ids are used in a circle, so the first one to be
-    /// met again is the oldest.
+    /// Returns a free packet id if the in-flight window has room. Ids wrap around, so only the
+    /// oldest unacknowledged one can collide.
     fn next_id(&mut self) -> Option<u16> {
         if self.sent >= self.window
             || self.open_qos_2 >= self.qos_2_max
@@ -360,7 +376,8 @@ impl Queue {
         }
     }
 
-    /// Reads one topic of a replay, and puts its message in front of the rest.
+    /// Advances a replay of retained messages by one topic, and puts that topic's message at the
+    /// front of the queue if it matches.
     fn advance(&mut self, mut replay: Box<Replay>, source: &Source<'_>) {
         let prefix = topic::literal_prefix(&replay.filter);
         let start = replay.last.as_deref().map_or(Bound::Included(prefix), Bound::Excluded);
@@ -394,7 +411,7 @@ impl Queue {
     }
 }
 
-/// Shrinks a buffer that is mostly unused. Returns its memory.
+/// Shrinks a buffer that is mostly unused. Returns its remaining capacity in bytes.
 fn trim<T>(buffer: &mut VecDeque<T>) -> usize {
     if buffer.capacity() > IDLE_CAPACITY_MAX.max(4 * buffer.len()) {
         buffer.shrink_to(IDLE_CAPACITY_MAX.max(2 * buffer.len()));

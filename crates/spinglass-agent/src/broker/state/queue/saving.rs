@@ -13,16 +13,18 @@ use crate::broker::codec::Codec as _;
 use crate::broker::records::{Entry, QueueChange, SessionRecord};
 use crate::broker::wire::{ClientKey, Envelope, Version};
 
-/// Numbers the messages of a list of records.
+/// How messages are numbered when a queue is serialized, so that its entries can refer to them.
 pub(crate) enum Numbering<'a> {
-    /// A file has each message once for all queues. These are the numbers that it has.
+    /// Numbering for the sessions file, which stores each message once for all queues. The range
+    /// holds the numbers already in the file.
     File(&'a mut Range<u64>),
-    /// The copy of a single session.
+    /// Numbering for a self-contained copy of one session, which includes all of its messages.
     Copy,
 }
 
 impl Numbering<'_> {
-    /// Refers to a message, and first appends its record if that is missing.
+    /// Converts a queued message to an `Entry` that refers to it by number, first appending the
+    /// message to `records` if it is not yet written.
     fn entry(&mut self, queued: &Queued, records: &mut Vec<SessionRecord>) -> Entry {
         let Held { message, id, wall_ms, saved_as, .. } = &*queued.held;
         let mut number = saved_as.load(Ordering::Relaxed);
@@ -50,7 +52,8 @@ impl Queue {
         (self.unsaved_front, self.saved, self.is_changed) = (0, 0, true);
     }
 
-    /// Appends the changes since the last save for a file, or else the whole queue.
+    /// Serializes the queue into `records`: the changes since the last save for `Numbering::File`,
+    /// otherwise the whole queue.
     pub(crate) fn write(
         &mut self,
         client: ClientKey,
@@ -84,7 +87,8 @@ impl Queue {
         records.push(SessionRecord::Queue(Box::new(change)));
     }
 
-    /// Applies a record. Entries without a message, as in a damaged file, are left out.
+    /// Applies a saved `QueueChange` to this queue. Entries whose message is missing, as in a
+    /// damaged file, are left out.
     pub(crate) fn apply(
         &mut self,
         change: QueueChange,

@@ -23,7 +23,8 @@ impl World {
         state.disconnect(&link, 0);
     }
 
-    /// Connects a device that reports its status in the usual way.
+    /// Connects a device at agent `at` that retains "online" on `topic`, with a retained "offline"
+    /// will.
     fn device(&mut self, at: usize, id: &str, topic: &str) -> Arc<Link> {
         let (state, will) = (&mut self.process(at).state, Some(retained(topic, "offline")));
         let link = state.connect(Connect { will, ..connect(id) }).unwrap();
@@ -36,7 +37,7 @@ impl World {
     }
 }
 
-/// A connection, and when its device has abandoned it.
+/// A simulated device's connection, and the time at which the device abandoned it, if it has.
 struct Socket {
     device: String,
     at: usize,

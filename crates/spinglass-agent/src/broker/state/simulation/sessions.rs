@@ -10,7 +10,8 @@ use crate::broker::wire::client_key;
 use crate::broker::{Connect, Message};
 
 impl World {
-    /// One attempt to connect without a clean start, as the host makes it.
+    /// Makes one attempt to resume client `id` at agent `at`, first searching other agents for its
+    /// session as the real host does.
     fn try_resume(&mut self, at: usize, id: &str) -> Option<Arc<Link>> {
         let (client, process) = (client_key(None, id), self.machines[at].process.as_mut()?);
         (process.state.ticks > 20).then_some(())?;
@@ -50,7 +51,8 @@ impl World {
     }
 }
 
-/// A subscriber with QoS 2, which stops at random points of the protocol.
+/// A simulated `QoS` 2 subscriber whose connection can break at random steps of the delivery
+/// handshake.
 #[derive(Default)]
 struct Device {
     link: Option<(usize, Arc<Link>)>,
@@ -90,7 +92,8 @@ impl Device {
     }
 }
 
-/// With outages, a client may get a new session or an old copy. Messages are then late or repeated.
+/// Moves a client randomly between agents and checks that it gets every message. With outages, it
+/// may get a new session or an old copy, so messages may be late or repeated.
 fn roam(seed: u64, has_outages: bool) {
     let mut world = World::new(seed, 2 + (seed % 3) as usize);
     let (mut device, mut origins) = (Device::default(), Vec::new());

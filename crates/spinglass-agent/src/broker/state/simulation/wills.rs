@@ -4,7 +4,8 @@ use super::world::World;
 use crate::broker::state::tests::{drain, message, persistent, subscribe};
 use crate::broker::{Connect, Message};
 
-/// The devices' agent stops or crashes, and then any agents restart, one at a time.
+/// Stops or crashes an agent with pending wills, restarts further agents one at a time, and checks
+/// that each persistent subscriber gets each will once.
 fn restart_with_pending_wills(seed: u64) {
     let count = 1 + (seed % 4) as usize;
     let (mut world, mut expected) = (World::new(seed, count), Vec::new());

@@ -83,16 +83,17 @@ pub(super) struct Machine {
 pub(super) struct World {
     pub(super) rng: Prng,
     pub(super) ms: u64,
-    /// The multicast repairs a batch for this long.
+    /// How long the simulated multicast keeps an undelivered batch for retransmission before
+    /// dropping it.
     pub(super) repair_ms: u64,
     pub(super) machines: Vec<Machine>,
-    /// The topics of the wills for native subscribers.
+    /// The topics of the wills that brokers have forwarded to non-MQTT subscribers.
     pub(super) forwarded: Vec<String>,
     version: u64,
     limits: Limits,
 }
 
-/// A value as it arrives over the network, or from the disk.
+/// Encodes and decodes a value, to simulate its passage through the network or the disk.
 fn transmitted<T: Codec>(value: &T) -> T {
     T::parse(&value.to_bytes()).unwrap()
 }
@@ -118,7 +119,7 @@ impl World {
         world
     }
 
-    /// Starts a broker, and kills the machine's running one.
+    /// Starts a broker on machine `at` from its simulated disk, killing any broker that runs there.
     pub(super) fn start(&mut self, at: usize) {
         let machine = &mut self.machines[at];
         let (epoch_ms, disk) =
@@ -163,7 +164,8 @@ impl World {
         }
     }
 
-    /// Batches and items are delayed independently, so either may arrive first.
+    /// Delivers pending batches and replicated items to the broker on machine `at`. They are
+    /// delayed independently, so either may arrive first.
     fn receive(&mut self, at: usize, process: &mut Process) {
         for from in 0..self.machines.len() {
             let is_connected = self.machines[from].side == self.machines[at].side;
@@ -193,7 +195,7 @@ impl World {
         expired.into_iter().for_each(|(id, item)| process.store(id, item));
     }
 
-    /// The state of an agent that another one can call.
+    /// Returns the broker state of `agent` if it is running and reachable from machine `from`.
     fn callee(&mut self, from: usize, agent: AgentId) -> Option<&mut State> {
         let (side, machine) = (self.machines[from].side, &mut self.machines[agent as usize]);
         machine.process.as_mut().filter(|_| machine.side == side).map(|it| &mut it.state)
@@ -274,8 +276,8 @@ impl World {
         self.run(50_000);
     }
 
-    /// The retained messages. Asserts that new subscribers get the same ones at all agents, and
-    /// that existing subscribers have received these last.
+    /// Returns the retained messages, after asserting that all agents give new subscribers the same
+    /// ones, and that existing subscribers received these last.
     pub(super) fn agreed(&mut self) -> BTreeMap<String, String> {
         let mut all = Vec::new();
         for Process { state, received, .. } in

@@ -14,9 +14,11 @@ use spinglass_sim::adhoc::{Running, Trial};
 
 use crate::output::{Format, Verdict, table};
 
-/// The page, which `cargo xtask console` builds. The film takes the place of the word `FILM`.
+/// The HTML template of the demo's animation, built by `cargo xtask console`. The recorded frames
+/// replace the word `FILM`.
 const PAGE: &str = include_str!("page.html");
-/// Seconds before the first message, and after the last one.
+/// Simulated seconds before the first message is sent. `AFTER` is the time simulated after the last
+/// one.
 const BEFORE: u32 = 5;
 const AFTER: u32 = 20;
 /// The time for which the terminal shows a simulated second.
@@ -34,7 +36,8 @@ pub(crate) enum Adhoc {
 struct Picture {
     places: Vec<(f64, f64)>,
     sent: usize,
-    /// The messages of each member, without and with gossip.
+    /// The number of messages that each member has received, in the run without gossip and in the
+    /// run with it.
     received: [Vec<usize>; 2],
 }
 
@@ -54,12 +57,14 @@ struct Ending {
     sent: usize,
     mean: f64,
     least: usize,
-    /// The mean number that any chain of meetings could have brought.
+    /// The mean number of messages per member that any chain of radio contacts could have
+    /// delivered: the upper bound for `mean`.
     possible: f64,
     bytes_per_second: f64,
 }
 
-/// Runs the demo.
+/// Simulates the same moving radio nodes without and with gossip, animates both runs, and prints
+/// how many messages arrived.
 ///
 /// # Errors
 /// The page or the terminal can't be written.

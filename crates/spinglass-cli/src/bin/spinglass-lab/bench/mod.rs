@@ -82,7 +82,8 @@ pub(crate) struct Options {
     latency_only: bool,
 }
 
-/// The largest datagram, as an option.
+/// The value of `--datagram`: the maximum datagram size in bytes, or `None` for the network's
+/// default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Datagram(Option<usize>);
 
@@ -96,7 +97,7 @@ fn datagram(text: &str) -> Result<Datagram, String> {
     if ok { Ok(Datagram(Some(bytes))) } else { Err(format!("bytes lie between {low} and {high}")) }
 }
 
-/// Runs a benchmark.
+/// Runs the selected benchmark, multicast or raw UDP, and prints its results.
 ///
 /// # Errors
 /// The processes can't be run.

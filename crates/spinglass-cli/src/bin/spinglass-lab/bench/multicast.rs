@@ -17,7 +17,8 @@ use crate::processes::{Processes, Program};
 use crate::search::{BIN, REST_TIME, SETTLE_TIME, Search, Sender};
 use crate::testbed::{Network, Testbed};
 
-/// One row of the result.
+/// The multicast benchmark's results for one combination of group size, message size, datagram size
+/// and sender.
 #[derive(Debug, Serialize)]
 struct Row {
     members: usize,
@@ -31,7 +32,7 @@ struct Row {
     messages_per_second: f64,
     /// Whether all members kept up at this rate. `None` if only the latency was measured.
     sustained: Option<bool>,
-    /// How long messages took at this rate.
+    /// The delivery latencies and queueing delays measured at the rate `messages_per_second`.
     times: Times,
     cpu_us_per_delivery: f64,
     wire_bytes_per_delivery: f64,
@@ -44,10 +45,11 @@ struct Row {
     raw_udp: Limit,
 }
 
-/// The rate at which latency is measured.
+/// The publishing rate of the latency run, in messages per second.
 const LATENCY_RATE: f64 = 200.0;
 
-/// Runs `bench multicast`.
+/// Runs `bench multicast`: measures the highest sustained rate, its cost and the latency for each
+/// combination of options.
 ///
 /// # Errors
 /// The processes can't be run.
@@ -169,7 +171,7 @@ fn describe(row: &Row) -> String {
     )
 }
 
-/// A column of the table: its title, and a row's cell.
+/// A column of the results table: its title, and the function that formats its cell for a row.
 type Column = (&'static str, fn(&Row) -> String);
 
 const COLUMNS: [Column; 10] = [
@@ -184,7 +186,8 @@ const COLUMNS: [Column; 10] = [
     ("raw UDP/s", |row| format!("{:.0}", row.raw_udp.messages_per_second)),
     ("raw us/del.", |row| format!("{:.2}", row.raw_udp.cpu_us_per_delivery)),
 ];
-/// Further columns if any sender has the default pace.
+/// Extra latency columns of the results table, shown if any sender runs with the default flow
+/// control.
 const AT_THE_RATE: [Column; 5] = [
     ("sender", |row| format!("{:?}", row.sender).to_lowercase()),
     ("p50 ms", |row| format!("{:.1}", row.times.p50_ms)),

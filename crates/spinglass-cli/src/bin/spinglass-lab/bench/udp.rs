@@ -16,7 +16,7 @@ use crate::testbed::{Network, Testbed};
 /// The result of a run with raw UDP.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Limit {
-    /// Processes, the sender included.
+    /// The number of processes in the benchmark, including the sender.
     pub(super) members: usize,
     /// Bytes per message.
     pub(super) size: usize,
@@ -30,14 +30,15 @@ pub(super) struct Limit {
     pub(super) cpu_us_per_delivery: f64,
     /// The share of the sent bytes that arrived.
     pub(super) arrived_share: f64,
-    /// Length of the run.
+    /// How long the sender was sending, in seconds.
     pub(super) seconds: f64,
 }
 
 /// How long to wait for the last datagrams.
 const SETTLE_TIME: Duration = Duration::from_millis(200);
 
-/// Measures one size of the group and of messages.
+/// Measures raw UDP throughput and CPU cost from one sender to all other processes of `testbed`,
+/// for one message size.
 ///
 /// # Errors
 /// The processes can't be run.
@@ -84,7 +85,8 @@ pub(super) async fn measure(
     })
 }
 
-/// Runs `bench udp`.
+/// Runs `bench udp`: measures raw UDP fan-out for each combination of options, and prints the
+/// results.
 ///
 /// # Errors
 /// The processes can't be run.

@@ -31,7 +31,8 @@ pub(crate) struct Churn {
     seed: u64,
 }
 
-/// Runs the churn experiment.
+/// Runs `lab churn`: simulates agents being replaced, and reports the traffic, update delay and
+/// false removals.
 ///
 /// # Errors
 /// Too many agents would be replaced, or standard output can't be written.

@@ -44,7 +44,8 @@ pub(crate) struct Run {
     again: bool,
 }
 
-/// The output with `--json`.
+/// The summary that `lab run --json` prints: the scenario, its number of runs, and whether each
+/// target was met.
 #[derive(Debug, Serialize)]
 struct Output<'a> {
     scenario: String,
@@ -61,7 +62,7 @@ struct BarInfo<'a> {
     holds: bool,
 }
 
-/// A scenario's name and text.
+/// The name and TOML text of the scenario selected for `lab run`.
 struct Chosen {
     name: String,
     text: String,
@@ -117,7 +118,8 @@ pub(super) fn run_scenario(options: &Run, format: Format) -> Result<Verdict> {
     Ok(Verdict::from(report.bars.iter().all(Bar::holds)))
 }
 
-/// Runs the jobs that are not done yet.
+/// Runs the experiment's jobs that `runs.csv` has no result for yet, appending each result to that
+/// file.
 fn run_all(
     options: &Run,
     chosen: &Chosen,

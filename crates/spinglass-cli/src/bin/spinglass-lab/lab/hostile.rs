@@ -39,7 +39,7 @@ pub(crate) struct Hostile {
 #[derive(Debug, Serialize)]
 struct Report {
     datagrams: u64,
-    /// The number of real datagrams that were copied.
+    /// The number of genuine datagrams from which the damaged copies were made.
     originals: usize,
     accepted: u64,
     answered: u64,
@@ -48,7 +48,7 @@ struct Report {
     seconds: f64,
 }
 
-/// Collects a member's outputs.
+/// An in-memory `Host` that records the datagrams and events that a member emits.
 #[derive(Debug, Default)]
 struct Outside {
     sent: Vec<Vec<u8>>,
@@ -70,16 +70,18 @@ impl Host for Outside {
     }
 }
 
-/// The number of messages in the real traffic.
+/// The number of messages published to generate the genuine datagrams that are later damaged.
 const MESSAGES: usize = 400;
-/// The time between two messages.
+/// The simulated time between two messages while the genuine traffic is generated.
 const MESSAGE_INTERVAL: Duration = Duration::from_millis(5);
-/// The wall clock's time, so that records are not from the future.
+/// The simulated wall-clock start time in milliseconds since 1970, chosen so that members' records
+/// do not appear to be from the future.
 const WALL_MS: u64 = 1_800_000_000_000;
-/// Damaged datagrams given at once, as sockets do.
+/// The number of damaged datagrams passed to the member per call, to mimic batched socket reads.
 const BATCH: usize = 32;
 
-/// Runs the experiment with damaged datagrams.
+/// Runs `lab hostile`: feeds a member damaged copies of real datagrams, and checks that it accepts
+/// and answers none.
 ///
 /// # Errors
 /// The two members can't be made.
@@ -126,8 +128,8 @@ pub(super) fn run(options: &Hostile, format: Format) -> Result<Verdict> {
     Ok((report.accepted == 0 && report.answered == 0 && report.events == 0).into())
 }
 
-/// Lets two members exchange messages. Returns the second one, the first one's datagrams, and a
-/// moment at which the second one is quiet.
+/// Runs real traffic between two in-memory members. Returns the receiver, the datagrams that the
+/// sender sent, and a time at which the receiver has nothing to send.
 fn real_traffic(seed: u64) -> Result<(Driver, Vec<Vec<u8>>, Now)> {
     let mut sender = member(0, vec![], seed)?;
     let mut victim = member(1, vec![address(0)], seed)?;

@@ -11,30 +11,33 @@ use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 
-/// The experiment's parameters.
+/// The parameters of `lab loss --real`, in which every receiving process drops a fraction of its
+/// packets.
 #[derive(Debug)]
 pub(super) struct Experiment {
-    /// Members, the sender included.
+    /// The number of member processes, including the sender.
     pub(super) members: usize,
-    /// Messages per second.
+    /// The sender's publishing rate, in messages per second.
     pub(super) rate: f64,
     /// Bytes per message.
     pub(super) size: usize,
-    /// Shares of packets that every receiver drops.
+    /// The packet loss rates to test, from 0 to 1, with one run each. Every receiver drops this
+    /// fraction.
     pub(super) losses: Vec<f64>,
-    /// Length of each run.
+    /// How long the sender publishes in each run, in seconds.
     pub(super) seconds: f64,
-    /// How packets are spread.
+    /// Whether packets are disseminated by IP multicast or by unicast trees.
     pub(super) mode: Mode,
 }
 
-/// The width of the bins, which this experiment does not read.
+/// The sampling interval for receive rates. The measurement requires one, but this experiment
+/// ignores the samples.
 pub(super) const BIN: Duration = Duration::from_secs(1);
-/// How long a message may take to arrive or become a gap: the maximum of 100 rounds of 100 ms
-/// before a packet is given up, and some slack.
+/// How long to wait for each message to arrive or be reported as lost: at most 100 rounds of 100 ms
+/// before a packet is given up, plus some slack.
 pub(super) const SETTLE_TIME: Duration = Duration::from_secs(12);
 
-/// The results of one run.
+/// The delivery, latency and repair counts measured at one packet loss rate.
 #[derive(Debug, Serialize)]
 pub(super) struct Run {
     pub(super) loss: f64,
@@ -53,7 +56,7 @@ pub(super) struct Run {
     pub(super) settle_seconds: f64,
 }
 
-/// The results of all runs.
+/// The parameters of `lab loss --real`, and its results for each loss rate.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,
@@ -65,8 +68,8 @@ struct Report {
     runs: Vec<Run>,
 }
 
-/// Runs the experiment. The verdict is good if gaps announced all missing messages, and none were
-/// missing at up to 20 % loss.
+/// Runs the loss experiment with real processes. It passes if every missing message was reported as
+/// a gap, and none is missing at up to 20 % loss.
 ///
 /// # Errors
 /// The processes can't be run.
@@ -107,10 +110,10 @@ pub(super) async fn run(experiment: &Experiment, format: Format) -> Result<Verdi
     Ok((all_reported && whole).into())
 }
 
-/// The loss up to which no message may be missing.
+/// The highest packet loss rate at which every message must still be delivered.
 const WHOLE_UP_TO: f64 = 0.2;
 
-/// The results of a run at this loss.
+/// Aggregates the receivers' tallies into the results of the run with packet loss rate `loss`.
 pub(super) fn conclude(loss: f64, measured: &Measured) -> Run {
     let ages = measured.ages();
     let sum = |figure: fn(&Tally) -> u64| measured.receivers.iter().map(figure).sum::<u64>();

@@ -178,7 +178,7 @@ impl Lab {
     }
 }
 
-/// Runs an experiment.
+/// Dispatches a `spinglass lab` subcommand to its experiment, and returns whether it passed.
 ///
 /// # Errors
 /// The experiment can't be run.
@@ -225,7 +225,8 @@ pub(crate) async fn run(lab: &Lab, format: Format) -> Result<Verdict> {
     }
 }
 
-/// Runs the experiment for each group size. Returns the worst verdict.
+/// Runs `lab perturb`, in which some members are repeatedly paused, for each group size. Returns
+/// the worst verdict.
 async fn run_perturb(options: &Perturb, format: Format) -> Result<Verdict> {
     let mut verdict = Verdict::Good;
     for members in &options.members {

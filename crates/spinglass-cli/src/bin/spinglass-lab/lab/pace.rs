@@ -115,18 +115,19 @@ pub(crate) struct Pace {
     seed: u64,
 }
 
-/// Messages have room for their numbers, and fit a few datagrams.
+/// Returns the parser for `--size`: from 20 bytes, which leaves room for a message's numbers, to 1
+/// MiB.
 fn message_size() -> impl TypedValueParser<Value = u32> {
     clap::value_parser!(u32).range(20..=1 << 20)
 }
 
-/// Parses a share that is not zero.
+/// Parses a fraction that is greater than 0 and at most 1.
 fn positive_share(text: &str) -> Result<f64, String> {
     let share = text.parse::<f64>().ok().filter(|share| *share > 0.0 && *share <= 1.0);
     share.ok_or_else(|| "it must be above 0, and 1 at most".to_owned())
 }
 
-/// Seconds until all processors slow down, and for which they do.
+/// The start time and duration, in seconds, of the simulated CPU slowdown that `--fall-to` enables.
 const FALL: (f64, f64) = (10.0, 5.0);
 
 impl Pace {
@@ -173,7 +174,8 @@ impl Pace {
     }
 }
 
-/// Runs the experiment. The verdict is good if no invariant was violated.
+/// Runs `lab pace`, which simulates flow control finding a group's sustainable rate. It passes if
+/// no invariant was violated.
 ///
 /// # Errors
 /// Standard output can't be written.

@@ -42,7 +42,8 @@ struct Report {
     agents: usize,
     first: u64,
     seeds: u64,
-    /// The number of cuts along regions, and of cuts through them.
+    /// The number of runs in which the network partition followed region boundaries, and in which
+    /// it split regions.
     cuts: [u64; 2],
     /// The number of seeds in which the system converged after the partition.
     whole: u64,
@@ -56,7 +57,7 @@ struct Report {
     failures: Vec<SeedReport>,
 }
 
-/// The result of one seed.
+/// The kind of network partition and the time to converge afterwards, for one random seed.
 #[derive(Debug, Serialize)]
 struct Line {
     seed: u64,
@@ -68,7 +69,8 @@ struct Line {
 /// Maximum number of failing seeds that are reported in full: a few show a pattern.
 const FAILURES_MAX: usize = 5;
 
-/// Runs the partition experiment for each seed.
+/// Runs `lab partition`: for each random seed, simulates a network partition and measures the time
+/// to converge after it heals.
 ///
 /// # Errors
 /// There is no seed to run, or standard output can't be written.

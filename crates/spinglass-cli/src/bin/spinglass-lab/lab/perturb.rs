@@ -15,22 +15,22 @@ use crate::processes::Processes;
 use crate::sleepers::Sleepers;
 use crate::statistics::{Histogram, coefficient_of_variation, mean};
 
-/// The experiment's parameters.
+/// The parameters of `lab perturb --real`, in which some member processes are repeatedly paused.
 #[derive(Debug)]
 pub(super) struct Experiment {
-    /// Members, the sender included.
+    /// The number of member processes, including the sender.
     pub(super) members: usize,
-    /// Messages per second.
+    /// The sender's publishing rate, in messages per second.
     pub(super) rate: f64,
     /// Bytes per message.
     pub(super) size: usize,
-    /// The number of bins of 500 ms that are evaluated.
+    /// The number of 500 ms throughput samples evaluated per run.
     pub(super) samples: usize,
-    /// Shares of slots in which a sleeper is stopped.
+    /// The fractions of time for which the perturbed members are paused, with one run each.
     pub(super) asleep: Vec<f64>,
-    /// How packets are spread.
+    /// Whether packets are disseminated by IP multicast or by unicast trees.
     pub(super) mode: Mode,
-    /// The seed of the sleepers' times.
+    /// The random seed that decides when members are paused.
     pub(super) seed: u64,
 }
 
@@ -43,43 +43,45 @@ pub(super) enum Sequencer {
     Asleep,
 }
 
-/// The width of the bins, as in the papers.
+/// The length of one throughput sample, the same as in the papers whose experiment this reproduces.
 const BIN: Duration = Duration::from_millis(500);
 /// How long healthy members may take at the end to catch up with the sender.
 const SETTLE_TIME: Duration = Duration::from_secs(2);
-/// The pause between runs, in which sleepers get what they still lack.
+/// The wait between runs, in which previously paused members catch up on missed messages.
 pub(super) const REST_TIME: Duration = Duration::from_secs(3);
-/// In the second series, one in this many members sleeps.
+/// The second series of runs pauses one in this many members; the first pauses a single member.
 const QUARTER: usize = 4;
 
-/// The results of one run.
+/// The throughput, latency and losses measured for one number of paused members and one pause
+/// fraction.
 #[derive(Debug, Serialize)]
 pub(super) struct Run {
     pub(super) sleepers: usize,
     pub(super) asleep: f64,
-    /// The mean rate as a share of the offered one: at the worst healthy member, and over all of
-    /// them.
+    /// The worst healthy member's mean receive rate, as a fraction of the offered rate.
+    /// `mean_rate_share` averages over all healthy members.
     pub(super) worst_rate_share: f64,
     pub(super) mean_rate_share: f64,
-    /// Coefficient of variation of the samples: at the worst healthy member, and at the median one.
+    /// The highest coefficient of variation of throughput among the healthy members.
+    /// `median_variation` is their median.
     pub(super) worst_variation: f64,
     pub(super) median_variation: f64,
     /// The longest time that a message took to a healthy member.
     slowest_ms: f64,
     healthy_gaps: u64,
-    /// Messages that healthy members miss without a gap. An ordered group notifies only their
-    /// sender if it leaves some out.
+    /// The number of messages that healthy members missed without a gap notice. An ordered group
+    /// notifies only the sender of messages that it omits.
     #[serde(rename = "healthy_missing_untold")]
     healthy_missing_unreported: u64,
     sleeper_gaps: u64,
     #[serde(rename = "sleeper_missing_untold")]
     sleeper_missing_unreported: u64,
-    /// Messages that all receivers got, sleepers included.
+    /// The total number of message deliveries over all receivers, including paused ones.
     #[serde(skip)]
     pub(super) deliveries: u64,
 }
 
-/// All runs, and the worst of each figure.
+/// The results of `lab perturb --real`: every run, and the worst rate and variation among them.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,
@@ -96,10 +98,12 @@ struct Report {
 
 /// Minimum mean rate of a healthy member, as a share of the offered one.
 pub(super) const RATE_SHARE_MIN: f64 = 0.99;
-/// Maximum coefficient of variation.
+/// The highest coefficient of variation of a healthy member's throughput at which the experiment
+/// passes.
 pub(super) const VARIATION_MAX: f64 = 0.05;
 
-/// Runs the perturbation experiment.
+/// Runs `lab perturb --real`: measures healthy members' throughput while other member processes are
+/// repeatedly paused.
 ///
 /// # Errors
 /// The processes can't be run.
@@ -148,7 +152,8 @@ pub(super) async fn run(
     Ok(good.into())
 }
 
-/// Runs one combination.
+/// Measures one run in which the last `sleepers` members are paused for the fraction `asleep` of
+/// the time.
 ///
 /// # Errors
 /// A member does not answer.
@@ -191,7 +196,8 @@ pub(super) async fn perturb(
     })
 }
 
-/// Messages per second in each bin that is evaluated.
+/// Returns a receiver's rate in messages per second for each of `samples` time bins, skipping the
+/// first bin.
 fn rates(tally: &Tally, samples: usize) -> Vec<f64> {
     let count = |bin: usize| f64::from(tally.bins.get(bin).copied().unwrap_or(0));
     (1..=samples).map(|bin| count(bin) / BIN.as_secs_f64()).collect()

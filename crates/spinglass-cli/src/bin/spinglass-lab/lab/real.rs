@@ -66,27 +66,30 @@ enum Scenario {
     Latency,
 }
 
-/// The results of one run.
+/// One messaging system's delivery, latency and cost at one pause fraction or loss rate.
 #[derive(Debug, Clone, Default, Serialize)]
 struct Run {
     who: String,
-    /// The share of slots in which a member slept, or of packets lost.
+    /// The varied parameter: the fraction of time that one member was paused, or the fraction of
+    /// packets lost.
     x: f64,
     /// At members that are not stopped, the share of messages that arrived.
     delivered: f64,
-    /// The share of messages at the worst member that is not stopped; in figure 1, a share of the
-    /// offered rate.
+    /// The fraction of messages received by the worst unpaused member. In the `figure1` scenario,
+    /// its fraction of the offered rate.
     worst: f64,
-    /// The coefficient of variation of the worst member's samples, in figure 1.
+    /// The highest coefficient of variation of throughput among unpaused members. Measured only in
+    /// the `figure1` scenario.
     variation: f64,
-    /// Messages' ages on arrival; not in figure 1.
+    /// The median delivery latency. Latencies are not measured in the `figure1` scenario.
     p50_ms: f64,
     p99_ms: f64,
     max_ms: f64,
-    /// Bytes handed to the network, and processor time, of all members per delivery.
+    /// The bytes that all members sent to the network, per delivered message. `processor_us` is
+    /// their CPU time per delivery.
     wire_bytes: f64,
     processor_us: f64,
-    /// Messages that all members got.
+    /// The total number of message deliveries over all receivers.
     #[serde(skip)]
     deliveries: u64,
 }
@@ -97,17 +100,18 @@ struct Report {
     members: usize,
     rate: f64,
     size: usize,
-    /// The worst result of our members.
+    /// The lowest delivered fraction at any unpaused member in the Spinglass runs.
     ours_worst: f64,
     runs: Vec<Run>,
 }
 
-/// Minimum share of messages that our members must get.
+/// The minimum fraction of messages that every unpaused Spinglass member must receive for the
+/// scenario to pass.
 const SHARE_MIN: f64 = 0.98;
-/// Samples of figure 1 are half a second long.
+/// The throughput sampling rate in the `figure1` scenario: one sample every half second.
 const SAMPLES_PER_SECOND: f64 = 2.0;
 const OURS: &str = "Spinglass";
-/// Our members without IP multicast, like other systems.
+/// The report's label for Spinglass running without IP multicast, as the other systems do.
 const OURS_UNICAST: &str = "Spinglass, unicast";
 
 impl Real {
@@ -128,7 +132,8 @@ impl Real {
     }
 }
 
-/// Runs the scenario. An interruption drops the fabric, too, which removes the network.
+/// Runs a `lab real` scenario for each system, in network namespaces that are removed afterwards,
+/// even on interruption.
 ///
 /// # Errors
 /// The network or a member can't be started.

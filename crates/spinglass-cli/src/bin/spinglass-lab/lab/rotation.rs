@@ -40,7 +40,8 @@ pub(crate) struct Rotation {
     chosen: Chosen,
 }
 
-/// Runs the experiment for each seed.
+/// Runs `lab rotation`: for each random seed, simulates rotating the group key under traffic, and
+/// checks that no message is lost.
 ///
 /// # Errors
 /// There are too few members, or standard output can't be written.

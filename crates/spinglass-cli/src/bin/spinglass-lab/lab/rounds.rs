@@ -65,7 +65,8 @@ pub(crate) struct Rounds {
     pub(super) seed: u64,
 }
 
-/// Runs every combination of the options.
+/// Runs `lab rounds`: simulates how many gossip rounds a table update takes to reach all agents,
+/// for every combination of the options.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -97,7 +98,7 @@ pub(super) fn rounds(options: &Rounds, format: Format) -> Result<Verdict> {
 }
 
 impl Rounds {
-    /// The numbers of agents, and of children of every zone, for each system.
+    /// Returns the number of agents and the zone branching factor of each fleet to simulate.
     fn shapes(&self) -> Vec<(usize, usize)> {
         let Self { branching, levels, flat, .. } = self;
         let flat = flat.iter().map(|agents| (usize::from(*agents), usize::from(*agents)));

@@ -11,24 +11,28 @@ use super::rounds::Rounds;
 use crate::output::{Format, Verdict, table};
 use crate::processes::resident;
 
-/// Sizes of the systems: the last one fills three levels of zones, and four zones of the fourth.
+/// The simulated fleet sizes, in agents. The largest fills three levels of zones, and four zones of
+/// the fourth.
 const AGENTS: [usize; 4] = [1 << 10, 10 << 10, 100 << 10, 1 << 20];
-/// Children of every zone: zones of 32 to 64 cost least.
+/// The branching factor of the simulated zone tree. Zones of 32 to 64 children cost least.
 const ZONE: usize = 64;
 
-/// The results of one system.
+/// The memory, traffic and update delay measured for one simulated fleet size.
 #[derive(Debug, Serialize)]
 struct Size {
     parameters: Parameters,
-    /// Memory of the process beyond what it held at first, with all that the simulator needs.
+    /// The growth of this process's resident memory since before the simulation, including the
+    /// simulator's own overhead.
     resident_bytes: u64,
-    /// Memory per agent: once every agent holds its tables, and after the last update.
+    /// The memory per agent once every agent's tables are built. `bytes_per_agent` is measured
+    /// after the last update.
     built_bytes_per_agent: f64,
     bytes_per_agent: f64,
     /// The growth of memory per agent since the smallest system, relative to the growth of the
     /// logarithm of the number of agents: 1 is logarithmic growth.
     growth_over_log: f64,
-    /// Rows that an agent holds; the process has only one copy of each.
+    /// The number of table rows per agent. The simulator shares one copy of each row among all
+    /// agents.
     rows: f64,
     bytes_per_round: f64,
     datagrams_per_round: f64,
@@ -39,7 +43,8 @@ struct Size {
     run_seconds: f64,
 }
 
-/// Runs each size up to the largest allowed.
+/// Runs `lab rounds --scale`: measures the cost per agent for each fleet size between
+/// `--agents-min` and `--agents-max`.
 ///
 /// # Errors
 /// No size is within the bounds, another option has several values, or standard output can't be

@@ -19,17 +19,18 @@ pub(crate) struct Chosen {
     seed: Option<u64>,
 }
 
-/// The run of one seed.
+/// The outcome of a simulation with one random seed: its report, and whether it passed.
 pub(super) struct Run<R> {
     pub(super) report: R,
-    /// The drawn parameters and the trace.
+    /// A description of the run's randomly drawn parameters and its trace hash.
     pub(super) about: String,
     pub(super) is_good: bool,
 }
 
-/// The runs of some seeds.
+/// The outcome of a simulation over a range of random seeds: which ran, and the reports of those
+/// that failed.
 pub(super) struct Runs<R> {
-    /// The first seed.
+    /// The first random seed of the range that was run.
     pub(super) first: u64,
     /// The number of seeds that ran.
     pub(super) seeds: u64,
@@ -75,7 +76,8 @@ impl Chosen {
         Ok(runs)
     }
 
-    /// The seeds to run: the single one, or this many from the first on.
+    /// Returns the random seeds to run: only `--seed` if given, otherwise `seeds` consecutive ones
+    /// from `--first`.
     ///
     /// # Errors
     /// There is no seed to run.

@@ -15,10 +15,11 @@ use crate::network::Mode;
 use crate::output::{Format, Verdict, table};
 use crate::plan::group_size;
 
-/// Ignores the progress, which would help neither people nor programs.
+/// A progress callback that does nothing, for simulations whose progress is not worth showing.
 fn silent(_: f64) {}
 
-/// The results of one simulated run of the perturbation.
+/// The healthy members' throughput in one simulated run in which other members are repeatedly
+/// paused.
 #[derive(Debug, Serialize)]
 struct PerturbRun {
     sleepers: usize,
@@ -29,7 +30,8 @@ struct PerturbRun {
     repairs: f64,
 }
 
-/// The results of a simulated group's perturbation, with the fields of the real one's report.
+/// The results of the simulated `lab perturb` for one group size, with the same field names as the
+/// report of `--real`.
 #[derive(Debug, Serialize)]
 struct PerturbReport {
     members: usize,
@@ -43,10 +45,12 @@ struct PerturbReport {
     runs: Vec<PerturbRun>,
 }
 
-/// The percentage of members that sleep in the second series.
+/// The percentage of members that are paused in the second series of runs; the first pauses a
+/// single member.
 const SLEEPING_PERCENT: usize = 25;
 
-/// Runs the perturbation in the simulator.
+/// Runs `lab perturb` in the simulator: measures healthy members' throughput while others are
+/// repeatedly paused.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -112,8 +116,8 @@ fn whole(value: f64) -> u64 {
     value.max(1.0).round() as u64
 }
 
-/// Runs the loss experiment in the simulator. The verdict is good if gaps announced all missing
-/// messages.
+/// Runs the packet loss experiment in the simulator. It passes if every missing message was
+/// reported as a gap.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -165,7 +169,7 @@ pub(crate) struct Analysis {
     seed: u64,
 }
 
-/// A figure of the printed tables, and the computed one.
+/// A reference value from the gossip models' printed tables, compared with the value computed now.
 #[derive(Debug, Serialize)]
 struct Check {
     what: String,
@@ -175,14 +179,16 @@ struct Check {
 }
 
 impl Check {
-    /// The two agree if they match in the two printed digits.
+    /// Compares `computed` with the two-digit reference value `printed`. They agree if they are
+    /// within 5 %.
     fn new(what: String, printed: f64, computed: f64) -> Self {
         let agrees = (computed / printed - 1.0).abs() <= 0.05;
         Self { what, printed, computed, agrees }
     }
 }
 
-/// The comparison of the analysis with its printed tables and with the real core.
+/// The results of `lab analysis`: the gossip models compared with their reference tables and with
+/// simulations of the real protocol.
 #[derive(Debug, Serialize)]
 struct AnalysisReport {
     good: bool,
@@ -192,12 +198,14 @@ struct AnalysisReport {
     simulated: Vec<analysis::Report>,
 }
 
-/// Initial misses and losses of the simulated rows.
+/// The simulated cases: the fraction of members that initially miss a message, and the packet loss
+/// rate.
 const SIMULATED: [(f64, f64); 4] = [(0.01, 0.0), (0.05, 0.05), (0.2, 0.2), (0.5, 0.2)];
-/// Number of messages that a simulated group follows.
+/// The number of messages whose repair is tracked in each simulated group.
 const MESSAGES_PER_GROUP: usize = 16;
 
-/// Compares the printed tables, the model, and pull repair by the real core.
+/// Runs `lab analysis`: checks the gossip models against their reference tables, and the real
+/// protocol's pull repair against its model.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -223,16 +231,18 @@ pub(super) fn analysis(options: &Analysis, format: Format) -> Result<Verdict> {
     Ok(good.into())
 }
 
-/// Minimum expected number of missing pairs for a round to be judged: misses come in clusters, a
-/// message at a time.
+/// The minimum expected number of missing (member, message) pairs for a round to be compared with
+/// the model, since misses cluster by message.
 const EXPECTED_MIN: f64 = 20.0;
 
-/// Whether a round agrees with the model, as far as its sample shows.
+/// Whether a simulated gossip round's miss rate matches the model, or its sample is too small to
+/// judge.
 fn round_agrees(round: &analysis::Round) -> bool {
     round.agrees || round.model * (round.samples as f64) < EXPECTED_MIN
 }
 
-/// The figures of the papers' models, as computed when the tables were first made.
+/// Recomputes values of the papers' gossip models, and compares each with the reference value
+/// recorded when the tables were first made.
 fn tables() -> Vec<Check> {
     let pull = [
         (0.01, 0.0, 3, 5.1e-4),
@@ -366,10 +376,12 @@ pub(crate) struct Wan {
     seed: u64,
 }
 
-/// Loss and sleepers of the second run.
+/// The packet loss rate and the percentage of paused members in the second, faulty run of `lab
+/// wan`.
 const WAN_TROUBLE: (f64, usize) = (0.05, 5);
 
-/// Measures broadcast over wide links: without trouble, and with loss and sleepers.
+/// Simulates broadcast latency over wide-area links: once without faults, and once with packet loss
+/// and paused members.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -422,7 +434,8 @@ pub(crate) struct Flat {
     seed: u64,
 }
 
-/// Measures a member's cost in groups of several sizes.
+/// Simulates groups of several sizes and reports each member's traffic and buffer use, to show
+/// whether they grow with the group.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -530,7 +543,8 @@ pub(crate) struct Sim {
     chosen: Chosen,
 }
 
-/// The results of `lab sim`.
+/// The results of the fault-injection runs of `lab sim`: totals over all seeds, and the reports of
+/// those that failed.
 #[derive(Debug, Serialize)]
 struct SimReport {
     seeds: u64,
@@ -542,7 +556,8 @@ struct SimReport {
     failures: Vec<SwarmReport>,
 }
 
-/// Injects every kind of fault at once, in a run per seed.
+/// Runs `lab sim`: for each random seed, simulates a group under every kind of fault at once and
+/// checks the invariants.
 ///
 /// # Errors
 /// There is no seed to run, or standard output can't be written.

@@ -58,7 +58,8 @@ pub(crate) struct Storm {
     seed: u64,
 }
 
-/// Runs `lab storm`.
+/// Runs `lab storm`: simulates a surge in the message rate, and checks that members' receive limits
+/// hold and that every loss is reported.
 ///
 /// # Errors
 /// Standard output can't be written.

@@ -41,7 +41,8 @@ pub(crate) struct Suspicion {
     seed: u64,
 }
 
-/// The results of one detector over all cells.
+/// The false positives, detection times and traffic of one failure detector, over all parameter
+/// combinations (cells).
 #[derive(Debug, Serialize)]
 struct Total {
     detector: Detector,
@@ -57,7 +58,8 @@ struct Total {
     bytes_per_agent_second: f64,
 }
 
-/// Runs every combination with each detector.
+/// Runs `lab suspicion`: simulates every combination of fault parameters with the failure detectors
+/// of Spinglass, SWIM and Lifeguard.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -86,7 +88,8 @@ pub(super) fn suspicion(options: &Suspicion, format: Format) -> Result<Verdict> 
     Ok(Verdict::Good)
 }
 
-/// The combinations: the number of troubled agents, the time in trouble, and the pause.
+/// Returns the parameter combinations to simulate: the number of unresponsive agents, each outage's
+/// length, and the time between outages, both in milliseconds.
 fn cells(options: &Suspicion) -> Vec<(usize, u64, u64)> {
     let doubled = |first: u64, count: u32| (0..count).map(move |step| first << step).collect();
     let (troubled, trouble, pause) = if options.grid {

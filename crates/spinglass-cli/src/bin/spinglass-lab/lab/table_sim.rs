@@ -25,7 +25,8 @@ pub(crate) struct TableSim {
     chosen: Chosen,
 }
 
-/// The results of the table simulation.
+/// The results of `lab table-sim`: totals over all fault-injection runs of the membership table,
+/// and the reports of failed seeds.
 #[derive(Debug, Serialize)]
 struct Report {
     seeds: u64,
@@ -37,7 +38,8 @@ struct Report {
     failures: Vec<TableSwarmReport>,
 }
 
-/// Runs the table simulation for each seed.
+/// Runs `lab table-sim`: for each random seed, injects faults and checks that all agents'
+/// membership tables converge correctly.
 ///
 /// # Errors
 /// There is no seed to run, or standard output can't be written.

@@ -33,7 +33,8 @@ pub(crate) struct Unstable {
     seed: u64,
 }
 
-/// Runs the experiment for each kind of trouble.
+/// Runs `lab unstable`: simulates agents that crash, flap or lose most datagrams, and checks that
+/// no healthy agent is removed.
 ///
 /// # Errors
 /// Standard output can't be written.

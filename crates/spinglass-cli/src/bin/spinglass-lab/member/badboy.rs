@@ -28,13 +28,14 @@ use crate::credentials;
 
 /// Maximum number of datagrams to receive before timers are checked.
 const BATCH: usize = 256;
-/// The interval between checks, even if the core needs none: delayed datagrams must leave, and
-/// attacks begin.
+/// The event loop's wake-up interval, even if the protocol has no timer due, so that delayed
+/// datagrams are sent and attacks start.
 const TICK: Duration = Duration::from_millis(5);
-/// More than the size of any datagram.
+/// The size of each receive buffer, larger than any UDP datagram.
 const DATAGRAM_BYTES: usize = 1 << 16;
 
-/// Collects the core's datagrams.
+/// A `Host` that collects the protocol core's outgoing datagrams, so that they can be tampered with
+/// before sending.
 #[derive(Debug, Default)]
 struct Outside(Vec<Sent>);
 
@@ -60,7 +61,8 @@ struct Hostile {
     awaited: Option<usize>,
 }
 
-/// Runs until the commands end.
+/// Runs a member that turns hostile when the first measurement step begins, until the controller's
+/// commands end.
 ///
 /// # Errors
 /// It does not start, or gets a command that only an honest member can carry out.
@@ -117,7 +119,7 @@ impl Hostile {
         Ok(Self { driver: Driver::new(core), socket, start, badboy: None, awaited: None })
     }
 
-    /// Turns hostile in all lasting ways.
+    /// Makes this member hostile, enabling all the continuous attacks in `Way::LASTING`.
     fn turn(&mut self, setup: &Setup, folder: &Path) -> Result<()> {
         let node = self.driver.node();
         let others: Vec<(MemberId, SocketAddr)> =

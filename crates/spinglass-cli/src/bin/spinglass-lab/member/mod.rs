@@ -39,7 +39,8 @@ pub(crate) async fn run(options: &agent::Options) -> Result<()> {
     .await
 }
 
-/// A builder for a member's node, with its certificate if the setup names a directory of them.
+/// Returns the builder for a member's node, with its key, certificate and policy if `setup` names a
+/// credentials directory.
 fn builder(setup: &Setup) -> Builder {
     let builder = node::builder(setup);
     match &setup.credentials {

@@ -26,7 +26,8 @@ const RECEIVE_BUFFERS: usize = quinn_udp::BATCH_SIZE;
 /// Bytes of each buffer: the most that receive offload merges.
 const RECEIVE_BYTES: usize = 65_535;
 
-/// Runs until the commands end.
+/// Runs a raw UDP sender or receiver, the benchmark's baseline without any protocol, until the
+/// controller's commands end.
 ///
 /// # Errors
 /// The socket can't be made or used.
@@ -78,7 +79,8 @@ fn bind(setup: &Setup) -> io::Result<UdpSocket> {
     UdpSocket::from_std(socket.into())
 }
 
-/// Sends at full speed, each run of datagrams to every destination.
+/// Sends batches of datagrams to every address in `to` as fast as possible for `seconds`, and
+/// returns how much was sent.
 async fn flood(
     socket: &UdpSocket,
     state: &UdpSocketState,
@@ -111,7 +113,7 @@ async fn flood(
     Ok(sent)
 }
 
-/// The receive buffers, and the counts.
+/// A raw UDP receiver's buffers, and its counts of received datagrams and bytes.
 struct Receiver {
     buffers: Vec<Vec<u8>>,
     tally: Tally,

@@ -14,20 +14,22 @@ use super::payload::Header;
 use super::protocol::{Order, Report, Setup, Step, Tally, Topics};
 use super::{Orders, builder, send_report};
 
-/// A subscribed topic.
+/// One subscription of this member: the requested fraction of the topic's messages, and counts of
+/// what arrived.
 struct Taken {
     rating: Rating,
     came: Arc<Came>,
 }
 
-/// The counts of a topic's events.
+/// Counts of the messages and gap notices received on one topic.
 #[derive(Default)]
 struct Came {
     messages: AtomicU64,
     gaps: AtomicU64,
 }
 
-/// Runs until the commands end.
+/// Runs a member that subscribes to and publishes on many topics, until the controller's commands
+/// end.
 ///
 /// # Errors
 /// The node does not start, or a command can't be carried out.
@@ -98,7 +100,8 @@ async fn count(mut heard: Subscription, came: Arc<Came>) {
     }
 }
 
-/// The member's tally, if each topic had `of_each` messages.
+/// Sums messages and gaps over all subscriptions, and finds the largest deviation from a requested
+/// fraction, given `of_each` messages published per topic.
 fn tally(taken: &[Taken], of_each: u64) -> Tally {
     let mut tally = Tally::default();
     for Taken { rating, came } in taken {

@@ -13,7 +13,7 @@ const MAINTENANCE: u32 = 0x23;
 /// Bits of a server's administrative state that mean that it is drained.
 const DRAINED: u32 = 0x18;
 
-/// A slot for a server in a backend.
+/// The current address, state and weight of one of the fixed server slots in an `HAProxy` backend.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Slot {
     name: String,
@@ -62,7 +62,7 @@ pub(super) fn slots(text: &str) -> Result<Vec<Slot>> {
     Ok(lines.map(slot).collect())
 }
 
-/// A change of one server.
+/// One `set server` command for `HAProxy`, which changes a server's address, weight or state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
     Address(SocketAddr),
@@ -82,14 +82,16 @@ impl fmt::Display for Step {
 
 #[derive(Debug)]
 pub(super) struct Plan<'a> {
-    /// Servers' names with their changes, removals first.
+    /// The changes to apply in order, each with the name of its server slot. Those that take
+    /// servers out of use come first.
     pub(super) steps: Vec<(&'a str, Step)>,
-    /// Set if some instances find no slot.
+    /// An error message, set if the backend has fewer server slots than there are instances in use.
     pub(super) shortage: Option<String>,
 }
 
 impl<'a> Plan<'a> {
-    /// An instance keeps its slot. One that is not in use loses it only if no other is free.
+    /// Computes the changes that make `slots` match the service's instances. Each instance keeps
+    /// its slot; an unused one loses it only if no other slot is free.
     pub(super) fn new(slots: &'a [Slot], all: &[InstanceInfo]) -> Result<Self> {
         let mut unplaced = BTreeMap::<SocketAddr, &InstanceInfo>::new();
         for it in all {
@@ -127,7 +129,7 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// The steps after which a server gets its share of the requests.
+/// Returns the changes needed to give `slot` the instance's weight and make it ready for requests.
 fn activate<'a>(slot: &'a Slot, it: &InstanceInfo, is_new: bool) -> Vec<(&'a str, Step)> {
     let weight = (slot.weight != u32::from(it.weight)).then_some(Step::Weight(it.weight));
     let is_idle = is_new || slot.admin & (MAINTENANCE | DRAINED) != 0;

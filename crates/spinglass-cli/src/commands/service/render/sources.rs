@@ -19,13 +19,14 @@ use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// Maximum number of distinct function calls in one template.
 const CALLS_MAX: usize = 4096;
-/// The longest wait for the store, if there is an earlier result.
+/// The timeout of a store read when a cached result is available as a fallback.
 const STORE_TIMEOUT: Duration = Duration::from_secs(2);
 const STARTING_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) struct Sources<'a> {
     client: &'a Client,
-    /// Whether a file exists that a starting agent's empty answers must not replace.
+    /// Whether the output file already exists. If so, rendering waits for a starting agent instead
+    /// of overwriting the file with empty results.
     has_file: bool,
     last: Results,
     store_error: Option<String>,
@@ -99,7 +100,8 @@ impl<'a> Sources<'a> {
         }
     }
 
-    /// Reads from the store. `None` if that fails, and the call has an earlier result.
+    /// Reads the store keys for a template function call. Returns `None` if the read fails and the
+    /// call has a cached result to fall back on.
     async fn read(
         &mut self,
         call: &Call,

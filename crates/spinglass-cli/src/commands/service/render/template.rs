@@ -9,7 +9,8 @@ use minijinja::{Environment, Error, UndefinedBehavior, Value};
 use serde::Serialize;
 use spinglass_agent::services::InstanceInfo;
 
-/// Steps that a template may take: a loop over thousands of servers needs some hundred thousand.
+/// The maximum number of evaluation steps (fuel) for a template. A loop over thousands of servers
+/// needs a few hundred thousand.
 const STEPS_MAX: u64 = 50_000_000;
 
 /// A call of a template function.
@@ -34,7 +35,7 @@ impl Call {
 
 pub(super) type Results = BTreeMap<Call, Value>;
 
-/// An instance, in a template.
+/// A service instance, with the fields that a template can read.
 #[derive(Debug, Serialize)]
 struct Server {
     address: String,
@@ -65,7 +66,8 @@ impl Server {
     }
 }
 
-/// The result of `service`.
+/// Builds the return value of the template function `service`: the instances that clients should
+/// use, or every instance if `all` is set.
 pub(super) fn servers(instances: &[InstanceInfo], all: bool) -> Value {
     let servers = instances.iter().filter(|it| all || it.used).map(Server::new);
     Value::from(Serde(servers.collect::<Vec<_>>()))
@@ -84,14 +86,14 @@ fn environment() -> Result<Environment<'static>, Error> {
     Ok(environment)
 }
 
-/// Finds the errors that no data can cure.
+/// Checks a template for errors that do not depend on service or store data, such as syntax errors.
 pub(super) fn check(source: &str) -> Result<(), Error> {
     let (text, calls) = evaluate(source, &Results::new());
     if calls.is_empty() { text.map(drop) } else { Ok(()) }
 }
 
-/// Returns the text and the calls that were made. A call without a result gets an empty one, so
-/// text and error mean nothing unless all calls had theirs.
+/// Renders a template and returns the outcome and the function calls it made. Calls missing from
+/// `results` yield empty values, so the outcome is valid only if none was missing.
 pub(super) fn evaluate(source: &str, results: &Results) -> (Result<String, Error>, BTreeSet<Call>) {
     let calls = Arc::new(Mutex::new(BTreeSet::new()));
     let (made, results) = (Arc::clone(&calls), Arc::new(results.clone()));

@@ -26,7 +26,8 @@ impl<'a> TemplateFile<'a> {
         &self.source
     }
 
-    /// Reads the file again.
+    /// Rereads the template file, and adopts an edit once two consecutive reads return the same
+    /// valid text.
     ///
     /// # Errors
     /// It is unreadable or invalid. The former text stays in use.

@@ -16,9 +16,10 @@ pub(super) struct Stream {
 struct Cursor {
     /// The number of the message after the last delivered one.
     next: usize,
-    /// Whether a gap was reported since.
+    /// Whether the subscriber has received a gap notice since its last delivered message.
     has_gap: bool,
-    /// Whether the last delivered message may have been a later one.
+    /// Whether the last delivered message was too short to identify, and may really be a later one
+    /// with the same bytes.
     is_uncertain: bool,
 }
 
@@ -26,10 +27,10 @@ struct Cursor {
 pub(super) enum Arrival {
     /// The message is the next one, or follows a gap.
     InOrder,
-    /// The message is the first, and no gap came before it. The one before it was published at this
-    /// time.
+    /// The subscriber's first message is not the stream's first, and no gap was reported. Holds the
+    /// publish time of the preceding message.
     First(Duration),
-    /// This many messages are missing without a gap.
+    /// This many messages before the delivered one are missing, and no gap was reported.
     Skipped(usize),
     /// The message is a repeat, out of order, or was never published.
     Unexpected,
@@ -43,7 +44,8 @@ pub(super) struct Ledger {
     cursors: BTreeMap<(usize, Stream), Cursor>,
 }
 
-/// A message begins with as much of its number as fits, and goes on with the lowest byte of it.
+/// Builds a payload of `bytes` bytes: as much of the little-endian `number` as fits, padded with
+/// its lowest byte.
 fn payload(number: usize, bytes: usize) -> Vec<u8> {
     let mut payload = vec![number as u8; bytes];
     payload.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, digit)| *byte = digit);

@@ -24,7 +24,8 @@ use crate::world::{Phase, World};
 /// The load of a run ends early at this many deliveries or delivered bytes, so that it stays short.
 const DELIVERIES_MAX: usize = 6_000;
 const DELIVERED_BYTES_MAX: usize = 12 << 20;
-/// The interval at which streams that a subscriber has not completed get a further message.
+/// The interval at which an extra message is published on streams that a subscriber lags on, since
+/// only a later message is guaranteed to reveal a gap.
 const NUDGE_INTERVAL: Duration = Duration::from_secs(3);
 const NUDGES_MAX: usize = 32;
 
@@ -37,11 +38,11 @@ pub(super) struct Topics {
     senders: RefCell<BTreeMap<(MemberId, Incarnation), usize>>,
     /// The topics of each subscriber.
     subscriptions: RefCell<BTreeMap<usize, BTreeSet<usize>>>,
-    /// The publishers whose load has not ended.
+    /// The publishers that have not yet finished publishing their test messages.
     busy: RefCell<BTreeSet<usize>>,
-    /// The length of each stream at the end of its load.
+    /// The number of messages in each stream when its publisher finished the load phase.
     lengths: RefCell<BTreeMap<Stream, usize>>,
-    /// The messages of the load so far, and their bytes.
+    /// The number and total bytes of the messages published so far in the load phase.
     spent: Cell<(usize, usize)>,
 }
 
@@ -49,7 +50,8 @@ fn name(topic: usize) -> String {
     format!("t/{topic}")
 }
 
-/// Checks that a gap without another cause comes with the alarm of a limit.
+/// Checks that some member raises the resource limit alarm `kind` after a gap that no fault or
+/// overload explains.
 async fn expect_alarm(world: Rc<World>, member: Rc<Member>, kind: &'static str) {
     env::sleep(Duration::from_secs(2)).await;
     let is_limited = |it: &Rc<Member>| it.has_alarm(kind);
@@ -247,7 +249,8 @@ impl Topics {
         self.subscriptions.borrow().get(&member.number).is_some_and(|it| it.contains(&stream.topic))
     }
 
-    /// Whether a subscriber has yet to reach the end of a stream's load.
+    /// Whether `member` subscribes to the stream and has not yet reached the last message of its
+    /// load phase.
     fn awaits(&self, member: &Member, stream: Stream) -> bool {
         let (position, _) = self.ledger.borrow().position(member.number, stream);
         self.is_subscribed(member, stream)

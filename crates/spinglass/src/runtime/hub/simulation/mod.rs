@@ -20,7 +20,8 @@ fn messages_that_an_outage_hides_from_a_subscriber_are_reported() {
     verify_seeds(outage_history);
 }
 
-/// In these histories a topic's first sender has left, and the first request for its text fails.
+/// Regression seeds in which a topic's first sender has left, and the first request for the topic
+/// name fails.
 #[test]
 fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
     for seed in [1405, 8713] {
@@ -28,8 +29,9 @@ fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
     }
 }
 
-/// A stream that was first met with old retained packets, a pattern after a subscription by name, a
-/// live reader beside a buffered one, and an only subscriber that waits for its readmission.
+/// Regression seeds: a stream first seen through old retained packets, a pattern after a
+/// subscription by name, a live reader beside a buffered one, and a sole subscriber awaiting
+/// readmission.
 #[test]
 fn rare_outages_are_reported() {
     for seed in [162, 717, 1131, 344] {
@@ -99,7 +101,8 @@ fn random_history(seed: u64) -> Model {
     model
 }
 
-/// Agent 0 publishes during an outage, on a stream that agent 1 may never have received.
+/// Simulates a history in which agent 0 publishes during a network outage, on a stream that agent 1
+/// may never have received.
 fn outage_history(seed: u64) -> Model {
     let rng = &mut Prng::new(seed).fork("outage");
     let mut model = Model::new(seed, 2 + rng.index(3), pick(rng, &[0, 0, 20_000]));

@@ -15,26 +15,28 @@ use crate::pubsub::subscription::{Limits, Queue, Subscription};
 use crate::runtime::linger::{Linger, is_synchronizing};
 
 pub(super) const TOPICS: [&str; 2] = ["t/a", "t/b"];
-/// A reader is owed the messages that are published this long after it has subscribed.
+/// A subscriber must receive every message published at least this many milliseconds after it
+/// subscribed.
 const KNOWN_MS: u64 = 1000;
 /// A message or its gap must arrive within this time.
 pub(super) const SETTLE_MS: u64 = 12_000;
 
-/// The options of `recv`.
+/// The options of a simulated subscriber, modelled on the `recv` command.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Options {
-    /// `None` is a pattern for all topics.
+    /// The index into `TOPICS` to subscribe to; `None` subscribes by a pattern that matches all of
+    /// them.
     pub(super) topic: Option<usize>,
     pub(super) is_buffered: bool,
     pub(super) is_latest: bool,
-    /// Only messages with even numbers.
+    /// Whether the subscriber filters for messages with even numbers.
     pub(super) is_filtered: bool,
-    /// The subscriber has a short queue, and reads it only at its end.
+    /// Whether the subscriber has a short queue, which it reads only when the subscription ends.
     pub(super) is_slow: bool,
     pub(super) rating: Rating,
 }
 
-/// One run of `send`.
+/// The parameters of a simulated series of messages, like one run of the `send` command.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Publication {
     pub(super) topic: usize,
@@ -87,7 +89,8 @@ impl Reader {
     }
 }
 
-/// A payload is a key's letter, `=`, the message's number, and padding.
+/// Extracts a test message's number from its payload, which is a key letter, `=`, the number, and
+/// padding.
 fn number(message: &Message) -> usize {
     usize::from_le_bytes(*message.payload[2..].first_chunk().unwrap())
 }
@@ -116,7 +119,7 @@ impl Model {
         Self { network, agents, allows_gaps: loss_ppm > 0, published, readers, history }
     }
 
-    /// Without loss, a gap is a failure unless this was called.
+    /// Accepts reported gaps in verification. By default they fail a run that has no packet loss.
     pub(super) const fn allow_gaps(&mut self) {
         self.allows_gaps = true;
     }
@@ -260,7 +263,8 @@ impl Model {
         }
     }
 
-    /// Ends the retention of the messages that those from number `first` on have displaced.
+    /// Marks the messages that are no longer retained because messages numbered `first` and up have
+    /// displaced them.
     fn expire(&mut self, keep: Keep, first: usize) {
         let (stream, at_ms) = (self.published[first].message.stream, self.published[first].at_ms);
         let mut keys = BTreeSet::new();
@@ -281,7 +285,8 @@ impl Model {
         self.readers[reader].messages().map(number).collect()
     }
 
-    /// Checks all readers. Returns how many messages they were owed.
+    /// Checks that each subscriber got every required message in order, or a notice of its loss.
+    /// Returns the number of required messages.
     pub(super) fn verify(mut self) -> Result<usize, String> {
         self.readers.iter_mut().for_each(Reader::read);
         let verify = |(index, reader)| {

@@ -59,14 +59,15 @@ impl Host for Outside {
 }
 
 struct Member {
-    /// The seed of its identity.
+    /// The random seed from which the member's identity is derived.
     name: u64,
     driver: Driver,
     outside: Outside,
     due: Option<Instant>,
 }
 
-/// A member is named by its port. A new one takes the lowest free port, as scripts reuse theirs.
+/// A simulated network whose members are identified by port. A new member takes the lowest free
+/// port, as scripts reuse theirs.
 pub(super) struct Network {
     members: Vec<Option<Member>>,
     /// Datagrams by arrival and serial number, with source and destination.
@@ -96,7 +97,8 @@ impl Network {
         Now { monotonic: self.time, wall_ms }
     }
 
-    /// Starts a member whose seed is one of the first `agents`.
+    /// Starts a member that joins through a random one of the first `agents` members. Returns its
+    /// index.
     pub(super) fn join(&mut self, agents: usize) -> usize {
         let index = self.members.iter().position(Option::is_none).unwrap_or(self.members.len());
         self.members.resize_with(self.members.len().max(index + 1), || None);
@@ -137,7 +139,8 @@ impl Network {
         self.members[member].as_ref().unwrap().driver.node()
     }
 
-    /// Gives a member one input, and moves its outputs.
+    /// Runs one event-loop iteration of a member: applies `input`, delivers the events, and sends
+    /// the datagrams.
     pub(super) fn turn<T>(
         &mut self,
         index: usize,

@@ -11,13 +11,13 @@ use tokio::time::{timeout, timeout_at};
 
 use super::client::Client;
 
-/// Connections to each listener that send nothing.
+/// The number of connections that the abuse phase opens to each listener without sending anything.
 const HALF_OPEN: usize = 500;
-/// Clients that ask for much and read nothing.
+/// The number of abusive SQL clients that request a large result and never read it.
 const SLOW_READERS: usize = 20;
-/// Clients that send one endless query after the other.
+/// The number of abusive SQL clients that send one non-terminating query after another.
 const GREEDY: usize = 6;
-/// Connections that send malformed messages.
+/// The number of connections on which the abuse phase sends malformed messages.
 const MALFORMED: usize = 2000;
 /// A slow reader's query, whose answer has some megabytes.
 const MUCH: &str = "SELECT hex(zeroblob(900000)) FROM generate_series(1, 8)";
@@ -25,7 +25,8 @@ const MUCH: &str = "SELECT hex(zeroblob(900000)) FROM generate_series(1, 8)";
 const ENDLESS: &str = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) \
                        SELECT count(*) FROM r a, r b";
 
-/// The number of abuses of each kind.
+/// Counts of the silent connections, malformed messages, endless queries and slow readers that the
+/// abuse phase produced.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Done {
     pub(super) half_open: usize,

@@ -8,9 +8,9 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// Version 3.0 of the protocol.
+/// The code for version 3.0 of the PostgreSQL wire protocol, sent in the startup message.
 const PROTOCOL: u32 = 3 << 16;
-/// How long an answer may take.
+/// How long the client waits for the SQL server's complete response.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum length of a message from the server.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
@@ -33,7 +33,7 @@ impl Client {
         Ok(client)
     }
 
-    /// Sends a statement.
+    /// Sends an SQL statement as a simple query, without reading the response.
     pub(super) async fn send(&mut self, sql: &str) -> Result<()> {
         let length = u32::try_from(sql.len() + 5)?;
         let message = [b"Q", &length.to_be_bytes()[..], sql.as_bytes(), b"\0"].concat();
@@ -46,7 +46,7 @@ impl Client {
         self.answer().await
     }
 
-    /// Reads an answer. Returns the number of rows.
+    /// Reads the server's response within `ANSWER_TIMEOUT`, and returns the number of rows in it.
     async fn answer(&mut self) -> Result<usize> {
         timeout(ANSWER_TIMEOUT, self.rows()).await.context("no answer within a minute")?
     }

@@ -56,25 +56,25 @@ pub(crate) struct Doors {
     seed: u64,
 }
 
-/// Agents that are the seeds of all others.
+/// The number of seed addresses through which each agent joins the fleet.
 const SEEDS: usize = 3;
-/// How long the agent that is a process may take to start.
+/// The startup timeout of the agent under test, which runs as a separate process.
 const START_TIME: Duration = Duration::from_secs(30);
-/// How long the agents may take to become one system.
+/// How long the agents may take to discover each other and form one fleet.
 const FORM_TIME: Duration = Duration::from_secs(600);
-/// Number of queries for all hosts.
+/// How many times the SQL query for all hosts is repeated to measure its latency.
 const QUERIES: usize = 21;
-/// Number of idle connections.
+/// The number of idle SQL connections that are opened to measure their memory cost.
 const IDLE_CONNECTIONS: usize = 100;
-/// The interval between probes of the agent's delay.
+/// The interval between the requests that measure the agent's response latency on its Unix socket.
 const PROBE_INTERVAL: Duration = Duration::from_millis(20);
-/// The pause between two queries for all hosts, and the time after the abuse until all clients are
-/// gone.
+/// The pause between two timed queries for all hosts. `AFTER` is the wait for all abusive clients
+/// to disconnect.
 const BETWEEN_QUERIES: Duration = Duration::from_millis(200);
 const AFTER: Duration = Duration::from_secs(3);
 const HOSTS: &str = "SELECT zone, id, load FROM hosts";
 
-/// Delays of answers, in milliseconds.
+/// Percentiles of the agent's response latency on its Unix socket, in milliseconds.
 #[derive(Debug, Serialize)]
 struct Late {
     p50_ms: f64,
@@ -83,7 +83,8 @@ struct Late {
     probes: usize,
 }
 
-/// The results of `lab doors`.
+/// The results of `lab doors`: one agent's query performance, idle cost, and latency under abusive
+/// clients.
 #[derive(Debug, Serialize)]
 struct Report {
     agents: usize,
@@ -100,17 +101,18 @@ struct Report {
 /// Query latency and throughput.
 #[derive(Debug, Serialize)]
 struct Answers {
-    /// Rows of the query for all hosts, and the time that it took.
+    /// The number of rows that the query for all hosts returned. The next two fields give its
+    /// latency.
     hosts: usize,
     hosts_p50_ms: f64,
     hosts_most_ms: f64,
-    /// Queries of a zone in memory, by one client: per second, and per second of the agent's
-    /// processor time.
+    /// Queries per second that one client achieves on a zone answered from memory.
+    /// `local_per_core_second` is per second of the agent's CPU time.
     local_per_second: f64,
     local_per_core_second: f64,
 }
 
-/// The costs of the agent, left alone with all listeners open.
+/// The memory, CPU use and response latency of the idle agent, with all its listeners open.
 #[derive(Debug, Serialize)]
 struct Alone {
     /// The number of idle connections, and the memory that they take.
@@ -135,7 +137,8 @@ struct Abused {
     after_resident_bytes: u64,
 }
 
-/// Runs `lab doors`.
+/// Runs `lab doors`: measures one agent's SQL performance, idle cost, and latency while clients
+/// abuse its listeners.
 ///
 /// # Errors
 /// The agents can't be run, or do not become one system.
@@ -239,8 +242,8 @@ async fn abused(agent: &Agent, seed: u64, lasts: Duration) -> Result<Abused> {
     })
 }
 
-/// Starts all agents but one: the first ones in that agent's region, all others in regions of a
-/// quarter of its size.
+/// Starts the in-process agents. The first ones fill the region of the agent under test, and the
+/// rest form regions a quarter of that size.
 async fn start(options: &Doors, key: [u8; 32]) -> Result<Vec<Node>> {
     let mut rng = Prng::new(options.seed).fork("seeds");
     let mut nodes: Vec<Node> = Vec::new();
@@ -290,8 +293,8 @@ async fn local(agent: &Agent, client: &mut Client, lasts: Duration) -> Result<(f
     Ok((f64::from(asked) / seconds, f64::from(asked) / used))
 }
 
-/// Measures the delay of the agent's answers during `during`: the thread that runs its rounds also
-/// serves its socket.
+/// Measures the agent's response latency on its Unix socket while `during` runs. One thread serves
+/// that socket and the gossip rounds, so this shows their delay too.
 async fn late<T>(socket: &PathBuf, during: impl Future<Output = T>) -> Result<(Late, T)> {
     let mut stream = BufReader::new(UnixStream::connect(socket).await?);
     let mut taken = Vec::new();
@@ -327,7 +330,7 @@ async fn late<T>(socket: &PathBuf, during: impl Future<Output = T>) -> Result<(L
     Ok((Late { p50_ms, p99_ms, most_ms, probes: taken.len() }, outcome))
 }
 
-/// The agent that is a process of its own.
+/// The agent under test, which runs as a separate process, and its listeners' addresses.
 #[derive(Debug)]
 struct Agent {
     process: Child,
@@ -335,7 +338,7 @@ struct Agent {
     sql: SocketAddr,
     http: SocketAddr,
     socket: PathBuf,
-    /// Dropped after the process, which writes there.
+    /// The agent's temporary directory. It is dropped after `process`, which writes there.
     _folder: Scratch,
 }
 

@@ -17,7 +17,8 @@ use crate::member::reach;
 use crate::output::Format;
 use crate::processes::{processor_seconds, resident};
 
-/// Multicast rests, since no agent publishes, and two thousand agents would exchange empty digests.
+/// A multicast gossip interval long enough to disable it: no agent publishes, and two thousand
+/// agents would only exchange empty digests.
 const MULTICAST_ROUND: Duration = Duration::from_secs(3600);
 
 /// Measures how updates spread, and the cost of idle agents.

@@ -72,23 +72,26 @@ pub(crate) struct Fleet {
     seed: u64,
 }
 
-/// Agents that are at first the seeds of all others.
+/// The number of seed agents through which each other agent initially joins the fleet.
 const SEEDS: usize = 3;
-/// How long the agents may take to become one system, at first and after an outage. Two thousand
+/// How long the agents may take to form one fleet, at the start and after an outage. Two thousand
 /// agents that start alone at the same time take some five minutes.
 const FORM_TIME: Duration = Duration::from_secs(900);
-/// Rounds after which an update counts as lost.
+/// The number of gossip rounds after which a table update that has not reached every agent counts
+/// as lost.
 const ROUNDS_MAX: u32 = 120;
-/// Rounds between the last change and the measurement of idle agents: traffic is even by then.
+/// The number of gossip rounds to wait after the last change before measuring idle agents, so that
+/// traffic has settled.
 const SETTLE_ROUNDS: u32 = 20;
-/// The summary to install at the root: its name and text. An update sets the load.
+/// The name and SQL of the summary function installed at the root zone. Each measured update sets
+/// the `load` attribute that it aggregates.
 const SUMMARY: (&str, &str) = ("load", "SELECT MAX(load) AS load FROM zone");
-/// The attribute that counts the agents.
+/// The summary attribute that holds the number of agents in a zone.
 const COUNT: &str = "nmembers";
 /// Maximum number of files that an agent keeps open in this process: its pipes, or its socket.
 const FILES_PER_AGENT: u64 = 4;
 
-/// The cost of an idle agent.
+/// The measured memory, CPU use and network traffic of an idle agent.
 #[derive(Debug, Serialize)]
 struct Idle {
     seconds: f64,
@@ -98,24 +101,26 @@ struct Idle {
     resident_bytes_max: f64,
     /// Mean bytes per agent without the pages of the program's file, which all agents share.
     private_bytes: f64,
-    /// Percent of one core.
+    /// The mean CPU use per idle agent, in percent of one core.
     processor_percent: f64,
     bytes_per_second: f64,
     datagrams_per_second: f64,
 }
 
-/// The recovery from the outage.
+/// How quickly the fleet formed again after all agents were killed and restarted without seeds.
 #[derive(Debug, Serialize)]
 struct Outage {
-    /// Seconds from the first start until every agent receives.
+    /// Seconds from the first agent's restart until every agent is running and listening.
     up_seconds: f64,
-    /// Seconds from the first start until every agent's root counts all agents.
+    /// Seconds from the first agent's restart until the root zone's summary counts all agents, at
+    /// every agent.
     whole_seconds: f64,
-    /// Mean number of addresses that an agent remembered.
+    /// The mean number of peer addresses that an agent had saved to disk before the outage.
     remembered: f64,
 }
 
-/// The results of `lab fleet`.
+/// The results of `lab fleet`: time to join, update propagation delay, idle cost and outage
+/// recovery.
 #[derive(Debug, Serialize)]
 struct Report {
     agents: usize,
@@ -123,7 +128,8 @@ struct Report {
     levels: usize,
     round_ms: u64,
     mode: &'static str,
-    /// Seconds from the first start until every agent's root counted all agents.
+    /// Seconds from the first agent's start until the root zone's summary counted all agents, at
+    /// every agent.
     join_seconds: f64,
     /// For each update, the rounds until every agent had it.
     rounds: Vec<f64>,
@@ -136,7 +142,8 @@ struct Report {
     seed: u64,
 }
 
-/// Runs `lab fleet`.
+/// Runs `lab fleet`: starts agents on real sockets, and measures update propagation and idle cost,
+/// or recovery from an outage.
 ///
 /// # Errors
 /// The agents can't be run, or do not become one system.
@@ -189,7 +196,7 @@ pub(super) fn allow_files(files: u64) -> Result<()> {
     Ok(())
 }
 
-/// The experiment's parameters, for both kinds of fleets.
+/// The parameters of `lab fleet`, whether agents run in this process or as separate processes.
 struct Plan {
     agents: usize,
     shape: Shape,
@@ -232,13 +239,14 @@ impl Plan {
         self.shape.region(agent).as_str().to_owned()
     }
 
-    /// The agent that sets the attribute, for each update.
+    /// Returns, for each measured update, the index of the randomly chosen agent that makes it.
     fn sources(&self) -> Vec<usize> {
         let mut rng = Prng::new(self.seed).fork("fleet");
         (0..self.updates).map(|_| rng.index(self.agents)).collect()
     }
 
-    /// Rounds between two moments of the machine's monotonic clock.
+    /// Converts the interval between two monotonic timestamps, in nanoseconds, to a number of
+    /// gossip rounds.
     fn rounds_between(&self, from_ns: u64, to_ns: u64) -> f64 {
         to_ns.saturating_sub(from_ns) as f64 / 1e9 / self.round.as_secs_f64()
     }

@@ -40,7 +40,8 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
     Ok(())
 }
 
-/// Kills all agents, starts them again without seeds, and waits until they are one system.
+/// Kills all agents, restarts them without seeds, and measures how long they take to form one fleet
+/// again.
 pub(super) async fn outage(plan: &Plan, report: &mut Report, format: Format) -> Result<()> {
     std::fs::create_dir_all(&plan.memory)
         .with_context(|| format!("cannot make {}", plan.memory.display()))?;
@@ -95,7 +96,8 @@ fn setups(plan: &Plan) -> Vec<Setup> {
     (0..plan.agents).map(setup).collect()
 }
 
-/// The agents run the agent's program, so that its memory is measured.
+/// Returns a launcher for the real agent executable, so that measured memory is that of the shipped
+/// program.
 fn launcher() -> Result<Launcher> {
     Ok(Launcher { program: Program::Ours(agent_program()?), places: Vec::new() })
 }
@@ -104,7 +106,8 @@ fn watch(name: &str, number: f64) -> Order {
     Order::Watch(Watch { name: name.into(), number })
 }
 
-/// Starts the agents, and waits until each one's root counts all of them.
+/// Starts the agent processes, and waits until the root zone's summary counts all of them at each
+/// agent.
 async fn form(
     plan: &Plan,
     setups: &[Setup],

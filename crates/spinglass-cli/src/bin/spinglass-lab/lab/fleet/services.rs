@@ -22,11 +22,13 @@ const WITHIN: Duration = Duration::from_secs(120);
 #[derive(Debug, Serialize)]
 pub(super) struct Served {
     services: u16,
-    /// Memory and traffic of an agent, beyond those without services.
+    /// The extra resident memory per agent, in bytes, compared with running no services. The next
+    /// field is the extra traffic.
     pub(super) more_bytes: f64,
     pub(super) more_bytes_per_second: f64,
     deaths: usize,
-    /// The time until the last agent of the region stops using a dead machine.
+    /// The median time in seconds until the last agent of the region stops using a dead machine's
+    /// services.
     pub(super) gone_p50_s: Option<f64>,
     pub(super) gone_p99_s: Option<f64>,
 }
@@ -74,7 +76,8 @@ impl Mortal {
     }
 }
 
-/// Kills agents of the first region, and replaces them. Returns how long each one stayed in use.
+/// Kills and replaces agents in the first region. Returns, for each, the seconds until no agent
+/// there used its services.
 async fn deaths(
     plan: &Plan,
     agents: Vec<(Arc<Node>, Registry)>,
@@ -109,7 +112,8 @@ async fn deaths(
     Ok(times)
 }
 
-/// Waits until all agents use a machine, or none does.
+/// Waits until the service instance on member `id` is usable at all `agents` or, if `wanted` is
+/// false, at none.
 async fn await_use(agents: &[(Arc<Node>, Registry)], id: MemberId, wanted: bool) -> Result<()> {
     let is_so = |seen: &Arc<Catalogue>| {
         usable(&seen.get(&name(0))).iter().any(|it| it.member == Some(id)) == wanted
@@ -120,7 +124,8 @@ async fn await_use(agents: &[(Arc<Node>, Registry)], id: MemberId, wanted: bool)
     Ok(())
 }
 
-/// Lets every agent offer services, and then kills some.
+/// Registers services at every agent and measures their idle cost, then kills some agents and times
+/// how long their services stay in use.
 pub(super) async fn measure(
     plan: &Plan,
     nodes: Vec<Arc<Node>>,

@@ -11,16 +11,18 @@ use tokio::time::sleep;
 
 use super::{Idle, Plan, SETTLE_ROUNDS, inside};
 
-/// An agent's cost beyond that of one that does not wait for such calls.
+/// The extra idle cost of an agent that has the store and witness roles enabled but never uses
+/// them.
 #[derive(Debug, Serialize)]
 pub(super) struct Unused {
     pub(super) more_bytes: f64,
     pub(super) more_bytes_per_second: f64,
-    /// Percent of one core.
+    /// The extra CPU use per agent, in percent of one core.
     pub(super) more_processor_percent: f64,
 }
 
-/// Lets every agent wait for such calls, as `spinglass agent` does.
+/// Enables the store and witness roles at every agent, as `spinglass agent` does, and measures the
+/// idle cost added to `before`.
 pub(super) async fn measure(plan: &Plan, nodes: &[Arc<Node>], before: &Idle) -> Result<Unused> {
     let _stores: Vec<Store> = nodes.iter().map(|node| Store::new(node)).collect();
     let _lending: JoinSet<()> = nodes.iter().map(|node| node.serve_as_witness()).collect();

@@ -12,17 +12,19 @@ use spinglass_core::crypto::{Epoch, Salt};
 use spinglass_core::link::{Boot, BootName, Header, HeaderBoot};
 use spinglass_core::{MemberId, Prng};
 
-/// Bytes of a datagram: enough that checking its tag costs something.
+/// The size of each fabricated datagram: large enough that checking its authentication tag has a
+/// real cost.
 const BYTES: usize = 400;
-/// Number of different datagrams, which are sent in turn.
+/// The number of distinct fabricated datagrams that the flood cycles through.
 const KINDS: usize = 1024;
-/// The interval between batches.
+/// The interval at which the flood thread sends a batch of datagrams.
 const TICK: Duration = Duration::from_millis(1);
 /// Maximum duration of a flood, whatever its controller does.
 const LONGEST: Duration = Duration::from_secs(600);
 
-/// Datagrams with valid headers and random content. Half of them name an unknown boot. The others
-/// hold all that a key is derived from, so a receiver must derive it and check the tag.
+/// Builds datagrams with valid headers and random content. Half name an unknown process start
+/// (boot); the rest carry all inputs of key derivation, so a receiver must derive a key and check
+/// the tag.
 pub(super) fn datagrams(seed: u64) -> Vec<Vec<u8>> {
     let mut rng = Prng::new(seed).fork("garbage");
     let mut word = || rng.next_u64().to_le_bytes();

@@ -61,7 +61,8 @@ pub(crate) struct Flood {
     fixed_port: bool,
 }
 
-/// The results of one variant under one flood, over all seeds.
+/// The simulated delay and delivery of one protocol variant at one flood intensity, aggregated over
+/// all seeds.
 #[derive(Debug, Serialize)]
 struct Cell {
     variant: Variant,
@@ -76,15 +77,17 @@ struct Cell {
     removed: u64,
 }
 
-/// The growth of a variant's delay with the flood: its rounds under the largest one, divided by
-/// those under a smaller one.
+/// How a protocol variant's delay grows with the flood: its gossip rounds under the heaviest flood,
+/// divided by those under a lighter one.
 #[derive(Debug, Serialize)]
 struct Growth {
     variant: Variant,
-    /// Relative to a quarter of the largest flood, if that was run: in rounds begun, and exactly.
+    /// The delay under the heaviest flood divided by that under a quarter of it, if that was run,
+    /// in whole rounds begun. `over_quarter_exact` uses fractional rounds.
     over_quarter: Option<f64>,
     over_quarter_exact: Option<f64>,
-    /// Relative to the smallest flood, in rounds begun.
+    /// The delay under the heaviest flood divided by that under the lightest, counted in whole
+    /// gossip rounds begun.
     over_least: f64,
 }
 
@@ -97,16 +100,19 @@ struct Found {
     seconds: u64,
     seeds: u64,
     seed: u64,
-    /// Members declared dead, over all observers, with the whole protocol.
+    /// How often a member was declared dead, summed over all observers, in the runs with all of the
+    /// protocol's defences enabled.
     removed: u64,
     growth: Vec<Growth>,
     cells: Vec<Cell>,
 }
 
-/// The target: maximum growth relative to a quarter of the largest flood.
+/// The pass threshold: the largest allowed ratio of the delay under the heaviest flood to that
+/// under a quarter of it.
 const GROWTH_MAX: f64 = 1.2;
 
-/// Runs the flood experiment.
+/// Runs `lab flood`, which measures delivery while some members are flooded with fabricated
+/// datagrams, in the simulator or with real processes.
 ///
 /// # Errors
 /// The processes can't be run, or standard output can't be written.

@@ -15,40 +15,45 @@ use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 use crate::statistics::mean;
 
-/// The experiment's parameters.
+/// The parameters of `lab flood --real`, in which member processes are flooded with fabricated
+/// datagrams.
 #[derive(Debug)]
 pub(super) struct Experiment {
-    /// Members, the sender included.
+    /// The number of member processes, including the sender.
     pub(super) members: usize,
     /// The number of flooded members, which are the last ones.
     pub(super) flooded: usize,
     /// Fabricated datagrams per second to each flooded member.
     pub(super) flood: u32,
-    /// Duration in seconds.
+    /// How long the sender publishes during the flood, in seconds.
     pub(super) seconds: u64,
-    /// Receive answers at the usual port, without extra ports.
+    /// Whether members receive replies on their well-known, flooded port instead of on separate
+    /// reply ports.
     pub(super) fixed_port: bool,
-    /// The seed of the fabricated datagrams.
+    /// The random seed from which the fabricated datagrams are generated.
     pub(super) seed: u64,
 }
 
-/// Messages per second, as in Drum's measurements.
+/// The sender's rate in messages per second, as in the paper on the Drum multicast protocol.
 const RATE: f64 = 40.0;
-/// Bytes of each message.
+/// The size in bytes of each message that the sender publishes.
 const BYTES: usize = 1024;
 const BIN: Duration = Duration::from_millis(500);
-/// Bins before the first one that counts, in which members notice the flood.
+/// The number of initial 500 ms sample bins excluded from the results, while members detect the
+/// flood.
 const LEAD_BINS: usize = 4;
-/// Seconds that a run may take. A shorter one has no bin that counts, and a longer one would
-/// outlast the flood, which ends by itself after ten minutes.
+/// The allowed durations of a run in seconds. A shorter one has no samples after the warm-up, and a
+/// longer one would outlast the flood, which stops after ten minutes.
 const SECONDS: RangeInclusive<u64> = 3..=580;
 /// How long members may take at the end to catch up with the sender.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
-/// The targets: minimum shares of the offered rate at healthy members, and at flooded ones.
+/// The minimum fraction of the offered rate that each unflooded member must receive to pass.
+/// `FLOODED_MIN` applies to flooded members.
 const HEALTHY_MIN: f64 = 0.99;
 const FLOODED_MIN: f64 = 0.95;
 
-/// The results of the healthy members, or of the flooded ones.
+/// The delivery rate, latency and counters of one class of receivers: either the flooded members or
+/// the others.
 #[derive(Debug, Serialize)]
 struct Side {
     members: usize,
@@ -72,7 +77,7 @@ struct Report {
     flood_per_second: f64,
     healthy: Side,
     flooded: Side,
-    /// Members declared dead, over all observers.
+    /// How often a member was declared dead, summed over all receivers.
     removed: u64,
     processor_seconds: f64,
 }

@@ -67,7 +67,8 @@ struct Report {
 /// Maximum percentage of hostile members at which all honest messages must arrive.
 const REACHED_AT_MOST: usize = 20;
 
-/// Runs the experiment for each percentage.
+/// Runs `lab insiders`: measures delivery among honest members for each percentage of hostile ones,
+/// or once with real processes.
 ///
 /// # Errors
 /// Standard output can't be written.

@@ -13,26 +13,27 @@ use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 
-/// Messages per second, as in Drum's measurements.
+/// The sender's rate in messages per second, as in the paper on the Drum multicast protocol.
 const RATE: f64 = 40.0;
 const BIN: Duration = Duration::from_millis(500);
 /// How long members may take at the end to catch up with the sender.
 const SETTLE_TIME: Duration = Duration::from_secs(5);
 
-/// The experiment's parameters.
+/// The parameters of `lab insiders --real`, in which some certified member processes turn hostile.
 #[derive(Debug)]
 pub(super) struct Experiment {
-    /// Members, the sender included.
+    /// The number of member processes, including the sender and the hostile ones.
     pub(super) members: usize,
     /// The number of members that turn hostile, which are the last ones.
     pub(super) badboys: usize,
-    /// Duration in seconds.
+    /// How long the sender publishes, in seconds.
     pub(super) seconds: u64,
     /// Bytes per message.
     pub(super) bytes: usize,
 }
 
-/// The results at the honest members.
+/// The delivery, latency and forgery counts measured at the honest members in `lab
+/// insiders --real`.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,

@@ -20,23 +20,25 @@ use crate::sleepers::Sleepers;
 use crate::statistics::median;
 use crate::testbed::{Network, Testbed};
 
-/// The share of slots in which the sleeper is stopped.
+/// The fraction of time slots in which a deliberately paused member (sleeper) is stopped.
 const ASLEEP: f64 = 0.8;
 /// The random seed of the sleep schedule.
 const SEED: u64 = 1;
-/// Runs of each eager sender. The number is odd, so that the median is one of them.
+/// The number of pairs of full-speed runs, without and with paused members. It is odd, so that the
+/// median is a measured value.
 const PAIRS: usize = 5;
-/// Time for the sleeper to catch up after it has woken.
+/// How long a paused member is given to catch up after it resumes.
 const CATCH_UP_TIME: Duration = Duration::from_secs(10);
 
-/// The result of one system.
+/// One messaging system's throughput and losses with and without paused members.
 #[derive(Debug, Serialize)]
 struct Run {
     #[serde(flatten)]
     system: System,
     members: usize,
     sleepers: usize,
-    /// Messages per second at the slowest healthy member: while nobody sleeps, and while some do.
+    /// Messages per second at the slowest healthy member while no member is paused.
+    /// `asleep_per_second` is the rate while some are.
     calm_per_second: f64,
     asleep_per_second: f64,
     asleep_over_calm: f64,
@@ -44,11 +46,11 @@ struct Run {
     offered_per_second: f64,
     /// The lowest share of the offered messages that a healthy member received.
     healthy_share: f64,
-    /// The rate of the slowest healthy member over the offered one.
+    /// The slowest healthy member's receive rate, divided by the offered rate.
     healthy_over_offered: f64,
-    /// The share that the worst sleeper lacks in the end.
+    /// The fraction of messages that the worst-off paused member still lacks after catching up.
     sleeper_missed_share: f64,
-    /// Messages that the sleeper neither received nor saw reported as a gap.
+    /// The number of messages that paused members neither received nor saw reported as a gap.
     #[serde(rename = "sleeper_untold")]
     sleeper_unreported: u64,
 }
@@ -62,7 +64,8 @@ struct Report {
     others: Vec<Run>,
 }
 
-/// Runs the measurement.
+/// Measures how paused members affect each messaging system's throughput, and prints the
+/// comparison.
 ///
 /// # Errors
 /// A member can't be started, or does not answer.
@@ -77,7 +80,7 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
     outcome
 }
 
-/// Measures all systems in turn, and adds their runs.
+/// Measures each messaging system at each group size, and appends the results to `report`.
 async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result<Verdict> {
     for members in &options.members {
         let least = usize::from(options.sleepers) + 2;
@@ -147,13 +150,15 @@ fn healthy(measured: &Measured, sleepers: usize) -> &[Tally] {
     &measured.receivers[..measured.receivers.len().saturating_sub(sleepers)]
 }
 
-/// Messages of `published` that are missing without a gap that says so.
+/// Returns how many of the `published` messages a paused member missed without getting a gap
+/// notice.
 fn unreported(sleeper: &Tally, published: u64) -> u64 {
     let after_last = if sleeper.gap_at_end { 0 } else { published.saturating_sub(sleeper.next) };
     sleeper.missing_untold + after_last
 }
 
-/// Publishes while the last members sleep in this share of all slots, and then lets them catch up.
+/// Publishes `load` while the last `sleepers` members are paused for the fraction `asleep` of the
+/// time, then lets them catch up.
 async fn step(
     processes: &mut Processes,
     load: Load,

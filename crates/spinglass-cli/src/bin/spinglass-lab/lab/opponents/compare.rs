@@ -7,18 +7,19 @@ use super::{Run, What};
 use crate::search::Sender;
 use crate::statistics::median;
 
-/// A system's figures for a size of the group and a sender, as medians over the runs.
+/// The median results over repeated runs, for one messaging system, group size and sender mode.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Medians {
     #[serde(flatten)]
     pub(super) system: System,
     pub(super) members: usize,
     pub(super) sender: Sender,
-    /// Messages per second, or 0 if the rate was not sustained. In `eager`, every rate counts.
+    /// The median rate in messages per second. A run whose rate was not sustained counts as 0,
+    /// except in the `eager` benchmark.
     pub(super) messages_per_second: f64,
     /// The delivered rate, whether or not it was sustained.
     pub(super) delivered_per_second: f64,
-    /// The lowest rate of all runs over the median.
+    /// The lowest rate among the runs divided by the median rate, as a measure of variation.
     least_over_median: f64,
     /// The lowest share of delivered messages in any run.
     pub(super) delivered_share: f64,
@@ -28,21 +29,23 @@ pub(super) struct Medians {
     pub(super) ramp_seconds: Option<f64>,
 }
 
-/// Our figures, and their ratios to the best of the other systems.
+/// Spinglass's median results, and their ratios to the best of the competing systems.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Comparison {
     #[serde(flatten)]
     pub(super) medians: Medians,
-    /// Our rate over the highest one of the others at their defaults, by whichever sender.
+    /// Spinglass's rate divided by the best rate of any competing system at its default settings,
+    /// in any sender mode.
     pub(super) rate_over_best: Option<f64>,
     pub(super) rate_over_best_tls: Option<f64>,
     pub(super) rate_over_baseline: Option<f64>,
-    /// At a given rate: ours over the lowest of the others at their defaults.
+    /// Spinglass's median latency divided by the lowest among the competing systems at their
+    /// defaults. Set only when all run at the same rate.
     pub(super) p50_over_best: Option<f64>,
     pub(super) cpu_over_best: Option<f64>,
 }
 
-/// The medians of each system, size of the group and sender.
+/// Groups `runs` by messaging system, group size and sender mode, and returns each group's medians.
 pub(super) fn medians(what: What, runs: &[Run]) -> Vec<Medians> {
     let key = |run: &Run| (run.system.clone(), run.members, run.sender);
     let mut groups: Vec<Vec<&Run>> = Vec::new();
@@ -83,7 +86,7 @@ pub(super) fn medians(what: What, runs: &[Run]) -> Vec<Medians> {
     groups.into_iter().map(of_group).collect()
 }
 
-/// Compares our runs with those of the others in groups of the same size.
+/// Compares Spinglass's runs with those of the other messaging systems at the same group size.
 pub(super) fn compare(what: What, runs: &[Run]) -> Vec<Comparison> {
     let all = medians(what, runs);
     let compared = |ours: &Medians| {

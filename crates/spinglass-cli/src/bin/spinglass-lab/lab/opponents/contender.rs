@@ -13,7 +13,8 @@ use crate::processes::{Processes, Program};
 use crate::scratch::Scratch;
 use crate::testbed::Testbed;
 
-/// A system's part in the comparison.
+/// Whether a benchmarked system is the Spinglass under test, a baseline version of it, or a
+/// competitor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Role {
@@ -21,13 +22,14 @@ pub(super) enum Role {
     Ours,
     /// Another version of Spinglass.
     Baseline,
-    /// Another system at its defaults.
+    /// A competing messaging system with its default settings.
     Peer,
-    /// Another system with TLS.
+    /// A competing messaging system with TLS enabled.
     PeerTls,
 }
 
-/// A system's name, and how it protects messages, which stands beside each of its figures.
+/// The labels shown with a benchmarked system's results: its name, and how it encrypts or
+/// authenticates messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct System {
     pub(super) name: String,
@@ -36,18 +38,18 @@ pub(super) struct System {
     pub(super) role: Role,
 }
 
-/// A system that takes part.
+/// A messaging system to benchmark, with the executable and options for starting its members.
 #[derive(Debug)]
 pub(super) struct Contender<'a> {
     options: &'a Opponents,
     role: Role,
-    /// `None` is the running program.
+    /// The executable that runs this system's members. `None` means the current program.
     program: Option<&'a Path>,
     mode: Mode,
     through: Through,
 }
 
-/// A system's running members.
+/// The running member processes of one benchmarked system, and their temporary files.
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) processes: Processes,
@@ -56,7 +58,8 @@ pub(super) struct Group {
 }
 
 impl<'a> Contender<'a> {
-    /// All systems in the order of their turns: this one first.
+    /// Lists all systems to benchmark in the order in which they run, starting with the Spinglass
+    /// under test.
     pub(super) fn all(options: &'a Opponents) -> Vec<Self> {
         let mode = options.mode.first().copied().unwrap_or(Mode::Auto);
         let through = options.through.first().copied().unwrap_or(Through::Library);

@@ -117,7 +117,7 @@ enum What {
     Asleep,
 }
 
-/// The result of one run of one system.
+/// The throughput, CPU cost and latency of one messaging system in one benchmark run.
 #[derive(Debug, Clone, Serialize)]
 struct Run {
     #[serde(flatten)]
@@ -131,7 +131,8 @@ struct Run {
     times: Times,
     /// The share of the messages that arrived at the worst receiver.
     delivered_share: f64,
-    /// The time to 90 % of the final rate, in eager.
+    /// Seconds until the sender reached 90 % of its final rate. Measured only in the `eager`
+    /// benchmark.
     ramp_seconds: Option<f64>,
 }
 
@@ -141,7 +142,7 @@ struct Report {
     network: Network,
     all_send: bool,
     size: usize,
-    /// The offered rate, in cost.
+    /// The offered rate in messages per second. Set only in the `cost` benchmark.
     rate: Option<f64>,
     seconds: f64,
     runs: Vec<Run>,
@@ -149,7 +150,8 @@ struct Report {
     others: Vec<Medians>,
 }
 
-/// Runs the measurement. If a run fails, those before it are still reported.
+/// Runs `lab opponents`, which benchmarks Spinglass against other messaging systems. If a run
+/// fails, those before it are still reported.
 ///
 /// # Errors
 /// A member can't be started, or does not answer.
@@ -179,7 +181,7 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
     outcome
 }
 
-/// Measures all systems in turn, and adds their runs.
+/// Benchmarks each messaging system at each group size, and appends the results to `runs`.
 async fn all(options: &Opponents, format: Format, runs: &mut Vec<Run>) -> Result<Verdict> {
     for members in &options.members {
         let testbed = Testbed::build(options.network, *members)?;
@@ -228,7 +230,8 @@ impl Opponents {
     }
 }
 
-/// Measures one system once.
+/// Starts one messaging system's members, runs the selected benchmark once, and returns a result
+/// per sender mode.
 async fn one(
     options: &Opponents,
     testbed: &Testbed,

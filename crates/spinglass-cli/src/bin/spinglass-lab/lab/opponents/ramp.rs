@@ -5,15 +5,16 @@ use std::time::Duration;
 use crate::member::protocol::Tally;
 use crate::statistics::mean;
 
-/// The width of the bins in which receivers count.
+/// The length of the time intervals (bins) in which receivers count delivered messages.
 pub(super) const BIN: Duration = Duration::from_millis(100);
-/// The share of the final rate that must be reached.
+/// The fraction of its final rate that a sender must reach for ramp-up to count as finished.
 const SHARE: f64 = 0.9;
-/// The number of bins whose mean must reach it too, so that one burst does not count.
+/// The number of consecutive time bins whose mean must also reach the target rate, so that a single
+/// burst does not end ramp-up.
 const WINDOW: usize = 5;
 
-/// Seconds until the end of the first bin with 90 % of the final rate, which is the mean of the
-/// last third of the time of publishing. All of that time if the rate is never held.
+/// Returns the ramp-up time: seconds until delivery reaches and holds 90 % of the final rate, the
+/// mean over the last third of `publishing`. Returns all of `publishing` if it never does.
 pub(super) fn seconds(receivers: &[Tally], publishing: Duration) -> f64 {
     let count = (publishing.as_millis() / BIN.as_millis()) as usize;
     let deliveries = |bin: usize| -> f64 {

@@ -5,7 +5,7 @@ use super::{Report, Run, What};
 use crate::measure::Times;
 use crate::output::table;
 
-/// A line about a run that has just ended.
+/// Formats a progress line with the rate, CPU cost and latency of a finished run.
 pub(super) fn describe(run: &Run) -> String {
     let Times { p50_ms, p99_ms, queued_p50_ms, held_ms, .. } = run.times;
     format!(

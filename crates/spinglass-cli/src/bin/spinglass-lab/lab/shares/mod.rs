@@ -18,7 +18,7 @@ const OFF_MAX: f64 = 0.01;
 
 /// Default number of simulated members.
 const SIMULATED: usize = 1000;
-/// Default number of topics.
+/// The number of topics in `lab shares` if `--topics` is not given.
 const TOPICS: usize = 50;
 
 /// Options of `lab shares`.
@@ -77,19 +77,22 @@ pub(crate) struct Shares {
     seed: u64,
 }
 
-/// All runs.
+/// The results of the simulated `lab shares`: one run per loss rate, and the optional comparisons
+/// with baselines.
 #[derive(Debug, Serialize)]
 struct Reports {
     runs: Vec<Report>,
-    /// A member's bytes, relative to the same traffic on one topic.
+    /// A member's bytes per second, divided by those in a run that carries the same traffic on a
+    /// single topic.
     over_one_topic: Option<f64>,
-    /// The delay at members that receive everything, relative to a group in which all members do:
-    /// the 99th percentile, and the median.
+    /// The p99 latency at members that subscribe to all messages, divided by that in a group where
+    /// no member samples. `p50_over_whole` compares medians.
     p99_over_whole: Option<f64>,
     p50_over_whole: Option<f64>,
 }
 
-/// Runs the experiment for each loss.
+/// Runs `lab shares`, which checks at each loss rate that subscribers get the fraction of a topic's
+/// messages that they request.
 ///
 /// # Errors
 /// Standard output can't be written.

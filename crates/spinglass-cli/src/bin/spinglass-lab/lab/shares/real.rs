@@ -11,12 +11,13 @@ use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 
-/// Default number of processes.
+/// The number of member processes if `--members` is not given.
 const PROCESSES: usize = 32;
-/// Maximum rate of messages, so that each gets a packet of its own.
+/// The maximum publishing rate in messages per second, low enough that each message gets its own
+/// packet.
 const RATE_MAX: f64 = 200.0;
 
-/// The results of the members that requested the same share.
+/// The results of the members that requested the same fraction of the topic's messages.
 #[derive(Debug, Clone, Serialize)]
 struct OfRating {
     rating: f64,
@@ -25,7 +26,7 @@ struct OfRating {
     worst_off: f64,
 }
 
-/// The results at one loss.
+/// The fractions of messages that sampling subscribers received at one packet loss rate.
 #[derive(Debug, Serialize)]
 struct Run {
     loss: f64,
@@ -36,7 +37,7 @@ struct Run {
     disordered: u64,
 }
 
-/// The results at all loss rates.
+/// The parameters of `lab shares --real` on one topic, and its results for each packet loss rate.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,
@@ -49,7 +50,8 @@ struct Report {
     gaps: u64,
 }
 
-/// Runs the experiment for each loss.
+/// Measures, at each packet loss rate, whether member processes get the fraction of one topic's
+/// messages that they request.
 ///
 /// # Errors
 /// The processes can't be run.

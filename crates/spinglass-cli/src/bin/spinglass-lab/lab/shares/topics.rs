@@ -14,12 +14,12 @@ use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 
-/// Default number of processes.
+/// The number of member processes if `--members` is not given.
 const PROCESSES: usize = 64;
 /// How long all members may take to learn the others' subscriptions.
 const SUBSCRIBE_TIME: Duration = Duration::from_secs(10);
 
-/// The results at one loss.
+/// The deliveries, sampling error and traffic across many topics at one packet loss rate.
 #[derive(Debug, Serialize)]
 struct Run {
     loss: f64,
@@ -36,7 +36,7 @@ struct Run {
     bytes_per_delivery: f64,
 }
 
-/// The results at all loss rates.
+/// The parameters of `lab shares --real` on many topics, and its results for each packet loss rate.
 #[derive(Debug, Serialize)]
 struct Report {
     members: usize,
@@ -51,7 +51,8 @@ struct Report {
     untaken: u64,
 }
 
-/// Runs the experiment for each loss.
+/// Measures, at each packet loss rate, delivery to member processes that subscribe to `each` of
+/// many topics.
 ///
 /// # Errors
 /// The processes can't be run.

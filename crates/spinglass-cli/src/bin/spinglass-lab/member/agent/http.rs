@@ -21,7 +21,8 @@ pub(super) async fn connect() -> Result<Connection> {
     Ok(BufReader::new(stream))
 }
 
-/// Subscribes. Returns the stream of server-sent events.
+/// Subscribes to the benchmark's topic through the agent's HTTP API, and returns the connection
+/// that streams its server-sent events.
 pub(super) async fn subscribe() -> Result<Connection> {
     let mut connection = connect().await?;
     // In version 1.0, the body is not divided into chunks.

@@ -3,10 +3,11 @@
 
 use crate::member::HEADER_BYTES;
 
-/// The size of the shortest line.
+/// The minimum size of a benchmark message sent as a text line: room for its header in hexadecimal.
 pub(crate) const LINE_BYTES_MIN: usize = 2 * HEADER_BYTES;
 
-/// Turns a message of at least [`LINE_BYTES_MIN`] bytes into a line.
+/// Hex-encodes a message's binary header in place, so that it can be sent as a text line. The
+/// message needs at least [`LINE_BYTES_MIN`] bytes.
 pub(super) fn encode(message: &mut [u8]) {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     for at in (0..HEADER_BYTES).rev() {
@@ -16,7 +17,8 @@ pub(super) fn encode(message: &mut [u8]) {
     }
 }
 
-/// The header of a line's message; `None` for any other line.
+/// Decodes the hexadecimal message header at the start of a line. Returns `None` if the line has
+/// none.
 pub(super) fn decode(line: &[u8]) -> Option<[u8; HEADER_BYTES]> {
     let digit = |at: usize| char::from(*line.get(at)?).to_digit(16);
     let mut header = [0; HEADER_BYTES];

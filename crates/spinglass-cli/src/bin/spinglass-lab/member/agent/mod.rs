@@ -27,7 +27,8 @@ pub(crate) use line::LINE_BYTES_MIN;
 use outlet::{Outlet, Sink};
 
 const TOPIC: &str = "measured";
-/// The time between two questions to the agent. The controller bounds the whole wait.
+/// The interval for polling the agent's member list at startup. The benchmark's controller process
+/// limits the total wait.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Bytes that are read at once: the capacity of a pipe.
 const READ_BYTES: usize = 64 << 10;
@@ -46,7 +47,7 @@ pub(crate) enum Through {
 }
 
 impl Through {
-    /// The value on the command line.
+    /// Returns this interface's name as it is written in the `--through` option.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Library => "library",
@@ -83,15 +84,16 @@ struct AgentClient<'a> {
     options: &'a Options,
     index: usize,
     socket: PathBuf,
-    /// The agent, and the commands that use it.
+    /// The child processes: first the agent, then any `send` and `recv` commands that use it.
     children: Vec<Child>,
-    /// Messages as lines, if this member receives.
+    /// The stream of received messages, one per line. `None` if this member does not subscribe.
     input: Option<Box<dyn AsyncRead + Send + Unpin>>,
     /// Input that is not a whole line yet.
     unread: Vec<u8>,
 }
 
-/// Runs until the commands end. The setup's `state` is a directory for the files of all members.
+/// Starts an agent and acts as its client until the controller's commands end. `setup.state` is a
+/// directory shared by all members' files.
 ///
 /// # Errors
 /// The agent or a command does not start, or ends.
@@ -125,7 +127,8 @@ pub(super) async fn run(
 }
 
 impl AgentClient<'_> {
-    /// A command for this member's agent. The kernel ends it with this process.
+    /// Builds a `spinglass` command that uses this member's agent socket. The kernel kills it when
+    /// this process exits.
     fn command(&self, words: &[&str]) -> Command {
         let mut command = Command::new("setpriv");
         command.args(["--pdeathsig", "KILL"]).arg(self.program).args(words);
@@ -136,7 +139,8 @@ impl AgentClient<'_> {
         command
     }
 
-    /// Starts a process whose processor time counts.
+    /// Spawns a child process and reports its pid to the controller, so that its CPU time is
+    /// included in the measurement.
     fn spawn(&mut self, command: &mut Command) -> Result<&mut Child> {
         let child = command.spawn().context("cannot run setpriv, of the package util-linux")?;
         let processes = child.id().map(u32::cast_signed).into_iter().collect();

@@ -15,7 +15,8 @@ use crate::member::send_report;
 
 /// Maximum number of lines in one write, as a program with buffered output makes it.
 const LINES_MAX: usize = 64;
-/// The time between probes.
+/// The interval at which a sender repeats its probe message, which tests the delivery path before
+/// the benchmark starts.
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The interface through which messages are written to the agent.
@@ -25,12 +26,14 @@ pub(super) enum Sink {
     Http(http::Connection),
 }
 
-/// Hands messages to the task that writes them; the default is for a member that only receives.
+/// A channel to the task that publishes messages through the agent. The default value has no task,
+/// for a member that only receives.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Outlet(Option<mpsc::Sender<Vec<u8>>>);
 
 impl Outlet {
-    /// Starts the task. It repeats the message `probe` until the first other one is offered.
+    /// Spawns the task that writes messages to `sink`. It keeps sending `probe` until the first
+    /// real message is offered.
     pub(super) fn start(sink: Sink, mut probe: Vec<u8>) -> Self {
         let capacity = if matches!(sink, Sink::Pipe(_)) { LINES_MAX } else { 1 };
         let (sender, lines) = mpsc::channel(capacity);
