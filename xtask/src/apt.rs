@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn services_are_forbidden_only_meanwhile_and_a_former_policy_returns() {
+    fn the_apt_policy_blocks_service_starts_until_dropped_then_restores_the_original() {
         let folder = std::env::temp_dir().join(format!("spinglass-policy-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let path = folder.join("policy-rc.d");

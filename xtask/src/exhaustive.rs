@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_types_that_programs_can_match_exhaustively_are_found() {
+    fn the_lint_flags_only_public_types_that_can_be_matched_exhaustively() {
         let text = [
             "pub enum Open {\n    A,\n}",
             "#[non_exhaustive]\n#[derive(Debug)]\npub enum Marked {\n    A,\n}",

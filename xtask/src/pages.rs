@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_in_folders_are_found() {
+    fn only_the_recursive_listing_finds_markdown_pages_in_subfolders() {
         let book = root().join(BOOK);
         let page = book.join("lab/benchmarks.md");
         assert!(pages_below(&book).unwrap().contains(&page));

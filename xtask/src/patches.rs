@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn every_patch_applies_and_says_what_it_does() {
+    fn every_bug_patch_applies_and_begins_with_a_description() {
         let folder = folder("patches");
         for bug in Bug::all().unwrap() {
             bug.apply(&folder.join("patched")).unwrap();
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn only_files_that_a_bug_changes_are_written() {
+    fn refreshing_the_patched_tree_rewrites_only_the_files_that_changed() {
         let folder = folder("copy");
         let (copy, patched) = (folder.join("tree"), folder.join("patched"));
         let file = |name: &str| copy.join("crates/spinglass-core/src").join(name);

@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cargo_gets_no_variable_that_describes_this_package() {
+    fn cargo_subprocesses_do_not_inherit_xtasks_package_environment_variables() {
         let command = cargo(&[]);
         let removed = command.get_envs().filter(|(_, value)| value.is_none());
         let removed: Vec<_> = removed.filter_map(|(name, _)| name.to_str()).collect();

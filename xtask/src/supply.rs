@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_comes_from_elsewhere_is_found() {
+    fn git_sources_banned_crates_and_new_build_scripts_are_flagged() {
         let registry = "registry+https://registry.example/index";
         let library = json!([{ "kind": ["lib"] }]);
         let script = json!([{ "kind": ["lib"] }, { "kind": ["custom-build"] }]);
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn npm_packages_have_a_hash_and_no_server() {
+    fn npm_packages_locked_without_a_hash_or_with_a_server_url_are_flagged() {
         let found = npm_faults(&json!({ "packages": {
             "": { "name": "ours" },
             "node_modules/good": { "integrity": "sha512-AAAA" },

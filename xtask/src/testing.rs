@@ -58,7 +58,7 @@ pub(crate) fn python_alone(pytest_arguments: &[&str]) -> Result<bool> {
 /// Runs `cargo xtask reference`: regenerates the reference pages by running their tests with
 /// `UPDATE_REFERENCE=1`.
 pub(crate) fn update_reference() -> Result<bool> {
-    let mut command = cargo(&["test", "--workspace", "--test", "all", "reference_is_current"]);
+    let mut command = cargo(&["test", "--workspace", "--test", "all", "reference_page_matches"]);
     Ok(run_shown(command.env("UPDATE_REFERENCE", "1"))?.success)
 }
 
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_slowest_tests_come_first() {
+    fn the_slow_test_summary_is_sorted_by_descending_duration_and_truncated() {
         let line = |seconds| format!("    PASS [ {seconds:3}.500s] (  7/30) all test_{seconds}");
         let lines: Vec<String> = (0..30).map(line).chain(["Compiling".into()]).collect();
         let tests = slowest(&lines);

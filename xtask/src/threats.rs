@@ -52,7 +52,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "knocking",
-            "a_petition_counts_only_as_it_was_made_and_from_where_its_cookie_went",
+            "a_join_request_is_accepted_only_unmodified_and_from_the_address_of_its_cookie",
         ),
     },
     Threat {
@@ -60,7 +60,11 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "outsider: a flood at a tenth of the members",
         defence: "answers go to ports that only the members asked know",
         bug: "port_untold",
-        test: test("spinglass-sim", "flood", "a_flood_costs_a_round_and_a_larger_one_no_more"),
+        test: test(
+            "spinglass-sim",
+            "flood",
+            "a_datagram_flood_of_any_size_barely_delays_delivery_and_removes_no_member",
+        ),
     },
     Threat {
         id: "T-03",
@@ -70,7 +74,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "knocking",
-            "knocks_from_everywhere_cost_a_bounded_number_of_cookies",
+            "join_attempts_from_many_addresses_get_a_bounded_number_of_cookies_per_round",
         ),
     },
     Threat {
@@ -78,14 +82,22 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "on the path: reading",
         defence: "no key and counter seal two datagrams",
         bug: "counter_reused",
-        test: test("spinglass-sim", "swarm", "every_invariant_holds_under_everything_at_once"),
+        test: test(
+            "spinglass-sim",
+            "swarm",
+            "multicast_invariants_hold_under_all_kinds_of_fault_at_once",
+        ),
     },
     Threat {
         id: "T-05",
         attacker: "on the path: changed datagrams",
         defence: "the seal covers the header, too",
         bug: "header_unauthenticated",
-        test: test("spinglass-crypto", "", "tests::a_seal_opens_only_as_it_was_made"),
+        test: test(
+            "spinglass-crypto",
+            "",
+            "tests::decryption_fails_if_the_key_counter_header_or_ciphertext_differs",
+        ),
     },
     Threat {
         id: "T-06",
@@ -95,7 +107,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-core",
             "",
-            "wire::link::window::tests::a_busy_boot_is_tracked_over_the_whole_window",
+            "wire::link::window::tests::a_busy_senders_replay_window_grows_to_full_size",
         ),
     },
     Threat {
@@ -103,14 +115,22 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "on the path: cutting a member off from a few",
         defence: "a member that others hear is not removed",
         bug: "one_accuser",
-        test: test("spinglass-sim", "detector", "a_path_that_carries_nothing_removes_nobody"),
+        test: test(
+            "spinglass-sim",
+            "detector",
+            "blocked_links_between_a_few_agents_cause_no_removal",
+        ),
     },
     Threat {
         id: "T-08",
         attacker: "holder of the link key: forged packets",
         defence: "each packet has its sender's signature",
         bug: "signature_unchecked",
-        test: test("spinglass-sim", "insiders", "insiders_neither_forge_nor_cut_anybody_off"),
+        test: test(
+            "spinglass-sim",
+            "insiders",
+            "hostile_certified_members_can_neither_forge_messages_nor_prevent_delivery",
+        ),
     },
     Threat {
         id: "T-09",
@@ -120,7 +140,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "directives",
-            "whoever_is_revoked_is_heard_no_longer_and_reads_nothing_after_the_next_rotation",
+            "a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation",
         ),
     },
     Threat {
@@ -128,14 +148,22 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "insider: passing packets on late or never",
         defence: "missing packets are requested from others",
         bug: "holes_unasked",
-        test: test("spinglass-sim", "insiders", "insiders_neither_forge_nor_cut_anybody_off"),
+        test: test(
+            "spinglass-sim",
+            "insiders",
+            "hostile_certified_members_can_neither_forge_messages_nor_prevent_delivery",
+        ),
     },
     Threat {
         id: "T-11",
         attacker: "insider: forged rows of others",
         defence: "each row has its issuer's signature",
         bug: "row_signature_unchecked",
-        test: test("spinglass-sim", "insiders", "insiders_neither_forge_nor_cut_anybody_off"),
+        test: test(
+            "spinglass-sim",
+            "insiders",
+            "hostile_certified_members_can_neither_forge_messages_nor_prevent_delivery",
+        ),
     },
     Threat {
         id: "T-12",
@@ -145,7 +173,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "equivocation",
-            "two_packets_of_one_number_have_their_sender_ignored",
+            "a_sender_that_signs_two_packets_with_one_sequence_number_is_quarantined",
         ),
     },
     Threat {
@@ -167,7 +195,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "table_swarm",
-            "the_tables_invariants_hold_under_everything_at_once",
+            "table_invariants_hold_under_all_kinds_of_fault_at_once",
         ),
     },
     Threat {
@@ -175,28 +203,44 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "insider: asking for everything",
         defence: "work is limited per asker and in all",
         bug: "questions_unbounded",
-        test: test("spinglass-sim", "query", "whoever_asks_too_much_is_refused_and_hears_it"),
+        test: test(
+            "spinglass-sim",
+            "query",
+            "queries_that_overloaded_agents_refuse_at_first_still_complete_in_time",
+        ),
     },
     Threat {
         id: "T-16",
         attacker: "representative: a false summary of its zone",
         defence: "every agent in the zone compares it with its own table",
         bug: "summary_unaudited",
-        test: test("spinglass-sim", "audit", "a_liar_is_told_of_within_three_quiet_rounds"),
+        test: test(
+            "spinglass-sim",
+            "audit",
+            "an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds",
+        ),
     },
     Threat {
         id: "T-17",
         attacker: "author of a function that never ends",
         defence: "steps and memory are limited",
         bug: "steps_unbounded",
-        test: test("spinglass-summary", "hostile", "each_ends_with_an_error_that_names_the_cause"),
+        test: test(
+            "spinglass-summary",
+            "hostile",
+            "each_hostile_statement_gives_its_expected_error_or_stays_within_budget",
+        ),
     },
     Threat {
         id: "T-18",
         attacker: "insider: installing a function without the right",
         defence: "every member checks the rules",
         bug: "install_unchecked",
-        test: test("spinglass-sim", "certified", "rules_hold_at_the_origin_and_at_every_hop"),
+        test: test(
+            "spinglass-sim",
+            "certified",
+            "access_rules_are_enforced_by_the_sender_and_by_every_receiver",
+        ),
     },
     Threat {
         id: "T-19",
@@ -217,7 +261,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-sim",
             "certified",
-            "whoever_has_no_certificate_that_holds_is_never_heard",
+            "messages_and_rows_of_members_without_a_valid_certificate_are_rejected",
         ),
     },
     Threat {
@@ -228,7 +272,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-cli",
             "certificates",
-            "what_openssl_issued_against_our_rules_is_refused_for_its_reason",
+            "nonconforming_openssl_certificates_are_rejected_with_the_specific_reason",
         ),
     },
     Threat {
@@ -236,7 +280,11 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "another user of the machine",
         defence: "only the agent's user can open its socket",
         bug: "socket_open",
-        test: test("spinglass-cli", "", "socket::endpoint::tests::the_socket_is_its_users_alone"),
+        test: test(
+            "spinglass-cli",
+            "",
+            "socket::endpoint::tests::the_agent_socket_has_owner_only_permissions",
+        ),
     },
     Threat {
         id: "T-23",
@@ -246,7 +294,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass",
             "",
-            "runtime::state_file::tests::what_was_written_is_read_and_any_damage_is_seen",
+            "runtime::state_file::tests::the_peer_file_round_trips_and_any_corruption_is_detected",
         ),
     },
     Threat {
@@ -257,7 +305,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass",
             "",
-            "runtime::incarnation::tests::lives_rise_also_when_the_clock_does_not",
+            "runtime::incarnation::tests::incarnations_increase_even_if_the_clock_does_not",
         ),
     },
     Threat {
@@ -265,14 +313,18 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "hostile code in a dependency",
         defence: "packages come from the registry, and only reviewed ones run build scripts",
         bug: "supply_unchecked",
-        test: test("xtask", "", "supply::tests::what_comes_from_elsewhere_is_found"),
+        test: test(
+            "xtask",
+            "",
+            "supply::tests::git_sources_banned_crates_and_new_build_scripts_are_flagged",
+        ),
     },
     Threat {
         id: "T-26",
         attacker: "operator who forgets the key",
         defence: "no member starts beyond loopback without a key",
         bug: "key_optional",
-        test: test("spinglass", "members", "what_cannot_work_does_not_start"),
+        test: test("spinglass", "members", "a_node_with_an_invalid_configuration_fails_to_start"),
     },
 ];
 
@@ -398,14 +450,14 @@ mod tests {
     use crate::patches::Bug;
 
     #[test]
-    fn every_threat_has_its_patch() {
+    fn every_threat_has_a_patch_that_removes_its_defence() {
         for threat in &THREATS {
             Bug::of(threat.bug).unwrap();
         }
     }
 
     #[test]
-    fn every_threat_has_its_row() {
+    fn every_threat_is_numbered_in_order_and_listed_in_security_md() {
         let ids: Vec<String> = (1..=THREATS.len()).map(|id| format!("T-{id:02}")).collect();
         assert!(THREATS.iter().map(|threat| threat.id).eq(ids.iter().map(String::as_str)));
         let text = fs::read_to_string(root().join("SECURITY.md")).unwrap();

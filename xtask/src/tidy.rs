@@ -413,7 +413,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_are_found_and_good_files_pass() {
+    fn the_source_style_checks_flag_bad_files_and_pass_good_ones() {
         let good = sample("crates/a/src/lib.rs", "//! A.\nfn a() {}\n");
         let bad = sample("crates/a/src/util.rs", "fn a() {}\n// TO\u{44}O later\n");
         let checks: [fn(&Source) -> Vec<String>; 4] =
@@ -427,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_would_not_run_is_found() {
+    fn a_test_module_missing_from_every_test_binary_is_flagged() {
         let program = sample("crates/a/tests/all.rs", "//! All.\n\nmod one;\n");
         let one = sample("crates/a/tests/one.rs", "//! One.\n");
         let two = sample("crates/a/tests/two/main.rs", "//! Two.\n");
@@ -441,21 +441,21 @@ mod tests {
     }
 
     #[test]
-    fn too_many_retired_words_are_found() {
+    fn deprecated_vocabulary_is_flagged_only_above_the_allowed_count() {
         let file = |count| sample("crates/a/src/lib.rs", &"RowTold ".repeat(count));
         assert!(retired_words(&[file(RETIRED_MAX)]).is_empty());
         assert_eq!(retired_words(&[file(RETIRED_MAX), file(1)]).len(), 1);
     }
 
     #[test]
-    fn a_clock_in_the_core_is_found() {
+    fn reading_the_system_clock_is_flagged_only_in_the_core_crate() {
         let text = "//! A.\n// Instant::now() is not for us.\nlet t = Instant::now();\n";
         assert_eq!(core_is_pure(&sample("crates/spinglass-core/src/a.rs", text)).len(), 1);
         assert_eq!(core_is_pure(&sample("crates/spinglass/src/a.rs", text)).len(), 0);
     }
 
     #[test]
-    fn the_simulator_in_the_agent_is_found() {
+    fn importing_the_simulator_is_flagged_in_the_agent_binary_but_not_in_the_lab() {
         let text = "//! A.\nuse spinglass_sim::World;\n";
         let faults = |path| agent_is_without_laboratory(&sample(path, text)).len();
         assert_eq!(faults("crates/spinglass-cli/src/demo/mod.rs"), 1);

@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn long_input_and_output_do_not_disturb_a_child() {
+    async fn a_child_with_large_input_and_output_succeeds_and_its_output_is_truncated() {
         let output = run("seq 100000 >&2 && cat", Cleanup::Always).await;
         assert!(output.status.unwrap().success() && output.is_truncated);
         assert_eq!((output.text().as_str(), output.stderr.len()), ("xxxxxxxxxx", 10));
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn other_background_jobs_are_killed() {
+    async fn background_jobs_are_killed_if_the_child_fails_or_cleanup_is_always() {
         for (code, cleanup) in [(1, Cleanup::OnFailure), (0, Cleanup::Always)] {
             let job = run(&format!("sleep 90 & echo $!; exit {code}"), cleanup).await.text();
             let stat = || std::fs::read_to_string(format!("/proc/{job}/stat"));

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_are_visible_ascii() {
+    fn http_header_values_are_percent_encoded_to_printable_ascii() {
         assert_eq!(header("a b/c"), "a b/c");
         assert_eq!(header("a\r\nSet-Cookie: x 100%"), "a%0D%0ASet-Cookie: x 100%25");
         assert_eq!(header("東"), "%E6%9D%B1");

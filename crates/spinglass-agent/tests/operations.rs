@@ -65,7 +65,7 @@ async fn a_read_only_caller_is_denied_every_write_operation() {
 }
 
 #[tokio::test]
-async fn only_the_owner_runs_commands_or_repairs() {
+async fn only_the_agents_owner_may_register_commands_or_repair_the_store_and_partitions() {
     let (_node, agent) = start().await;
     let (name, scripted) = read("[service.a]\nport = 80\ncheck = 'run:true'").unwrap().remove(0);
     // The owner gets as far as the store and the registry, which this agent lacks.

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_receives_a_light_stream_is_not_idle() {
+    fn a_process_counts_as_idle_only_below_the_cpu_use_of_light_traffic() {
         let is_idle_at = |share: f64| is_idle(share * INTERVAL.as_secs_f64());
         assert_eq!([0.003, 0.015].map(is_idle_at), [true, false]);
     }

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_command_is_in_exactly_one_group() {
+    fn every_visible_command_is_listed_under_exactly_one_help_heading() {
         let program = crate::command_line();
         let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
         let mut commands: Vec<_> = visible.map(Command::get_name).collect();

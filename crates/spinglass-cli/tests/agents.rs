@@ -103,7 +103,7 @@ fn a_query_reports_zones_that_do_not_answer() {
 }
 
 #[test]
-fn agents_on_one_network_need_no_seeds() {
+fn agents_discover_each_other_by_ip_multicast_without_seeds() {
     // A port of its own keeps this test's group apart.
     let free = UdpSocket::bind("127.0.0.1:0")
         .expect("a port is free")
@@ -144,7 +144,7 @@ fn agents_join_by_host_name_and_rejoin_from_saved_peers() {
 }
 
 #[test]
-fn files_and_long_functions_travel_as_objects() {
+fn files_and_long_summary_functions_are_fetched_across_regions_as_objects() {
     let first = start_agent("doc1", "/usa/ithaca", "127.0.0.1:1");
     let seed = first.address.as_str();
     let second = start_agent("doc2", "/usa/ithaca", seed);

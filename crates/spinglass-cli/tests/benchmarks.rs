@@ -32,7 +32,7 @@ fn report(command: &mut Command) -> Value {
 }
 
 #[test]
-fn members_on_the_bridge_use_unicast_and_small_datagrams() {
+fn benchmark_members_on_a_network_bridge_use_unicast_and_mtu_sized_datagrams() {
     if !require(&[Need::Namespaces]) {
         return;
     }
@@ -45,7 +45,7 @@ fn members_on_the_bridge_use_unicast_and_small_datagrams() {
 }
 
 #[test]
-fn every_path_and_the_baseline_deliver_all_messages() {
+fn library_cli_http_and_baseline_benchmark_runs_deliver_all_messages() {
     if !require(&[Need::Namespaces, Need::Program("setpriv")]) {
         return;
     }
@@ -58,7 +58,7 @@ fn every_path_and_the_baseline_deliver_all_messages() {
 }
 
 #[test]
-fn messages_of_all_senders_are_counted_once() {
+fn a_benchmark_in_which_all_members_send_counts_each_message_once() {
     if !require(&[Need::Namespaces, Need::Program("setpriv")]) {
         return;
     }
@@ -70,7 +70,7 @@ fn messages_of_all_senders_are_counted_once() {
 }
 
 #[test]
-fn an_interruption_removes_the_namespaces() {
+fn an_interrupted_benchmark_removes_its_network_namespaces() {
     if !require(&[Need::Namespaces]) {
         return;
     }
@@ -85,7 +85,7 @@ fn an_interruption_removes_the_namespaces() {
 }
 
 #[test]
-fn without_privileges_the_error_asks_for_root() {
+fn a_bridge_benchmark_without_privileges_fails_and_asks_for_root() {
     if !require(&[Need::Namespaces, Need::Program("setpriv")]) {
         return;
     }
@@ -97,7 +97,7 @@ fn without_privileges_the_error_asks_for_root() {
 }
 
 #[test]
-fn options_that_cannot_work_are_refused() {
+fn invalid_benchmark_options_are_rejected_with_the_reason() {
     for (words, reason) in [
         ("lab opponents rate --all-send", "only for eager"),
         ("lab opponents eager --through http", "needs --network bridge"),

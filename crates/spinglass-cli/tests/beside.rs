@@ -238,7 +238,7 @@ fn recv_switches_to_a_new_agent_and_survives_its_restart() {
 /// A helper subprocess that starts a node with the README's minimal settings, and prints whether it
 /// found another member.
 #[test]
-#[ignore = "a subprocess of a_program_takes_part_beside_the_agent"]
+#[ignore = "a subprocess of an_embedded_node_joins_the_local_agent_or_reports_a_missing_group_key"]
 fn program() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
@@ -253,7 +253,7 @@ fn program() {
 /// A program's node joins the group of this machine's agent, in any region. If the agent has a
 /// group key of its own, the error says so.
 #[test]
-fn a_program_takes_part_beside_the_agent() {
+fn an_embedded_node_joins_the_local_agent_or_reports_a_missing_group_key() {
     let socket = file("program.sock");
     let said = || {
         let mut program = Command::new(std::env::current_exe().unwrap());

@@ -224,7 +224,7 @@ fn an_openssl_chain_verifies_until_revoked() {
 }
 
 #[test]
-fn what_openssl_issued_against_our_rules_is_refused_for_its_reason() {
+fn nonconforming_openssl_certificates_are_rejected_with_the_specific_reason() {
     let folder = openssl_chain("refused");
     let refused = |file: &str, root: &str, reason: &str| {
         let said = folder.ours(&format!("ca verify {file} --root {root}"), 1);
@@ -312,7 +312,7 @@ fn ca_commands_reject_invalid_names_and_overwrite_no_files() {
 }
 
 #[test]
-fn a_policy_explains_its_decisions() {
+fn policy_check_reports_the_access_rule_and_line_that_decided() {
     let folder = Folder::new("policy");
     folder.write(
         "policy.toml",
@@ -355,7 +355,7 @@ fn blocks(document: &str, kind: &str) -> String {
 }
 
 #[test]
-fn documented_commands_run() {
+fn the_documented_certificate_access_rule_and_key_rotation_commands_succeed() {
     let folder = Folder::new("documents");
     let document = concat!(
         include_str!("../../../docs/guides/certificates.md"),

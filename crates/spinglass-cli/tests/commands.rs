@@ -26,7 +26,7 @@ fn scratch(name: &str) -> PathBuf {
 }
 
 #[test]
-fn a_small_demo_verifies_every_healthy_member() {
+fn a_small_demo_delivers_the_whole_file_to_every_healthy_member() {
     let svg = scratch("demo.svg");
     let text = concat!(env!("CARGO_MANIFEST_DIR"), "/src/demo/mod.rs");
     let arguments = ["demo", "--members", "5", "--seconds", "1", "--file", text, "--json"];
@@ -43,7 +43,7 @@ fn a_small_demo_verifies_every_healthy_member() {
 }
 
 #[test]
-fn a_demo_across_continents_sends_the_file_over_their_links() {
+fn the_wan_demo_delivers_the_file_over_emulated_intercontinental_links() {
     let svg = scratch("wan.svg");
     let arguments = ["demo", "--wan", "--members", "6", "--seconds", "4", "--json", "--svg"];
     let output = spinglass(&arguments).arg(&svg).output().unwrap();
@@ -120,7 +120,7 @@ fn a_corrupt_peers_file_is_reported() {
 }
 
 #[test]
-fn an_invalid_seed_is_a_usage_error() {
+fn an_invalid_seed_address_is_a_usage_error() {
     let output = run(&["join", "--seeds", "10.0.0.1,no name"]);
     assert_eq!(output.status.code(), Some(2));
     let error = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -128,7 +128,7 @@ fn an_invalid_seed_is_a_usage_error() {
 }
 
 #[test]
-fn a_demo_whose_members_never_wake_is_refused() {
+fn the_demo_rejects_a_pause_probability_above_95_percent() {
     let output = run(&["demo", "--console", "--asleep", "0.99"]);
     let error = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(
@@ -159,7 +159,7 @@ fn an_interrupted_demo_leaves_no_process_behind() {
 }
 
 #[test]
-fn an_interrupted_simulation_ends() {
+fn sigint_stops_a_running_simulation_with_exit_code_130() {
     // The whole run would take minutes.
     let mut lab = spinglass(&["lab", "perturb", "--members", "512"])
         .stdout(Stdio::null())
@@ -192,7 +192,7 @@ fn has_ended(pid: &str) -> bool {
 }
 
 #[test]
-fn lines_go_through_a_group_and_the_recording_replays() {
+fn lines_from_send_reach_recv_and_its_recording_replays_them() {
     let recording = scratch("run.rec");
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["recv", "--count", "3", "--bind", &port, "lines", "--record"])
@@ -225,7 +225,7 @@ fn lines_go_through_a_group_and_the_recording_replays() {
 /// If one member's region lies around or within another's, the two cannot communicate, and both
 /// report it.
 #[test]
-fn a_region_conflict_is_reported_on_both_sides() {
+fn members_in_nested_regions_both_report_the_conflict() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["recv", "--bind", &port, "--region", "/usa", "trades"])
         .stdout(Stdio::null())
@@ -373,7 +373,7 @@ fn a_missing_baseline_program_is_reported_before_measuring() {
 }
 
 #[test]
-fn completed_runs_are_reported_when_a_baseline_fails() {
+fn completed_benchmark_runs_are_reported_when_the_baseline_program_fails() {
     let cost = ["lab", "opponents", "cost", "--members", "2", "--seconds", "0.2", "--json"];
     let output = run(&[&cost[..], &["--against", "false"]].concat());
     let error = String::from_utf8_lossy(&output.stderr);
@@ -409,7 +409,7 @@ fn lab_commands_have_the_help_and_error_format_of_the_main_binary() {
 }
 
 #[test]
-fn without_the_laboratory_the_demo_runs_and_experiments_say_what_is_missing() {
+fn without_the_lab_binary_the_demo_runs_and_lab_commands_report_it_missing() {
     let name = format!("alone-{}", std::process::id());
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     std::fs::create_dir_all(&folder).unwrap();
@@ -436,7 +436,7 @@ fn without_the_laboratory_the_demo_runs_and_experiments_say_what_is_missing() {
 }
 
 #[test]
-fn a_scenario_resumes_and_keeps_small_and_full_results_apart() {
+fn a_lab_scenario_resumes_from_saved_runs_but_never_mixes_small_and_full_runs() {
     let (folder, file) = (scratch("lab"), scratch("tiny.toml"));
     let setting = |seconds| {
         format!(
@@ -477,7 +477,7 @@ fn a_scenario_resumes_and_keeps_small_and_full_results_apart() {
 }
 
 #[test]
-fn a_closed_pipe_ends_a_command_quietly_and_a_full_disk_with_a_reason() {
+fn a_closed_stdout_pipe_exits_quietly_but_a_full_disk_reports_an_error() {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let output = spinglass(&["completions", "bash"]).stdout(writer).output().unwrap();

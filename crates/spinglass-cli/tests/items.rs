@@ -40,7 +40,7 @@ fn psql(agent: &HttpAgent, sql: &str) -> String {
 }
 
 #[test]
-fn a_feed_skips_bad_lines_and_a_listing_escapes_text() {
+fn item_put_skips_invalid_lines_and_item_list_escapes_control_characters() {
     let folder = Folder::new("items-lines");
     let agent = HttpAgent::start(&folder, "a", &["--no-dns"]);
     let lines = [
@@ -70,7 +70,7 @@ fn a_feed_skips_bad_lines_and_a_listing_escapes_text() {
 }
 
 #[test]
-fn a_watch_and_a_feed_continue_after_a_restart() {
+fn item_watch_and_item_put_continue_after_their_agent_restarts() {
     let folder = Folder::new("items-restart");
     let first = HttpAgent::start(&folder, "a", &["--no-dns"]);
     let start = || HttpAgent::start(&folder, "b", &["--no-dns", "--seeds", first.at("address")]);
@@ -111,7 +111,7 @@ fn a_watch_and_a_feed_continue_after_a_restart() {
 }
 
 #[test]
-fn http_puts_lists_watches_and_deletes() {
+fn items_can_be_put_listed_watched_and_deleted_over_http() {
     let folder = Folder::new("items-http");
     let agent = HttpAgent::start(&folder, "a", &["--no-dns"]);
     let stream = BufReader::new(agent.request("GET", "/v1/items?topic=t/%23&watch=true", ""));
@@ -150,7 +150,7 @@ fn http_puts_lists_watches_and_deletes() {
 }
 
 #[test]
-fn sql_fetches_only_the_topics_that_it_names() {
+fn an_sql_query_on_items_fetches_only_the_topics_that_it_names() {
     if !require(&[Need::Program("psql")]) {
         return;
     }

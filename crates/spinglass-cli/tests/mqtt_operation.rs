@@ -28,7 +28,7 @@ fn connect(agent: &HttpAgent, name: &str) -> (TcpStream, u8) {
 }
 
 #[test]
-fn unsafe_or_incomplete_options_are_refused() {
+fn unsafe_or_incomplete_mqtt_options_are_rejected() {
     let cases = [
         ("--mqtt 127.0.0.1 --mqtt-anonymous", None),
         ("--mqtt 0.0.0.0 --mqtt-users u --mqtt-plain", None),
@@ -78,7 +78,7 @@ fn a_reload_disconnects_only_changed_and_removed_users() {
 }
 
 #[test]
-fn clients_and_their_limit_show_in_http_sql_metrics_and_doctor() {
+fn mqtt_clients_and_the_connection_limit_appear_in_http_sql_metrics_and_doctor() {
     let folder = Folder::new("mqtt-clients");
     let options = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous", "--mqtt-max-connections", "2"];
     let agent = HttpAgent::start(&folder, "a", &options);

@@ -132,7 +132,7 @@ fn a_relay_reports_missing_or_invalid_options() {
 }
 
 #[test]
-fn documented_commands_run() {
+fn the_commands_in_the_relay_guide_succeed() {
     let folder = Folder::new("relay-documents");
     let document = include_str!("../../../docs/guides/relay.md");
     let parts = document.split("```sh\n").skip(1).filter_map(|part| part.split("```").next());

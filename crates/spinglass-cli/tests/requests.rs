@@ -102,7 +102,7 @@ fn serving_members(agent: &HttpAgent) -> usize {
 }
 
 #[test]
-fn a_command_gets_the_request_and_its_output_is_the_reply() {
+fn serve_passes_each_request_to_its_command_and_replies_with_the_output() {
     let (folder, agent) = first("command");
     let script = format!(
         r#"case $SPINGLASS_TOPIC in
@@ -140,7 +140,7 @@ fn a_command_gets_the_request_and_its_output_is_the_reply() {
 }
 
 #[test]
-fn http_has_a_status_for_each_outcome() {
+fn the_http_request_endpoint_maps_each_worker_outcome_to_a_status_code() {
     let (folder, agent) = first("http");
     let _upper = serve(&folder, via(&agent, "serve upper"), "tr a-z A-Z; echo $SPINGLASS_HEADERS");
     let _fail = serve(&folder, via(&agent, "serve fail"), "false");
@@ -172,7 +172,7 @@ fn http_has_a_status_for_each_outcome() {
 }
 
 #[test]
-fn a_request_to_all_names_the_members_without_a_reply() {
+fn a_request_to_all_workers_reports_which_members_failed_to_reply() {
     let (folder, agent) = first("all");
     let _good = serve(&folder, via(&agent, "serve load"), "seq 2");
     assert_eq!(ask(&agent, "request --all load --timeout 1m"), "a\t1\na\t2\n");
@@ -186,7 +186,7 @@ fn a_request_to_all_names_the_members_without_a_reply() {
 }
 
 #[test]
-fn one_signal_finishes_the_jobs_and_a_second_kills_them() {
+fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() {
     let (folder, agent) = first("signal");
     for (signals, expected) in [(1, "done"), (2, "worker_lost")] {
         let mut worker = serve(&folder, via(&agent, "serve t"), &format!("{HOLD}; cat"));
@@ -393,7 +393,7 @@ async fn add(node: &Node) -> Result<f64, Box<dyn std::error::Error>> {
 }
 
 #[tokio::test]
-async fn the_manuals_rust_example_runs() {
+async fn the_rust_example_in_the_requests_guide_runs() {
     let (_, example) =
         include_str!("../../../docs/guides/requests.md").split_once("async fn").unwrap();
     assert!(include_str!("requests.rs").contains(example.split_once("```").unwrap().0));

@@ -5,12 +5,12 @@ use std::process::Command;
 use crate::machines::require::{Need, require};
 
 #[test]
-fn topics_pass_through_representatives_while_the_store_serves() {
+fn twenty_thousand_topics_cross_regions_while_the_store_stays_available() {
     run("regions", "20000");
 }
 
 #[test]
-fn each_message_of_ten_new_senders_a_second_arrives() {
+fn all_messages_arrive_when_ten_short_lived_senders_start_per_second() {
     run("senders", "100");
 }
 

@@ -74,7 +74,7 @@ fn commands_on_all_machines_share_keys_and_locks() {
 }
 
 #[test]
-fn an_ordered_topic_is_the_same_on_all_machines() {
+fn subscribers_of_an_ordered_topic_see_the_same_order_on_all_machines() {
     let agents = agents(4);
     let lines = thread::scope(|scope| {
         let read = ["recv", "--ordered", "--count", "300", "trades"];
@@ -113,7 +113,7 @@ fn an_ordered_topic_is_the_same_on_all_machines() {
 }
 
 #[test]
-fn an_eligible_agent_becomes_the_witness_of_a_pair_so_it_survives_a_failure() {
+fn an_ordered_group_of_two_gets_a_witness_agent_and_survives_losing_a_member() {
     let refuses = |number| (number > 2).then(|| "--no-lend-keeper".to_owned());
     let mut agents = agents_with("lent", 7, |number| refuses(number).into_iter().collect());
     let read = |agent: &Agent| {

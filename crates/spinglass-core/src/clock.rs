@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn the_minority_corrects_its_clocks_or_of_two_members_the_one_ahead() {
+    fn clocks_are_corrected_to_the_majority_or_to_the_earlier_of_two() {
         for (off_ms, expected) in [
             (&[0, 300_000][..], &[0, 0][..]),
             (&[-300_000, 0], &[-300_000, -300_000]),
@@ -430,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fast_clock_of_an_older_version_is_followed_after_30_seconds() {
+    fn a_clock_follows_its_only_peer_after_30_seconds_if_the_peer_stays_ahead() {
         let (mut clock, other) = (Clock::default(), member(1));
         for second in 1..60 {
             let now = clock.date(host(second, 0));

@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_is_deterministic_and_its_forks_differ() {
+    fn equal_seeds_give_equal_random_numbers_and_a_forked_generator_differs() {
         let mut first = Prng::new(7);
         let mut again = Prng::new(7);
         let mut fork = Prng::new(7).fork("digest");

@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn trace_samples_have_the_requested_size_and_are_nested() {
+    fn tracing_samples_the_requested_fraction_and_smaller_samples_are_subsets() {
         assert_eq!(followed(1, 1000).len(), 4000);
         let tenth = followed(10, 5000);
         assert!((1800..2200).contains(&tenth.len()), "{} of 20000", tenth.len());

@@ -355,7 +355,7 @@ fn a_leaving_member_is_removed_within_a_second() {
 
 /// A removed function's row is forgotten after a while, and then any agent could install it anew.
 #[test]
-fn an_offered_function_yields_to_users_and_stays_removed() {
+fn a_default_summary_function_does_not_override_a_users_replacement_or_removal() {
     const NAME: &str = "fleet";
     const OFFERED: &str = "SELECT SUM(load) AS fleet_load FROM zone";
     let mut config = Config::lan();

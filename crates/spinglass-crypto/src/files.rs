@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_replaced_whole_with_its_permissions_and_nothing_is_left_beside_it() {
+    fn an_atomic_write_sets_the_content_and_mode_and_leaves_no_temporary_file() {
         let folder = folder("whole");
         let path = folder.join("key");
         fs::write(beside(&path, ".new"), "left by a crash").unwrap();
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_still_points_to_its_file_and_a_device_is_written_to() {
+    fn write_file_preserves_symlinks_and_writes_to_devices_in_place() {
         let folder = folder("link");
         let (file, link) = (folder.join("file"), folder.join("link"));
         fs::write(&file, "longer than before").unwrap();

@@ -165,7 +165,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn mixed_lengths_are_hashed_in_order(
+        fn batch_hashing_of_mixed_length_messages_returns_correct_hashes_in_input_order(
             lengths in vec(prop_oneof![0..40_usize, 960..1100_usize, 0..3000_usize], 0..80),
             repeats in 1..20_usize,
             bytes in vec(any::<u8>(), 3000),

@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_of_other_programs_are_read() {
+    fn standard_pkcs8_keys_are_parsed_and_encrypted_or_corrupt_ones_are_rejected() {
         // RFC 8410, 10.3: a key alone, and one with attributes and its public half.
         let alone = "-----BEGIN PRIVATE KEY-----\n\
             MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n\

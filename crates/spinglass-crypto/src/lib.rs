@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn signs_as_rfc_8032_says() {
+    fn ed25519_signatures_match_the_rfc_8032_test_vector() {
         // RFC 8032, 7.1, test 1: the empty message.
         let seed = "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60";
         let public = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn a_seal_opens_only_as_it_was_made() {
+    fn decryption_fails_if_the_key_counter_header_or_ciphertext_differs() {
         let (mut a, mut b, mut stranger) = (crypto(1, 1), crypto(2, 1), crypto(3, 2));
         let (id, salt) = (MemberId([9; 16]), Salt([8; 16]));
         let key = a.link_key(Epoch(0), &id, &salt, 0).unwrap();
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forgotten_key_is_wiped_in_the_memory_that_is_kept() {
+    fn a_discarded_encryption_key_is_wiped_before_its_allocation_is_kept_for_reuse() {
         let tag = |key: &SealKey| {
             let tag = key.seal_in_place_separate_tag(nonce(1), Aad::empty(), &mut [0; 40]);
             tag.unwrap().as_ref().to_vec()

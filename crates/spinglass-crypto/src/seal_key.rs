@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wiped_key_is_replaced_in_its_own_memory() {
+    fn wiping_an_encryption_key_overwrites_it_in_place_and_its_allocation_is_reusable() {
         let tag = |key: &SealKey| {
             let tag = key.seal_in_place_separate_tag(crate::nonce(1), Aad::empty(), &mut [0; 40]);
             tag.unwrap().as_ref().to_vec()

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_two_members_agree_on_a_tag() {
+    fn a_session_mac_verifies_only_for_the_two_parties_of_the_key_exchange() {
         let [one, other, third] = [1, 2, 3].map(|byte| KeyShare::from_seed([byte; 32]));
         let tag = one.session_key(&other.public()).tag(b"text");
         assert!(other.session_key(&one.public()).verify(b"text", &tag));

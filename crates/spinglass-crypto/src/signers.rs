@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn expected_signers_get_their_tables_early_and_displace_none() {
+    fn signers_expected_to_be_busy_get_precomputed_tables_early_without_evicting_others() {
         let mut signers = Signers::default();
         let has_table = [1, 2, 3, 4, 5].map(|seed| {
             let key = SigningKey::from_seed([seed; 32]);
@@ -297,7 +297,7 @@ mod tests {
     /// A member's verdict must not depend on whether it has a table for the signer, or members
     /// would disagree about a hostile sender's packets.
     #[test]
-    fn both_verifiers_agree_on_small_orders_and_non_canonical_encodings() {
+    fn precomputed_and_library_verification_agree_on_small_order_and_non_canonical_input() {
         let (mut tables, mut accepted, mut refused) = (0, 0, 0);
         assert!(variants(Scalar::ZERO).len() > EIGHT_TORSION.len());
         for secret in [Scalar::ZERO, Scalar::from(0xc0ffee_u32)] {
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_grows_with_valid_signatures_and_changes_no_verdict() {
+    fn only_valid_signatures_grow_a_precomputed_table_and_verification_stays_correct() {
         let (mut signers, key) = (Signers::default(), SigningKey::from_seed([3; 32]));
         let (public, signature) = (key.public_key(), key.sign(b"x"));
         let is_whole = |signers: &Signers| {

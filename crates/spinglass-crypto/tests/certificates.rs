@@ -107,7 +107,7 @@ fn a_certifier_issues_certificates_only_within_its_zone() {
 }
 
 #[test]
-fn time_bounds_every_certificate_of_a_chain() {
+fn a_chain_is_valid_only_while_all_of_its_certificates_are_valid() {
     let root = root(1);
     let short = root.certify_zone(&scope("/usa"), &key(2).public_key(), days(2)).unwrap();
     let usa = Authority::new(vec![short], key(2)).unwrap();
@@ -135,7 +135,7 @@ fn time_bounds_every_certificate_of_a_chain() {
 }
 
 #[test]
-fn strangers_and_members_of_other_domains_are_refused() {
+fn certificates_with_an_unknown_issuer_foreign_domain_or_wrong_role_are_rejected() {
     let (ours, theirs) = (root(1), root(2));
     let chain = member(&theirs, "/n1", 3);
     assert_eq!(verify(&verifier(&[&ours]), &chain, NOW), Err(Refusal::UnknownIssuer));

@@ -32,7 +32,7 @@ fn sealed(link: &mut Link, crypto: &mut RealCrypto, long: bool) -> Vec<u8> {
 }
 
 #[test]
-fn members_of_two_epochs_understand_each_other() {
+fn members_holding_both_group_keys_decrypt_datagrams_of_either_key_epoch() {
     for (ours, theirs) in [(0, 0), (0, 1), (1, 0)] {
         let (mut a, _, mut a_crypto) = member(1, ours);
         let (mut b, b_boot, mut b_crypto) = member(2, theirs);

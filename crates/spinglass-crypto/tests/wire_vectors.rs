@@ -506,7 +506,7 @@ fn answer() -> PathAnswer {
 }
 
 #[test]
-fn the_documented_path_question_and_answer_frames_parse() {
+fn the_wire_test_vectors_for_connectivity_check_frames_parse_to_the_expected_values() {
     the_frame("frame-path-question", |frame| {
         assert!(matches!(frame, Frame::PathQuestion(it) if it == question()));
     });
@@ -516,7 +516,7 @@ fn the_documented_path_question_and_answer_frames_parse() {
 }
 
 #[test]
-fn the_documented_pace_question_and_answer_frames_parse() {
+fn the_wire_test_vectors_for_flow_control_frames_parse_to_the_expected_values() {
     the_frame("frame-pace-ask", |frame| {
         assert!(matches!(frame, Frame::PaceAsk(ask) if ask == PACE_ASK));
     });

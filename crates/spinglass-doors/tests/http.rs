@@ -330,7 +330,7 @@ async fn keys_are_listed_in_pages_with_previews() {
 }
 
 #[tokio::test]
-async fn sql_reads_the_store_and_changes_nothing() {
+async fn the_http_sql_endpoint_reads_the_store_and_rejects_writes() {
     let agent = StoreAgent::start().await;
     agent.store.set("a", "[1]", None).await.unwrap();
     let _lock = agent.store.lock("backup", false, None).await.unwrap();
@@ -359,7 +359,7 @@ async fn sql_reads_the_store_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn sql_is_bounded_in_rows_bytes_and_time() {
+async fn the_http_sql_endpoint_limits_result_rows_bytes_and_run_time() {
     let agent = StoreAgent::start().await;
     let endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)";
     let wide = format!("'{}'", "x".repeat(1019));
@@ -372,7 +372,7 @@ async fn sql_is_bounded_in_rows_bytes_and_time() {
 }
 
 #[tokio::test]
-async fn a_guards_bans_are_listed_while_it_is_connected() {
+async fn address_bans_are_listed_only_while_the_guard_process_is_attached() {
     let mut door = StoreAgent::start().await;
     let agent = Agent::new(Arc::downgrade(&door.node));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

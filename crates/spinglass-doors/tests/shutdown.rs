@@ -30,7 +30,7 @@ async fn response(serve: impl AsyncFnOnce(TcpListener, Agent), request: &[u8]) -
 }
 
 #[tokio::test]
-async fn http_reports_service_unavailable() {
+async fn an_http_publish_during_shutdown_returns_503() {
     let mut options = http::Options::default();
     options.is_open = true;
     let serve = async |listener, agent| http::serve_agent(listener, agent, options).await;
@@ -40,7 +40,7 @@ async fn http_reports_service_unavailable() {
 }
 
 #[tokio::test]
-async fn sql_reports_admin_shutdown() {
+async fn a_sql_notify_during_shutdown_fails_with_admin_shutdown() {
     let (_, access) = watch::channel(sql::Access::default());
     let serve = async |listener, agent| sql::serve_agent(listener, agent, access, true).await;
     // StartupMessage, Query, Terminate.

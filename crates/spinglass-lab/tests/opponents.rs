@@ -140,7 +140,7 @@ fn srm_repairs_everything_by_multicast() {
 }
 
 #[test]
-fn srm_is_silent_where_nothing_is_lost() {
+fn srm_sends_no_requests_or_repairs_without_packet_loss() {
     let (mut stage, tree) = srm(30, Timers::Plain, 0, 1);
     send(&mut stage, 500, &mut Nobody);
     stage.run(tree.delay(0, 1), &mut Nobody);

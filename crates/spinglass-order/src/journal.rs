@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_that_come_late_get_a_record_of_their_own() {
+    fn packets_arriving_after_their_entry_need_another_synced_record_to_be_durable() {
         let (mut journal, _) = written();
         journal.on_stored(3);
         let mut out = Outbox::default();
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_tail_is_cut_off() {
+    fn reading_a_log_file_ignores_a_partly_written_last_record() {
         let (_, records) = written();
         let file = records.concat();
         let whole = read(&file).unwrap();
@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_lacks_stored_records_is_refused() {
+    fn a_log_file_that_lost_synced_records_is_reported_as_damaged() {
         let (_, records) = written();
         let mut file = records.concat();
         // The third record says that the second one was on disk.

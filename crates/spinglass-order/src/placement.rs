@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn keepers_that_fail_are_replaced_if_there_are_others() {
+    fn silent_or_lagging_voters_are_replaced_if_a_spare_member_has_caught_up() {
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 3), [0, 1, 2]);
         assert_eq!(chosen(&[ABLE, SILENT, ABLE, SPARE], 3), [0, 2, 3]);
         assert_eq!(chosen(&[ABLE, SILENT, ABLE], 3), [0, 2, 1]);
@@ -243,14 +243,14 @@ mod tests {
     }
 
     #[test]
-    fn there_is_an_odd_number_of_keepers() {
+    fn voters_are_added_only_to_reach_an_odd_count_or_a_pair() {
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 5), [0, 1, 2]);
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE, SPARE], 5), [0, 1, 2, 3, 4]);
         assert_eq!(chosen(&[ABLE, SPARE], 2), [0, 1]);
     }
 
     #[test]
-    fn new_keepers_are_chosen_from_other_failure_domains_if_possible() {
+    fn new_voters_are_chosen_from_other_failure_domains_if_possible() {
         let elsewhere = Eligible { place: 1, ..SPARE };
         assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
         let witness = Eligible { is_lent: true, ..elsewhere };
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn movable_keepers_are_replaced_to_gain_a_disk_or_a_failure_domain() {
+    fn rebalancing_replaces_healthy_voters_to_gain_a_disk_or_a_failure_domain() {
         let (keeper, spare) =
             (Eligible { is_movable: true, ..ABLE }, Eligible { is_movable: true, ..SPARE });
         assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn the_sequencer_stays_a_keeper() {
+    fn the_leader_stays_a_voter_even_if_it_lags() {
         let own = Eligible { is_own: true, is_behind: true, ..ABLE };
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, ABLE, own], 3), [4, 0, 1]);
     }
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn no_machine_has_two_votes_where_three_are_eligible() {
+    fn no_machine_gets_two_voters_if_three_machines_are_eligible() {
         let [a, b, c] = [1, 2, 3].map(|machine| on(machine, ABLE));
         assert_eq!(placed(&[a, a, a, b, c]), [0, 3, 4]);
         assert_eq!(placed(&[a, a, a, b, b]), [0, 1, 2, 3, 4]);
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn fallback_members_vote_only_without_others_and_excluded_ones_never() {
+    fn fallback_members_vote_only_as_a_last_resort_and_excluded_members_never_vote() {
         let fallback = |machine| with(|it| it.is_fallback = true, on(machine, ABLE));
         let excluded = with(|it| it.is_excluded = true, on(9, SPARE));
         assert_eq!(placed(&[fallback(1), fallback(2), fallback(3), on(4, SPARE)]), [3]);
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn others_keep_their_votes_only_while_preferred_members_tolerate_fewer_failures() {
+    fn existing_voters_stay_only_while_preferred_members_alone_tolerate_fewer_failures() {
         let [a, b, c] = [1, 2, 3].map(|machine| on(machine, ABLE));
         let [x, y, z] = [4, 5, 6].map(|machine| preferred(on(machine, SPARE)));
         assert_eq!(placed(&[a, b, c, x]), [0, 1, 3]);
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_are_counted_by_machine() {
+    fn fault_tolerance_treats_voters_on_one_machine_as_failing_together() {
         let count = |machines: &[u64], failing: usize| {
             let keepers = machines.iter().zip(0..).map(|(machine, at)| (*machine, at >= failing));
             tolerated_failures(keepers)

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn groups_have_an_odd_number_of_keepers() {
+    fn the_voter_count_is_capped_and_odd_except_in_a_group_of_two() {
         let settings = Settings::lan();
         let keepers = [1, 2, 3, 4, 5, 6, 100].map(|members| settings.keepers_of(members));
         assert_eq!(keepers, [1, 2, 3, 3, 5, 5, 5]);

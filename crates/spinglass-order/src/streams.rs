@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sequencer_orders_up_to_a_gap_then_leaves_it_out() {
+    fn the_leader_orders_packets_up_to_a_gap_then_skips_the_gap() {
         let mut streams = Streams::default();
         streams.arrived(SENDER, 4);
         streams.lost(SENDER, packets(4, 6));
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_that_never_came_are_fetched_too() {
+    fn packets_fetched_ahead_of_the_multicast_no_longer_count_as_missing() {
         let mut streams = Streams::default();
         assert_eq!(streams.missing(SENDER, packets(3, 5)), Some(Missing::Late(packets(3, 5))));
         streams.arrived(SENDER, 4);

@@ -22,7 +22,7 @@ fn number(name: &str) -> Option<u64> {
 }
 
 #[test]
-fn members_agree_on_the_order_under_random_faults() {
+fn members_agree_on_the_message_order_under_random_faults() {
     let failed = failures(spinglass_testbed::seeds(0..60));
     assert!(failed.is_empty(), "{} seeds fail: {failed:?}", failed.len());
 }

@@ -359,13 +359,13 @@ fn successive_sequencers_never_fork_the_log() {
 
 /// Models a voter being declared dead while the other members may start elections.
 #[test]
-fn removing_a_keeper_during_elections_is_safe() {
+fn removing_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
     check_change(Founding::new(4, 3));
 }
 
 /// A group that has lost a keeper gets a new one while others may start elections.
 #[test]
-fn adding_a_keeper_during_elections_is_safe() {
+fn adding_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
     let mut group = Founding::new(4, 3);
     group.give(0, Input::Down(life(2)));
     group.give(0, Input::Timer(Timer::View));

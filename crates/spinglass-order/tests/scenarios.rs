@@ -56,7 +56,7 @@ fn time_to_order(world: &mut World, sender: usize) -> Duration {
 }
 
 #[test]
-fn founders_and_later_members_agree_on_the_order() {
+fn founders_and_later_members_agree_on_the_message_order() {
     for (nodes, founders) in [(1, 1), (2, 2), (3, 3), (7, 3)] {
         let mut world = group(nodes, founders);
         settle(&mut world);
@@ -76,7 +76,7 @@ fn a_message_is_ordered_within_15_ms_in_a_healthy_group() {
 /// Packets must be batched, because one log entry per packet would cost the members more than the
 /// packets themselves.
 #[test]
-fn packets_that_come_in_a_pause_share_an_entry() {
+fn packets_arriving_within_one_pacing_interval_share_a_log_entry() {
     let mut world = group(5, 3);
     settle(&mut world);
     let last = |world: &World| world.nodes[0].member.protocol().latest().at.index.0;
@@ -106,7 +106,7 @@ fn a_member_does_not_fetch_packets_that_each_come_a_little_after_their_entry() {
 }
 
 #[test]
-fn order_resumes_soon_after_a_sequencer_dies() {
+fn ordering_resumes_within_a_second_after_the_leader_crashes() {
     for sender in 0..5 {
         let mut world = group(5, 3);
         let dead = sequencer(&world);
@@ -117,7 +117,7 @@ fn order_resumes_soon_after_a_sequencer_dies() {
 }
 
 #[test]
-fn a_mute_sequencer_is_replaced_and_returns() {
+fn a_leader_that_cannot_send_is_replaced_but_stays_a_member() {
     let mut world = group(5, 3);
     let mute = sequencer(&world);
     world.network.mute[mute] = true;
@@ -190,7 +190,7 @@ fn a_member_that_sleeps_long_catches_up_by_state_transfer() {
 }
 
 #[test]
-fn members_leave_in_order() {
+fn the_leader_and_another_member_can_leave_gracefully_and_rejoin() {
     let mut world = group(4, 3);
     for left in [sequencer(&world), 3] {
         world.input(left, Input::Leave);
@@ -204,7 +204,7 @@ fn members_leave_in_order() {
 }
 
 #[test]
-fn ordering_continues_if_one_of_three_leaves_just_after_another_crashed() {
+fn ordering_continues_if_one_of_three_voters_leaves_just_after_another_crashed() {
     for (dead, leaves) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
         let mut world = group(3, 3);
         world.crash(dead);
@@ -220,7 +220,7 @@ fn ordering_continues_if_one_of_three_leaves_just_after_another_crashed() {
 }
 
 #[test]
-fn ordering_continues_if_one_of_three_is_barred_just_after_another_crashed() {
+fn ordering_continues_if_one_of_three_voters_turns_ineligible_just_after_another_crashed() {
     for (dead, barred) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
         let mut world = group(3, 3);
         world.crash(dead);
@@ -231,7 +231,7 @@ fn ordering_continues_if_one_of_three_is_barred_just_after_another_crashed() {
 }
 
 #[test]
-fn ordering_continues_if_one_of_two_crashes_before_its_leave_commits() {
+fn ordering_continues_if_one_of_two_voters_crashes_before_its_leave_commits() {
     let mut world = group(2, 2);
     let stays = sequencer(&world);
     world.input(1 - stays, Input::Leave);
@@ -347,7 +347,7 @@ fn keepers(world: &World) -> Vec<usize> {
 }
 
 #[test]
-fn barred_keepers_are_replaced_without_expelling_any_member() {
+fn voters_that_become_ineligible_are_replaced_without_expelling_any_member() {
     let mut world = group(8, 3);
     for allowed in [5..8, 0..1, 2..7] {
         (0..8).for_each(|node| world.bar(node, !allowed.contains(&node)));
@@ -364,7 +364,7 @@ fn barred_keepers_are_replaced_without_expelling_any_member() {
 }
 
 #[test]
-fn a_keeper_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
+fn a_voter_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
     let mut world = group(3, 3);
     let old = sequencer(&world);
     let [dies, dropped] = [(old + 1) % 3, (old + 2) % 3];
@@ -383,7 +383,7 @@ fn a_keeper_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
 }
 
 #[test]
-fn a_barred_member_cannot_found_a_group_with_others() {
+fn a_member_barred_from_voting_cannot_bootstrap_a_group_with_others() {
     let mut world = World::new(1, 2, 0, Settings::lan());
     let (first, now) = (world.nodes[0].life, world.now);
     // Only the second one heeds the rules.
@@ -394,7 +394,7 @@ fn a_barred_member_cannot_found_a_group_with_others() {
 }
 
 #[test]
-fn a_group_with_logs_survives_a_power_cut() {
+fn a_group_with_persistent_logs_survives_a_simultaneous_crash_of_all_members() {
     let settings = Settings { keep: Keep::Log, ..Settings::lan() };
     let mut world = World::new(6, 5, 3, settings);
     world.chatter = 50;
@@ -412,7 +412,7 @@ fn a_group_with_logs_survives_a_power_cut() {
 /// The founders restart at random times, which could create two groups if they did not persist
 /// their votes.
 #[test]
-fn founders_that_restart_found_one_group() {
+fn founders_that_restart_during_bootstrap_create_only_one_group() {
     for seed in 0..40 {
         let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
         let mut world = World::new(seed, 3, 3, settings);
@@ -480,7 +480,7 @@ fn no_group_is_founded_if_the_founder_count_is_wrong() {
 
 /// A non-voting member sends forged appends, vote requests and votes under its own valid identity.
 #[test]
-fn an_insider_is_refused() {
+fn appends_vote_requests_and_votes_from_a_malicious_non_voter_are_rejected() {
     let mut world = group(4, 3);
     settle(&mut world);
     let keeper = (sequencer(&world) + 1) % 3;
@@ -511,7 +511,7 @@ fn an_insider_is_refused() {
 }
 
 #[test]
-fn a_member_ignores_itself_and_other_groups() {
+fn a_member_rejects_a_message_from_itself() {
     let own = Life { member: MemberId([1; 16]), incarnation: Incarnation(1) };
     let mut member = Member::new(own, Settings::lan(), 1);
     let message = Message { generation: Default::default(), body: Body::Leave };
@@ -578,7 +578,7 @@ fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
 /// If the voter went back to the earlier term after voting, both the old and the new leader could
 /// commit with its acknowledgments.
 #[test]
-fn a_vote_binds_a_keeper_that_missed_its_promotion() {
+fn a_vote_stays_binding_for_a_member_that_missed_its_promotion_to_voter() {
     fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {
         world.nodes[node].member.protocol()
     }

@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_come_back() {
+    fn relay_messages_round_trip_through_encode_and_parse() {
         for (mac, chain) in [(false, false), (true, false), (false, true), (true, true)] {
             let proof = proof(mac, chain);
             assert_eq!(Proof::parse(&proof.encode()), Ok(proof));

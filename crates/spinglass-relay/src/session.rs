@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn multicast_is_barred_and_local_destinations_need_a_loopback_relay() {
+    fn relays_never_send_to_multicast_and_only_loopback_relays_send_to_local_addresses() {
         let may = |text: &str, is_loopback| {
             may_be_sent_to(text.parse().expect("address should parse"), is_loopback)
         };

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_are_distinguished_from_other_texts() {
+    fn valid_relay_urls_parse_and_malformed_ones_are_rejected() {
         for (text, means) in [
             ("wss://relay.example.org", "wss://relay.example.org:443"),
             ("wss://relay.example.org/", "wss://relay.example.org:443"),

@@ -228,7 +228,7 @@ async fn unauthenticated_connections_beyond_the_limit_are_rejected() {
 }
 
 #[tokio::test]
-async fn the_relay_forwards_both_ways_and_drops_foreign_or_barred_datagrams() {
+async fn the_relay_forwards_both_ways_but_drops_bad_formats_and_forbidden_destinations() {
     let relay = Running::start("both-ways", Limits::default()).await;
     let peer = UdpSocket::bind("127.0.0.1:0").await.expect("bind should succeed");
     let to = peer.local_addr().expect("socket is bound");

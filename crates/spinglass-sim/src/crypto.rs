@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_counter_used_twice_is_noticed() {
+    fn encrypting_twice_with_the_same_key_and_counter_is_counted_as_reuse() {
         let oracle = Oracle::new(1);
         let mut crypto = SimCrypto::new(&oracle, 1, 0);
         let key = crypto.link_key(Epoch(0), &MemberId::default(), &Salt::default(), 0).unwrap();

@@ -32,7 +32,7 @@ fn heard(swarm: &Swarm) -> Vec<String> {
 }
 
 #[test]
-fn messages_cross_a_lossy_convoy_whole_and_in_order() {
+fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
     for seed in 0..48 {
         let spread = [Spread::Flood, Spread::Relays, Spread::Tree][seed as usize % 3];
         let frame_bytes = if seed % 4 < 2 { 1200 } else { 200 };
@@ -60,7 +60,7 @@ fn moving_members_receive_nearly_all_messages_that_could_reach_them() {
 }
 
 #[test]
-fn the_tree_reaches_all_members_of_a_still_network_with_few_frames() {
+fn tree_dissemination_reaches_nearly_all_stationary_radio_nodes_with_few_frames() {
     for seed in 0..10 {
         let mut trial = Trial { times: [30, 50, 55], loss: 0.0, ..Trial::new(40, 65.0, 0.0, seed) };
         (trial.config.spread, trial.config.repairs) = (Spread::Tree, false);
@@ -96,7 +96,7 @@ fn messages_that_are_no_longer_buffered_are_reported_as_a_gap_in_order() {
 }
 
 #[test]
-fn a_busy_origin_displaces_only_its_own_messages() {
+fn a_busy_publisher_evicts_only_its_own_messages_from_full_buffers() {
     let config = Config { keep_bytes: 1 << 18, wait: SECOND * 10, ..Config::default() };
     let mut swarm = convoy(3, &config, 0.0, 1);
     swarm.stations[2].is_off = true;
@@ -111,7 +111,7 @@ fn a_busy_origin_displaces_only_its_own_messages() {
 }
 
 #[test]
-fn restarts_lose_nothing_that_a_neighbour_keeps() {
+fn a_restarted_radio_node_recovers_the_messages_that_a_neighbour_still_buffers() {
     let mut swarm = convoy(3, &Config::default(), 0.0, 1);
     for (text, restarted) in [("before", 0), ("after", 2)] {
         send(&mut swarm, "t", text.as_bytes());
@@ -126,7 +126,7 @@ fn restarts_lose_nothing_that_a_neighbour_keeps() {
 }
 
 #[test]
-fn a_slow_modem_carries_short_messages() {
+fn short_messages_are_delivered_over_a_radio_link_of_200_bytes_per_second() {
     let config = Config { frame_bytes: 200, air_bytes_per_second: 200, ..Config::default() };
     let mut swarm = convoy(4, &config, 0.1, 1);
     let most = config.message_bytes_max();
@@ -149,7 +149,7 @@ fn all_messages_arrive_when_all_nodes_publish_concurrently() {
 }
 
 #[test]
-fn streams_are_bounded() {
+fn an_ad_hoc_node_refuses_to_publish_on_more_than_1024_topics() {
     let mut swarm = convoy(2, &Config::default(), 0.0, 1);
     (0..1024).for_each(|topic| send(&mut swarm, &format!("t/{topic}"), b"x"));
     swarm.run(SECOND * 150);

@@ -40,7 +40,7 @@ fn world(members: usize, seed: u64, network: Network) -> World {
 }
 
 #[test]
-fn a_liar_is_told_of_within_three_quiet_rounds() {
+fn an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds() {
     for seed in 0..9 {
         let loss_ppm = if seed < 4 { 0 } else { 50_000 };
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });
@@ -74,7 +74,7 @@ fn a_liar_is_told_of_within_three_quiet_rounds() {
 /// No false summary is reported despite packet loss, members that join, leave or change their rows,
 /// and network partitions that heal.
 #[test]
-fn the_audit_reports_no_honest_member() {
+fn the_audit_of_zone_summaries_reports_no_honest_member_despite_faults() {
     for seed in 0..9 {
         let loss_ppm = [0, 20_000, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });

@@ -112,7 +112,7 @@ fn a_lowered_buffer_limit_holds_while_a_member_is_paused() {
 /// After a long pause, the oldest missed packets can't be repaired, and all newer ones wait until
 /// those are declared lost. The pause is longer than the path's queue can cover.
 #[test]
-fn a_backlog_is_delivered_in_parts() {
+fn a_backlog_after_a_long_pause_is_delivered_in_batches_of_bounded_size() {
     let mut group = Group::new(1, 32 << 20);
     group.world.block(SLEEPER, Duration::from_secs(7));
     group.send(19);
@@ -179,7 +179,7 @@ fn a_small_group_repairs_a_fast_stream_before_its_buffers_release_it() {
 }
 
 #[test]
-fn a_budget_of_repairs_that_was_set_holds_for_a_fast_stream() {
+fn a_configured_repair_budget_is_not_exceeded_even_for_a_fast_stream() {
     let (_, most, refused) = stand_still(250 << 10);
     assert!(refused > 0 && most * 10_000 <= 2 * (250 << 10), "{refused} refused, {most} sent");
 }

@@ -75,7 +75,7 @@ fn count(world: &World, agent: usize) -> usize {
 }
 
 #[test]
-fn certified_members_find_each_other_and_talk() {
+fn members_with_certificates_discover_each_other_and_exchange_messages() {
     for seed in 0..9 {
         let loss_ppm = [0, 50_000, 200_000][usize::try_from(seed / 3).unwrap() % 3];
         let mut world = world(seed, loss_ppm, &[], None);
@@ -103,7 +103,7 @@ fn certified_members_find_each_other_and_talk() {
 }
 
 #[test]
-fn whoever_has_no_certificate_that_holds_is_never_heard() {
+fn messages_and_rows_of_members_without_a_valid_certificate_are_rejected() {
     let odd = [
         (3, Odd::Uncertified),
         (7, Odd::Foreign),
@@ -187,7 +187,7 @@ fn a_member_is_accepted_only_until_its_certificate_expires() {
 }
 
 #[test]
-fn rules_hold_at_the_origin_and_at_every_hop() {
+fn access_rules_are_enforced_by_the_sender_and_by_every_receiver() {
     for seed in 0..3 {
         let all = "spiffe://sim.example/**";
         let first = "spiffe://sim.example/*/*/n0000000";
@@ -250,7 +250,7 @@ impl Observer for Topics {
 }
 
 #[test]
-fn a_pattern_brings_no_topic_that_the_rules_deny() {
+fn a_wildcard_subscription_delivers_no_topic_that_the_access_rules_deny() {
     for seed in 0..4 {
         let all = "spiffe://sim.example/**";
         let policy = Policy::new(vec![

@@ -40,7 +40,7 @@ fn removed(world: &World) -> Vec<usize> {
 }
 
 #[test]
-fn a_crash_is_known_to_all_within_seconds() {
+fn all_agents_remove_crashed_agents_within_15_seconds() {
     for seed in 0..20 {
         let mut world = region(64, seed, Network { loss_ppm: 50_000, ..Network::default() });
         let dead = [7, 19, 40];
@@ -55,7 +55,7 @@ fn a_crash_is_known_to_all_within_seconds() {
 }
 
 #[test]
-fn a_verdict_reaches_all_without_waiting_for_gossip() {
+fn a_failure_verdict_reaches_all_agents_without_waiting_for_a_gossip_round() {
     let mut world = region(64, 1, Network::default());
     for dead in 0..10 {
         world.crash(dead);
@@ -107,7 +107,7 @@ fn an_isolated_member_accuses_no_healthy_one_after_it_returns() {
 }
 
 #[test]
-fn a_path_that_carries_nothing_removes_nobody() {
+fn blocked_links_between_a_few_agents_cause_no_removal() {
     let mut world = region(32, 1, Network::default());
     world.network.blocked = (0..3).flat_map(|to| [(4, to), (to, 4)]).collect();
     run(&mut world, 200);

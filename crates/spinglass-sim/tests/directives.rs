@@ -101,7 +101,7 @@ fn epochs(world: &World) -> Vec<u32> {
 }
 
 #[test]
-fn the_key_rotates_while_traffic_flows() {
+fn rotating_the_group_key_under_traffic_loses_no_message() {
     for seed in 0..6 {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let mut heard = Heard::default();
@@ -133,7 +133,7 @@ fn is_held(world: &World, agent: usize) -> bool {
 }
 
 #[test]
-fn whoever_is_revoked_is_heard_no_longer_and_reads_nothing_after_the_next_rotation() {
+fn a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation() {
     for seed in 0..6 {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let mut heard = Heard::default();
@@ -163,7 +163,7 @@ fn whoever_is_revoked_is_heard_no_longer_and_reads_nothing_after_the_next_rotati
 }
 
 #[test]
-fn a_ban_holds_until_it_is_lifted_or_lapses() {
+fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expires() {
     for seed in 0..4 {
         let (mut world, topic) = listening(seed, 50_000);
         let who = || NamePattern::parse("spiffe://sim.example/*/*/n0000004").unwrap();
@@ -256,7 +256,7 @@ fn news(world: &mut World) -> TopicId {
 }
 
 #[test]
-fn rules_by_directive_hold_everywhere_until_they_are_lifted() {
+fn access_rules_set_by_a_directive_apply_to_all_members_until_withdrawn() {
     for seed in 0..4 {
         let mut setup = setup(seed);
         setup.papers = Some(Papers { policy: Some(one_governs()), ..Papers::default() });
@@ -291,7 +291,7 @@ fn rules_by_directive_hold_everywhere_until_they_are_lifted() {
 }
 
 #[test]
-fn messages_of_a_member_that_ignores_rules_by_directive_are_dropped() {
+fn receivers_drop_messages_that_violate_access_rules_set_by_a_directive() {
     for seed in 0..4 {
         let mut setup = setup(seed);
         // Its own rules allow it everything, and it ignores directives.
@@ -482,7 +482,7 @@ fn partitions_that_rotated_to_different_keys_merge_again() {
 }
 
 #[test]
-fn a_certificate_is_renewed_before_it_ends() {
+fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
     for seed in 0..3 {
         let mut setup = setup(seed);
         let odd = BTreeMap::from([(4, Odd::EndsAt(60))]);

@@ -80,7 +80,7 @@ fn two_new_agents_discover_each_other_within_seconds() {
 }
 
 #[test]
-fn a_larger_system_does_not_announce_more() {
+fn the_total_rate_of_discovery_announcements_does_not_grow_with_the_fleet() {
     for agents in [5, 45, 405] {
         let mut world = islands(agents, 0, 7, true);
         run(&mut world, 60);
@@ -95,7 +95,7 @@ fn a_larger_system_does_not_announce_more() {
 }
 
 #[test]
-fn nobody_answers_an_announcement() {
+fn discovery_announcements_from_a_known_agent_cause_no_reply() {
     // Both agents know each other. With announcements, the traffic is the same as without, plus the
     // announcements themselves.
     let quiet = |announces| {

@@ -89,7 +89,7 @@ fn rounds_until_all_know(world: &mut World, liar: usize, heard: &mut Heard) -> u
 }
 
 #[test]
-fn two_packets_of_one_number_have_their_sender_ignored() {
+fn a_sender_that_signs_two_packets_with_one_sequence_number_is_quarantined() {
     for seed in 0..6 {
         let is_certified = seed % 2 == 1;
         let members = if is_certified { 32 } else { 64 };
@@ -137,7 +137,7 @@ fn two_packets_of_one_number_have_their_sender_ignored() {
 }
 
 #[test]
-fn two_rows_of_one_version_have_their_signer_ignored() {
+fn a_member_that_signs_two_table_rows_with_one_version_is_quarantined() {
     for seed in 0..4 {
         let is_certified = seed % 2 == 1;
         let mut world = world(32, seed, is_certified, 0);

@@ -89,7 +89,7 @@ impl Group {
 }
 
 #[test]
-fn an_eager_publisher_stays_a_few_bursts_ahead_of_its_subscribers() {
+fn a_publisher_at_full_speed_is_never_more_than_a_few_bursts_ahead_of_subscribers() {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, MEMBERS);
         let periods = [(); 4].map(|()| group.publish(&[]));
@@ -132,7 +132,7 @@ fn a_fast_stream_is_routed_around_forwarders_that_sleep() {
 }
 
 #[test]
-fn a_fast_stream_is_routed_around_sleepers_that_take_turns_at_forwarding() {
+fn a_fast_stream_is_routed_around_paused_members_when_the_forwarding_role_rotates() {
     assert_steady(MEMBERS - 1, MEMBERS / 4, sleep);
 }
 
@@ -142,14 +142,14 @@ fn a_fast_stream_is_routed_around_a_slow_forwarder() {
 }
 
 #[test]
-fn a_forwarder_that_is_a_little_slower_keeps_up_with_an_assistant() {
+fn a_fast_stream_keeps_its_rate_when_one_forwarder_becomes_slightly_slower() {
     assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED * 0.85));
 }
 
 /// The hostile members' requests use up the budgets of repairs, and the forwarders' small sockets
 /// overflow.
 #[test]
-fn healthy_members_have_no_gaps_beside_many_hostile_ones() {
+fn healthy_members_have_no_gaps_when_30_percent_of_members_feign_overload() {
     for seed in spinglass_testbed::seeds(1..2) {
         let parameters = pace::Parameters {
             members: 32,

@@ -23,7 +23,7 @@ fn flooded(variant: Variant, fabricated: u32, seed: u64) -> Report {
 }
 
 #[test]
-fn a_flood_costs_a_round_and_a_larger_one_no_more() {
+fn a_datagram_flood_of_any_size_barely_delays_delivery_and_removes_no_member() {
     seeds::each(SEEDS, |seed| {
         for fabricated in [128, 512, 100_000] {
             let report = flooded(Variant::Whole, fabricated, seed);
@@ -46,7 +46,7 @@ fn the_delay_of_pure_gossip_stays_bounded_as_a_flood_grows() {
 }
 
 #[test]
-fn a_flood_slows_delivery_if_any_of_the_three_defences_is_missing() {
+fn a_flood_slows_delivery_if_push_pull_or_random_reply_ports_are_disabled() {
     for variant in [Variant::PushOnly, Variant::PullOnly, Variant::FixedPort] {
         for seed in SEEDS {
             let [none, many] = [0, 512].map(|fabricated| flooded(variant, fabricated, seed).rounds);
@@ -105,7 +105,7 @@ fn invariants_hold_under_a_flood_with_separate_reply_ports() {
 }
 
 #[test]
-fn a_run_is_a_function_of_its_seed() {
+fn the_same_seed_gives_the_same_flood_simulation_trace() {
     let [first, second, other] = [7, 7, 8].map(|seed| flooded(Variant::Whole, 512, seed).trace);
     assert_eq!(first, second);
     assert_ne!(first, other);

@@ -17,7 +17,7 @@ fn runs(members: usize, seed: u64, percents: [usize; 3]) -> [Report; 3] {
 /// accepted. Equivocators are detected. `cargo xtask bars security.insiders` checks the latency
 /// target in a larger group.
 #[test]
-fn insiders_neither_forge_nor_cut_anybody_off() {
+fn hostile_certified_members_can_neither_forge_messages_nor_prevent_delivery() {
     seeds::each(1..3, |seed| {
         let [clean, fifth, third] = runs(96, seed, [0, 20, 30]);
         assert_eq!(clean.heard, clean.expected, "seed {seed}");

@@ -104,7 +104,7 @@ fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
 /// may know of the first or the last one when it is lost. All topics send at once, so more streams
 /// go quiet than a round can announce.
 #[test]
-fn nobody_misses_the_first_or_last_message_of_a_slow_stream() {
+fn no_subscriber_misses_the_first_or_last_message_of_a_slow_stream_under_loss() {
     const TOPICS: usize = 30;
     for seed in 0..12 {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
@@ -240,7 +240,7 @@ fn retained_messages_survive_the_crash_of_some_of_their_holders() {
 }
 
 #[test]
-fn quiet_topics_fill_no_more_than_half_of_the_buffers() {
+fn retained_messages_of_idle_topics_fill_at_most_half_of_the_packet_buffer() {
     let mut config = Config::lan();
     config.multicast.buffer_bytes_max = 256 << 10;
     let mut fleet = Fleet::new(config, 0, 1);
@@ -390,7 +390,7 @@ fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
 /// A stream's first messages can be lost in practice, because members ignore a restarted sender
 /// until they have accepted its new incarnation.
 #[test]
-fn the_lost_start_of_a_stream_is_fetched() {
+fn subscribers_recover_the_first_messages_of_a_stream_that_reached_no_member() {
     for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {
         let fleet = start_unheard(Config::lan(), unheard, seed);
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "seed {seed}");
@@ -401,7 +401,7 @@ fn the_lost_start_of_a_stream_is_fetched() {
 }
 
 #[test]
-fn the_lost_start_of_a_stream_is_a_gap_once_it_is_released() {
+fn lost_first_messages_are_reported_as_a_gap_once_the_sender_has_discarded_them() {
     // A sender that notices the loss holds its packets for up to this many rounds.
     for (seed, rounds) in (0..3).flat_map(|seed| [(seed, 20), (seed, 100)]) {
         let mut config = Config::lan();

@@ -146,7 +146,7 @@ fn a_certified_joiner_gets_the_key_in_a_reply_no_larger_than_its_request() {
 }
 
 #[test]
-fn a_petition_counts_only_as_it_was_made_and_from_where_its_cookie_went() {
+fn a_join_request_is_accepted_only_unmodified_and_from_the_address_of_its_cookie() {
     let root = authority(9);
     let (mut first, _, petition) = petition(&root, &root);
     let before = first.node().stats().signatures_checked;
@@ -182,7 +182,7 @@ fn a_joiner_certified_by_another_authority_gets_no_reply() {
 }
 
 #[test]
-fn knocks_from_everywhere_cost_a_bounded_number_of_cookies() {
+fn join_attempts_from_many_addresses_get_a_bounded_number_of_cookies_per_round() {
     let root = authority(9);
     let mut first = member(1, &root, &root, [1; 32]);
     let mut cookies = 0;

@@ -33,7 +33,7 @@ fn fleet(round_trip_ms: u64, loss_ppm: u32, region_members: usize, seed: u64) ->
 }
 
 #[test]
-fn lost_packets_are_repaired() {
+fn lost_packets_are_repaired_over_paths_with_long_round_trips() {
     for (round_trip_ms, region_members) in [(300, 0), (300, 3), (700, 0), (700, 3)] {
         for seed in spinglass_testbed::seeds(0..3) {
             let mut world = fleet(round_trip_ms, 50_000, region_members, seed);
@@ -71,7 +71,7 @@ fn a_late_subscriber_behind_a_narrow_link_gets_large_retained_messages() {
 }
 
 #[test]
-fn the_first_query_reaches_another_region() {
+fn the_first_query_to_a_distant_region_completes_in_one_round_trip() {
     for round_trip_ms in [600, 2_000] {
         let mut world = fleet(round_trip_ms, 0, 3, 1);
         world.run(Duration::from_secs(20), &mut Blind);
@@ -86,7 +86,7 @@ fn the_first_query_reaches_another_region() {
 }
 
 #[test]
-fn a_long_path_is_no_congestion_and_a_dead_member_beyond_it_is_removed() {
+fn high_latency_is_not_mistaken_for_congestion_and_crashes_are_still_detected() {
     let mut world = fleet(1_200, 0, 0, 1);
     let topic = world.topic("far");
     (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));

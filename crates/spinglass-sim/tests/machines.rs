@@ -95,7 +95,7 @@ fn a_member_on_a_simulated_machine_receives_again_after_a_sleep_or_restart() {
 }
 
 #[test]
-fn a_thin_link_carries_its_rate() {
+fn a_bandwidth_limited_link_delivers_at_its_rate_and_drops_the_excess() {
     let mut network = Network::default();
     let pipe = Some(Pipe::new(100_000, 10_000));
     network.thin.insert(3, Thin { from: None, to: pipe });

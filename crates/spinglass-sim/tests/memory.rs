@@ -41,7 +41,7 @@ fn tree(levels: u32, rounds: u32) -> (World, usize) {
 }
 
 #[test]
-fn an_agent_takes_little_memory_and_little_more_in_a_larger_tree() {
+fn memory_per_simulated_agent_is_bounded_and_barely_grows_with_another_zone_level() {
     let (_, settled) = tree(3, 0);
     let (_, larger) = tree(4, 0);
     assert!(larger <= settled + LEVEL_BYTES_MAX, "{settled} bytes, then {larger}");

@@ -219,14 +219,14 @@ fn one_publisher_fills_a_long_or_lossy_link_and_keeps_its_queue_short() {
 }
 
 #[test]
-fn very_narrow_and_very_lossy_links_lose_nothing() {
+fn all_messages_are_delivered_over_very_narrow_or_very_lossy_links() {
     let narrow = Case { kbits: 256, ..ONE_PATH };
     let lossy = Case { rtt_ms: 100, loss_percent: 15, ..ONE_PATH };
     for_each_seed([narrow, lossy], |it| it.is_complete() && it.goodput > 0.45 && it.load < 1.1);
 }
 
 #[test]
-fn three_publishers_share_a_link() {
+fn three_publishers_share_a_bottleneck_link_without_losing_messages() {
     let (publishers, subscribers, slow) = (0..3, 4..5, 4..5);
     let shared = Case { members: 5, region_members: 4, publishers, subscribers, slow, ..ONE_PATH };
     for_each_seed([1_000, 20].map(|queue_ms| Case { queue_ms, ..shared.clone() }), |it| {
@@ -235,7 +235,7 @@ fn three_publishers_share_a_link() {
 }
 
 #[test]
-fn a_slow_minority_gets_gaps_and_its_light_topic_and_slows_nobody() {
+fn one_slow_subscriber_gets_gaps_only_in_the_bulk_topic_and_slows_no_other() {
     let (subscribers, slow, offered) = (1..5, 4..5, Some(1_000));
     let fleet = Case { members: 5, region_members: 4, subscribers, slow, offered, ..ONE_PATH };
     let cases = [300, 20].map(|queue_ms| Case { kbits: 2_000, queue_ms, ..fleet.clone() });
@@ -252,7 +252,7 @@ fn a_slow_minority_gets_gaps_and_its_light_topic_and_slows_nobody() {
 }
 
 #[test]
-fn a_publisher_waits_for_a_majority_beyond_its_children() {
+fn a_publisher_slows_down_for_a_slow_majority_that_it_reaches_through_forwarders() {
     let fleet = Case { kbits: 5_000, ..ONE_PATH };
     let far_region =
         Case { members: 8, region_members: 4, subscribers: 4..8, slow: 5..8, ..fleet.clone() };
@@ -274,7 +274,7 @@ fn a_publisher_waits_for_a_majority_beyond_its_children() {
 }
 
 #[test]
-fn paths_that_share_the_publishers_link_lose_nothing_if_their_shares_differ() {
+fn subscribers_that_share_the_publishers_narrow_uplink_lose_no_message() {
     let (subscribers, slow, is_uplink) = (2..6, 5..6, true);
     let fleet = Case { members: 6, region_members: 0, subscribers, slow, is_uplink, ..ONE_PATH };
     let links = [(20_000, 100), (4_000, 20), (1_000, 500)];
@@ -285,7 +285,7 @@ fn paths_that_share_the_publishers_link_lose_nothing_if_their_shares_differ() {
 /// Also checks that repair requests back off: without backoff, each lost packet is requested ten
 /// times or more.
 #[test]
-fn a_link_that_queues_a_single_datagram_loses_nothing() {
+fn all_messages_are_delivered_over_a_link_whose_queue_holds_one_datagram() {
     let cases = [5, 80].map(|rtt_ms| Case { kbits: 256, queue_ms: 45, rtt_ms, ..ONE_PATH });
     for_each_seed(cases, |it| {
         it.is_complete() && it.goodput > 0.45 && it.requests_per_repair < 6.0

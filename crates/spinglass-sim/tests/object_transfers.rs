@@ -187,7 +187,7 @@ fn sixteen_megabytes_cross_an_idle_gigabit_link_in_half_a_second() {
 }
 
 #[test]
-fn long_paths_are_filled() {
+fn object_transfers_finish_in_time_on_high_latency_paths() {
     for seed in seeds() {
         for (rtt_ms, seconds) in [(20, 1.0), (100, 3.0), (600, 25.0)] {
             let mut group = Group::new(2, 4 * MB, uplink(path(rtt_ms), 100 * MBIT, 100), seed);
@@ -198,7 +198,7 @@ fn long_paths_are_filled() {
 }
 
 #[test]
-fn deep_queues_stay_short() {
+fn an_object_transfer_keeps_queueing_delay_low_on_a_link_with_a_deep_buffer() {
     for seed in seeds() {
         for (mbit, bytes, latency_ms) in [(1, MB, 80), (10, 2 * MB, 15), (100, 4 * MB, 15)] {
             let mut group = Group::new(4, bytes, uplink(path(2), mbit * MBIT, 2000), seed);
@@ -212,7 +212,7 @@ fn deep_queues_stay_short() {
 }
 
 #[test]
-fn shallow_queues_seldom_overflow() {
+fn an_object_transfer_seldom_overflows_a_shallow_link_queue() {
     for seed in seeds() {
         let mut group = Group::new(2, 4 * MB, uplink(path(2), 50 * MBIT, 2), seed);
         let outcome = group.fetch("shallow queue", 1..2);
@@ -223,7 +223,7 @@ fn shallow_queues_seldom_overflow() {
 /// The fetching member treats loss without added delay as random loss, and so still requests at
 /// least 3.6 Mbit/s on this 1 Mbit/s link.
 #[test]
-fn a_narrow_link_with_a_shallow_queue_is_not_flooded() {
+fn an_object_transfer_does_not_flood_a_narrow_link_with_a_shallow_queue() {
     for seed in seeds() {
         for rtt_ms in [80, 300] {
             let mut group = Group::new(2, MB, uplink(path(rtt_ms), MBIT, 25), seed);
@@ -252,7 +252,7 @@ fn random_loss_and_jitter_do_not_stall_a_transfer() {
 }
 
 #[test]
-fn a_stream_that_takes_half_of_the_link_keeps_its_rate() {
+fn a_stream_that_uses_half_of_a_link_keeps_its_rate_during_an_object_transfer() {
     for seed in seeds() {
         let mut group = Group::new(3, 4 * MB, uplink(path(1), 40 * MBIT, 500), seed);
         group.stream = (20, 1000);
@@ -263,7 +263,7 @@ fn a_stream_that_takes_half_of_the_link_keeps_its_rate() {
 }
 
 #[test]
-fn an_eager_stream_keeps_most_of_its_rate_beside_a_transfer() {
+fn a_stream_at_full_speed_keeps_most_of_its_rate_during_an_object_transfer() {
     for seed in seeds() {
         let [alone, beside] = [0..0, 2..3].map(|fetchers| {
             let mut group = Group::new(3, 8 * MB, uplink(path(1), 20 * MBIT, 50), seed);
@@ -283,7 +283,7 @@ fn an_eager_stream_keeps_most_of_its_rate_beside_a_transfer() {
 /// The transfer must stay within its base budget, which allows one fetching member 280 object
 /// pieces per second.
 #[test]
-fn a_transfer_does_not_grow_beside_a_stream_that_fills_the_link() {
+fn an_object_transfer_stays_at_its_base_rate_while_a_stream_saturates_the_link() {
     for seed in seeds() {
         // An adaptive sender would leave part of the link free.
         let config = Config { fixed_pace: true, ..Config::lan() };
@@ -299,7 +299,7 @@ fn a_transfer_does_not_grow_beside_a_stream_that_fills_the_link() {
 }
 
 #[test]
-fn many_fetchers_do_not_cut_the_holder_off() {
+fn serving_an_object_to_many_members_does_not_get_its_source_suspected_of_failure() {
     for seed in seeds() {
         let mut group = Group::new(49, MB / 4, uplink(path(2), 10 * MBIT, 2000), seed);
         group.stream = (1, 8);
@@ -310,7 +310,7 @@ fn many_fetchers_do_not_cut_the_holder_off() {
 }
 
 #[test]
-fn a_slow_processor_is_not_swamped() {
+fn an_object_transfer_does_not_overload_a_member_with_a_slow_cpu() {
     let mut overheads = Vec::new();
     for seed in spinglass_testbed::seeds(0..8) {
         for slow in [HOLDER, 1] {
@@ -329,7 +329,7 @@ fn a_slow_processor_is_not_swamped() {
 
 /// The case with a serving budget of 64 KiB per round matches how released agents serve objects.
 #[test]
-fn configured_budgets_are_limits_and_are_used() {
+fn object_transfers_use_their_configured_budgets_without_exceeding_them() {
     let open = Config::lan().objects.serve_bytes_per_round;
     let budgets = [(open, 8 << 10), (open, 64 << 10), (open, 256 << 10), (256 << 10, open)];
     for seed in seeds() {
@@ -368,7 +368,7 @@ fn a_transfer_adapts_when_its_path_changes() {
 }
 
 #[test]
-fn another_holder_takes_over_from_one_that_crashes() {
+fn an_object_fetch_continues_from_another_copy_when_its_source_crashes() {
     for seed in seeds() {
         let mut group = Group::new(3, 2 * MB, path(10), seed);
         group.fetch("first copy", 1..2);

@@ -132,7 +132,7 @@ impl Budgets {
 }
 
 #[test]
-fn two_objects_reach_everybody_within_budgets() {
+fn all_agents_fetch_two_objects_without_exceeding_the_per_round_budgets() {
     let (mut most_served, mut most_asked) = (0, 0);
     for seed in 0..SEEDS {
         let mut world = limited_fabric(seed);
@@ -192,7 +192,7 @@ fn a_dead_source_does_not_stop_a_fetch() {
 }
 
 #[test]
-fn forged_pieces_are_refused_and_their_source_is_left() {
+fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
     let (mut forged, mut whole) = (0, 0);
     for seed in 0..SEEDS {
         // Every third agent damages most of its datagrams, and holds the object like others.
@@ -239,7 +239,7 @@ fn in_force(world: &World, agent: usize, sql: &str) -> bool {
 }
 
 #[test]
-fn long_functions_hold_everywhere_and_lapse_everywhere() {
+fn a_summary_function_with_long_sql_takes_effect_and_then_expires_at_every_agent() {
     let long = text(Function::SQL_BYTES_MAX, "load");
     for seed in 0..SEEDS {
         let mut world = fabric(seed, 0);
@@ -275,7 +275,7 @@ fn long_functions_hold_everywhere_and_lapse_everywhere() {
 }
 
 #[test]
-fn a_lapsed_function_is_installed_anew_and_one_without_a_lifetime_stays() {
+fn an_expired_summary_function_can_be_reinstalled_without_a_ttl_and_then_stays() {
     let mut world = fabric(1, 0);
     run(&mut world, 25, &mut Blind);
     let sql = "SELECT COUNT(*) AS n FROM zone";
@@ -295,7 +295,7 @@ fn a_lapsed_function_is_installed_anew_and_one_without_a_lifetime_stays() {
 }
 
 #[test]
-fn an_object_that_nobody_has_is_given_up() {
+fn fetching_an_object_that_no_agent_holds_fails_with_not_found() {
     let mut world = fabric(1, 0);
     run(&mut world, 20, &mut Blind);
     let name = ObjectName::parse("object:00000000000000000000000000000007:5000").unwrap();

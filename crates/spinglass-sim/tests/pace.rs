@@ -45,7 +45,7 @@ fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
 }
 
 #[test]
-fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
+fn staggered_senders_get_equal_throughput_and_violate_no_flow_control_invariant() {
     let parameters = Parameters { senders: 4, seconds: 18, beside: Beside::Nothing, ..small() };
     let seed = spinglass_testbed::seeds(1..2).start;
     let found =
@@ -57,7 +57,7 @@ fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
 /// No congestion window limits IP multicast, so flow control alone must slow the sender. Some
 /// random seeds still produce a few gaps.
 #[test]
-fn a_multicast_sender_slows_down_for_a_thin_link() {
+fn an_ip_multicast_sender_slows_down_for_a_low_bandwidth_link() {
     let network = Conditions { link_rate: 500_000, ..Conditions::default() };
     let (seed, beside) = (spinglass_testbed::seeds(1..2).start, Beside::Nothing);
     let parameters =
@@ -95,14 +95,14 @@ fn steady(is_fixed: bool) -> (u64, u64) {
 }
 
 #[test]
-fn a_steady_sender_below_its_pace_fills_its_datagrams() {
+fn a_steady_sender_below_its_rate_limit_fills_its_datagrams() {
     let (signatures, packets) = steady(false);
     assert!((136..140).contains(&packets) && signatures == packets, "{signatures} {packets}");
 }
 
 /// The messages published in one 8 ms batch are slightly more than one datagram holds.
 #[test]
-fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
+fn a_sender_far_below_its_rate_limit_seldom_needs_a_second_datagram_per_batch() {
     let (signatures, packets) = steady(true);
     assert!((124..127).contains(&signatures) && packets < 180, "{signatures} {packets}");
 }
@@ -132,24 +132,24 @@ fn assert_no_gaps(senders: usize) {
 }
 
 #[test]
-fn no_gaps_with_one_eager_sender() {
+fn subscribers_see_no_gaps_with_one_sender_at_full_speed() {
     assert_no_gaps(1);
 }
 
 #[test]
-fn no_gaps_with_8_eager_senders() {
+fn subscribers_see_no_gaps_with_8_senders_at_full_speed() {
     assert_no_gaps(8);
 }
 
 #[test]
-fn no_gaps_with_32_eager_senders() {
+fn subscribers_see_no_gaps_with_32_senders_at_full_speed() {
     assert_no_gaps(32);
 }
 
 /// With large socket buffers, congestion windows limit the first senders, so no overload report
 /// ends the start-up phase of the later ones.
 #[test]
-fn senders_that_start_later_get_their_share() {
+fn senders_that_start_later_get_a_fair_share_of_the_throughput() {
     let parameters = Parameters {
         members: 12,
         senders: 12,
@@ -199,7 +199,7 @@ fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {
 }
 
 #[test]
-fn an_eager_sender_reaches_its_rate_within_a_second_in_full_bursts() {
+fn a_saturating_sender_reaches_full_rate_within_a_second_and_signs_full_batches() {
     let (rates, packets) = eager(4, 0.2, Config::lan());
     let last = rates[5..].iter().sum::<u64>() / 5;
     // Single periods vary by a tenth.
@@ -209,7 +209,7 @@ fn an_eager_sender_reaches_its_rate_within_a_second_in_full_bursts() {
 }
 
 #[test]
-fn a_single_receiver_gets_what_it_can_take_up_to_a_configured_rate() {
+fn a_single_receiver_is_served_at_full_speed_unless_a_send_rate_is_configured() {
     let (rates, _) = eager(2, 0.3, Config::lan());
     assert!(rates[4..].iter().all(|rate| *rate > 90), "{rates:?}");
     let mut config = Config::lan();

@@ -69,7 +69,7 @@ fn a_member_discovers_its_external_address_and_whether_it_is_reachable() {
 }
 
 #[test]
-fn path_questions_cannot_be_used_for_traffic_amplification() {
+fn reachability_probes_cannot_be_used_for_traffic_amplification() {
     let mut world = world(1, LetsIn::Everybody);
     let (whom, own) = (at(&world, 0, 7710), at(&world, INSIDE, SEEN));
     struct Count {
@@ -126,7 +126,7 @@ impl Observer for Heard {
 }
 
 #[test]
-fn a_change_of_address_costs_nobody_a_message() {
+fn no_message_is_lost_when_a_member_changes_its_advertised_address() {
     for seed in 0..10 {
         let mut world = world(seed, LetsIn::Everybody);
         let topic = world.topic("news");

@@ -155,7 +155,7 @@ fn a_region_without_a_matching_pattern_gets_no_packets_once_topic_names_are_know
 }
 
 #[test]
-fn pattern_subscriptions_support_shares_unsubscribing_and_retained_messages() {
+fn wildcard_subscriptions_support_sampling_unsubscribing_and_retained_messages() {
     (0..4).for_each(shared_ended_and_kept);
 }
 
@@ -192,7 +192,7 @@ fn shared_ended_and_kept(seed: u64) {
 /// Messages published with `for_all` reach wildcard subscribers in every region, as soon as members
 /// know that the pattern matches the topic.
 #[test]
-fn messages_for_all_reach_pattern_subscribers_of_any_share() {
+fn messages_marked_for_all_reach_wildcard_subscribers_that_only_sample_the_topic() {
     for (seed, loss_ppm) in (0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [(9, "grid/#", 0.2), (25, "#", 0.01), (41, "market/+", 0.5)];
@@ -223,7 +223,7 @@ fn messages_for_all_reach_pattern_subscribers_of_any_share() {
 /// A member that carries a topic for its region holds retained messages, but gets them delivered
 /// only if it asks for them.
 #[test]
-fn a_live_pattern_gets_no_old_messages_even_on_a_member_that_forwarded_them() {
+fn a_live_wildcard_subscription_gets_no_old_messages_even_on_their_forwarder() {
     const CARRIERS: [usize; 3] = [8, 9, 10];
     let mut fleet = Fleet::new(0, 1);
     let topic = fleet.world.topic(TOPICS[0]);

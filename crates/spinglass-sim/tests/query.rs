@@ -106,7 +106,7 @@ fn query_answers_are_complete_when_all_agents_are_reachable() {
 }
 
 #[test]
-fn every_zone_can_be_read_from_everywhere() {
+fn any_agent_can_query_the_rows_and_summary_of_any_zone() {
     for seed in 0..50 {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
         let mut rng = Prng::new(seed).fork("zones");
@@ -218,7 +218,7 @@ fn copies(count: usize) -> String {
 }
 
 #[test]
-fn answers_contain_no_forged_rows() {
+fn query_answers_contain_no_rows_that_other_agents_tampered_with() {
     let (mut shown, mut refused) = (0, 0);
     for seed in 0..20 {
         let mut world = tampered(seed);
@@ -259,7 +259,7 @@ fn a_query_for_an_unknown_zone_names_the_first_missing_zone() {
 }
 
 #[test]
-fn whoever_asks_too_much_is_refused_and_hears_it() {
+fn queries_that_overloaded_agents_refuse_at_first_still_complete_in_time() {
     let mut world = fabric(5, Network::default());
     let zone = world.setup().region(AGENTS - 1).ancestor(1);
     let sql = Some(String::from("SELECT load FROM hosts ORDER BY load"));

@@ -93,7 +93,7 @@ fn variation(numbers: &[u32]) -> f64 {
 }
 
 #[test]
-fn each_subscriber_gets_its_share_evenly_despite_loss() {
+fn each_subscriber_gets_its_requested_fraction_evenly_spaced_despite_loss() {
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for loss_ppm in [0, 50_000, 200_000] {
             let mut group = Group::new(dissemination, loss_ppm, 1);
@@ -122,7 +122,7 @@ fn each_subscriber_gets_its_share_evenly_despite_loss() {
 }
 
 #[test]
-fn a_smaller_share_is_a_subset_of_a_larger_share() {
+fn a_smaller_sample_of_a_topic_is_a_subset_of_a_larger_sample() {
     let mut group = Group::new(Dissemination::Trees, 50_000, 2);
     group.send(1_000, |_| 40);
     group.settle();
@@ -135,7 +135,7 @@ fn a_smaller_share_is_a_subset_of_a_larger_share() {
 }
 
 #[test]
-fn shares_include_long_messages_whole_and_as_often_as_short_ones() {
+fn sampled_subscriptions_get_multi_packet_messages_as_often_as_short_ones() {
     // Every third message spans several packets.
     let long = |number: u32| number.is_multiple_of(3);
     let mut group = Group::new(Dissemination::Trees, 100_000, 3);
@@ -161,7 +161,7 @@ const ONE_FOR_ALL_IN: u32 = 10;
 /// Members that subscribe to any nonzero fraction of a topic get every `for_all` message, and
 /// others get none. The sampling of ordinary messages is unaffected.
 #[test]
-fn messages_for_all_reach_every_subscriber_with_a_nonzero_share() {
+fn messages_marked_for_all_reach_every_subscriber_with_a_nonzero_sampling_rate() {
     let is_for_all = |number: &u32| number.is_multiple_of(ONE_FOR_ALL_IN);
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for (seed, loss_ppm) in [(5, 0), (6, 50_000), (7, 200_000)] {
@@ -195,7 +195,7 @@ fn messages_for_all_reach_every_subscriber_with_a_nonzero_share() {
 /// The sender serves its thirty backlogged topics in random order, but messages published with
 /// `for_all` go first.
 #[test]
-fn messages_for_all_overtake_queued_messages() {
+fn messages_marked_for_all_subscribers_overtake_queued_ordinary_messages() {
     (0..6).for_each(next_in_turn);
 }
 
@@ -238,7 +238,7 @@ fn a_small_message_overtakes_the_backlog_of_another_topic() {
 /// A busy sender delays messages so that several can share one signature. Messages published with
 /// `for_all` are signed and sent at once.
 #[test]
-fn messages_for_all_bypass_the_signature_rate_limit() {
+fn messages_marked_for_all_subscribers_bypass_the_signature_rate_limit() {
     let mut group = Group::new(Dissemination::Trees, 0, 3);
     group.world.run(Duration::from_secs(2), &mut group.got);
     let leaves_at_once = |group: &mut Group, topic| {
@@ -259,7 +259,7 @@ fn messages_for_all_bypass_the_signature_rate_limit() {
 }
 
 #[test]
-fn a_share_can_be_changed_during_a_stream() {
+fn a_subscriber_can_change_its_fraction_of_a_topic_during_a_stream() {
     let mut group = Group::new(Dissemination::Trees, 50_000, 4);
     let (member, sent) = (7, 500);
     let mut got = Vec::new();
@@ -360,7 +360,7 @@ fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
 /// For a subscriber to 1 % of a topic, a missed packet is already far behind the stream's newest
 /// one when a gossip digest reveals it.
 #[test]
-fn a_subscriber_with_a_small_share_solicits_packets_far_behind_the_newest() {
+fn a_one_percent_subscriber_recovers_missed_packets_far_behind_the_newest() {
     let mut config = Config::lan();
     // Quiet streams are not announced: only digests report them.
     config.multicast.tail_wait = Duration::ZERO;
@@ -403,7 +403,7 @@ fn a_late_subscriber_gets_all_messages_sent_after_it_subscribed() {
 /// `most_topics` exceeds the number of topics, so each member subscribes to all topics except the
 /// one that it publishes.
 #[test]
-fn members_get_their_shares_of_many_topics_at_once() {
+fn members_get_their_requested_fractions_of_many_topics_at_once() {
     for (region_members, loss) in [(0, 0.0), (0, 0.1), (16, 0.1)] {
         let report = run(
             &Parameters {
@@ -432,7 +432,7 @@ fn members_get_their_shares_of_many_topics_at_once() {
 /// A long message continues in packets outside the subscriber's sample. They must be fetched at
 /// once: when the next sampled packet arrives seconds later, no member buffers them any more.
 #[test]
-fn a_long_message_of_a_slow_stream_is_fetched_at_once() {
+fn a_sampling_subscriber_of_a_slow_stream_loses_no_multi_packet_message() {
     let report = run(
         &Parameters {
             members: 24,

@@ -110,7 +110,7 @@ fn a_removed_subscriber_rejoins_for_a_stream_that_is_too_fast_for_repairs() {
 /// After the partition, most subscribers wait for packets that no member buffers any more. With
 /// random seed 5, two of them also treat each other as children in the forwarding tree.
 #[test]
-fn packets_that_a_partition_has_cost_do_not_hold_the_publisher_back() {
+fn packets_lost_during_a_partition_do_not_slow_the_publisher_after_it_heals() {
     for seed in spinglass_testbed::seeds(2..6) {
         let mut setup = Setup::new(4, Config::lan(), seed);
         (setup.region_members, setup.config.fixed_pace) = ([2, 4][seed as usize % 2], false);

@@ -43,7 +43,7 @@ fn multicast_repairs_stay_rare_in_a_large_lossy_group() {
 }
 
 #[test]
-fn a_region_has_the_configured_number_of_long_term_bufferers() {
+fn the_configured_number_of_members_per_region_buffer_a_packet_long_term() {
     for seed in 0..20 {
         let (mut world, topic) = group(64, 0, seed);
         let sender = seed as usize;
@@ -76,7 +76,7 @@ fn tails_each(loss_ppm: u32) -> f64 {
 }
 
 #[test]
-fn a_quiet_stream_is_announced_more_often_where_much_is_lost() {
+fn the_last_packet_of_a_quiet_stream_is_announced_more_often_under_high_loss() {
     let (little, much) = (tails_each(1_000), tails_each(200_000));
     assert!(little < 2.5, "{little} where little is lost");
     assert!(much > 3.5, "{much} where much is lost");
@@ -122,7 +122,7 @@ fn repair_requests_of_distant_members_are_seldom_too_late() {
 /// One member is partitioned away while packets are published. When it returns, all other members
 /// of its region are blocked and can't repair its losses.
 #[test]
-fn the_sender_repairs_what_no_bufferer_of_a_region_answers_for() {
+fn the_sender_repairs_lost_packets_when_no_member_of_the_receivers_region_responds() {
     for seed in 0..4 {
         let setup = Setup { region_members: 16, ..Setup::new(32, Config::lan(), seed) };
         let mut world = World::new(setup, Network::default());

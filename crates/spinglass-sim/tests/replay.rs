@@ -180,7 +180,7 @@ async fn record_certified(folder: PathBuf, path: PathBuf) -> Result<(), Box<dyn 
 }
 
 #[test]
-fn a_recording_of_a_certified_member_replays_without_its_roots() {
+fn a_recording_of_a_certified_member_replays_without_its_root_certificates() {
     let folder = std::env::temp_dir().join(format!("spinglass-papers-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let path = folder.join("recording");

@@ -59,7 +59,7 @@ fn send(world: &mut World, topic: TopicId, time: Duration, heard: &mut Heard) {
 /// A restarted member finds streams that began long before, or about two seconds before. It starts
 /// both kinds at their current position, and reports no gap for earlier messages.
 #[test]
-fn a_restarted_subscriber_joins_streams_where_they_are() {
+fn a_restarted_subscriber_joins_streams_at_their_current_position_without_a_gap() {
     for seed in 0..20 {
         let mut setup = Setup::new(MEMBERS, Config::lan(), seed);
         setup.region_members = 2;
@@ -144,7 +144,7 @@ impl Observer for GapStarts {
 }
 
 #[test]
-fn the_missed_start_of_a_stream_is_reported_if_it_jumps_before_its_sender_responds() {
+fn a_missed_stream_start_is_reported_even_after_more_loss_with_the_sender_unreachable() {
     let mut config = Config::lan();
     config.multicast.give_up_rounds_min = 100;
     let mut world = World::new(Setup::new(MEMBERS, config, 1), Network::default());

@@ -98,7 +98,7 @@ impl Fleet {
 const SUBSCRIBERS: [usize; 2] = [5, 11];
 
 #[test]
-fn thousands_of_topics_arrive_under_loss_and_then_shrink_to_positions() {
+fn thousands_of_topics_are_delivered_under_loss_and_keep_only_a_position_when_idle() {
     let mut fleet = Fleet::with_pattern(Config::lan(), 50_000, 1);
     for _ in 0..2 {
         fleet.send_to_each(5_000, Keep::Last(0));
@@ -129,7 +129,7 @@ fn a_message_that_is_lost_while_its_stream_is_idle_becomes_a_gap() {
 }
 
 #[test]
-fn beyond_the_limit_on_streams_each_message_is_delivered_or_reported() {
+fn beyond_the_stream_limit_each_message_is_delivered_or_reported_as_a_gap() {
     for (seed, loss_ppm) in [(1, 0), (2, 100_000), (3, 100_000), (4, 100_000)] {
         let mut config = Config::lan();
         config.multicast.streams_max = 8;
@@ -153,7 +153,7 @@ fn beyond_the_limit_on_streams_each_message_is_delivered_or_reported() {
 }
 
 #[test]
-fn retained_streams_cost_no_round_any_work_and_reach_a_late_subscriber() {
+fn idle_streams_with_retained_messages_become_inactive_but_reach_a_late_subscriber() {
     let mut fleet = Fleet::with_pattern(Config::lan(), 0, 3);
     fleet.send_to_each(5_000, Keep::Last(1));
     fleet.run(25_000);
@@ -182,7 +182,7 @@ fn retained_messages_beyond_the_buffer_are_gaps_for_a_late_subscriber() {
 }
 
 #[test]
-fn a_paused_pattern_gets_the_message_of_a_sender_that_has_left() {
+fn a_paused_wildcard_subscriber_gets_the_message_of_a_sender_that_has_left() {
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(3, Config::lan(), 1) }, 0);
     fleet.subscribe_to_all(2, Start::Live);
     fleet.run(5_000);
@@ -263,7 +263,7 @@ fn a_member_that_is_cut_off_does_not_keep_probing_its_whole_region() {
 }
 
 #[test]
-fn a_member_that_has_missed_a_verdict_drops_the_dead_one_after_its_observers_have_left() {
+fn a_member_that_missed_a_failure_verdict_still_removes_the_dead_member() {
     for seed in spinglass_testbed::seeds(0..6) {
         let setup = Setup { region_members: 0, ..Setup::new(40, Config::lan(), seed) };
         let mut fleet = Fleet::new(setup, 0);
@@ -300,7 +300,7 @@ fn the_parts_of_a_region_that_have_dropped_each_other_merge_at_once() {
 }
 
 #[test]
-fn broken_links_of_one_member_make_it_drop_no_other_soon() {
+fn a_member_with_a_few_broken_links_removes_no_other_member_within_30_seconds() {
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(20, Config::lan(), 1) }, 0);
     fleet.run(15_000);
     fleet.world.network.blocked.extend((1..6).map(|other| (other, 0)));
@@ -309,7 +309,7 @@ fn broken_links_of_one_member_make_it_drop_no_other_soon() {
 }
 
 #[test]
-fn a_member_that_does_not_fit_its_region_is_refused_at_both_ends_until_another_leaves() {
+fn a_full_region_and_a_joining_member_both_report_refusal_until_another_leaves() {
     let mut config = Config::lan();
     config.table.rows_max = 8;
     let setup = Setup { acquainted: false, region_members: 0, ..Setup::new(9, config, 1) };

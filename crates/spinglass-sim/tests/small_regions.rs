@@ -65,7 +65,7 @@ fn longest(of: usize, count: usize, loss_ppm: u32, dead: &[usize]) -> u64 {
 }
 
 #[test]
-fn a_death_is_known_to_all_whatever_the_size_of_its_region() {
+fn all_agents_detect_a_crash_in_time_in_regions_of_one_to_four_agents() {
     for of in 1..=4 {
         assert!(longest(of, 3, 0, &[of]) <= KNOWN_SECONDS);
         assert!(longest(of, 3, 50_000, &[of]) <= KNOWN_SECONDS);
@@ -106,7 +106,7 @@ fn loss_and_pauses_remove_no_member_of_a_small_region() {
 }
 
 #[test]
-fn halves_merge_again_however_long_they_were_apart() {
+fn small_regions_merge_again_after_short_and_long_network_partitions() {
     for of in 1..=4 {
         for seconds in [20, 70] {
             let mut world = regions(of, 4, seconds, 0);

@@ -29,7 +29,7 @@ fn storm(caps: Vec<u64>, ratings: Vec<f64>, loss: f64, seed: u64) -> Report {
 }
 
 #[test]
-fn a_storm_exceeds_no_receive_cap_and_costs_members_below_their_cap_nothing() {
+fn a_traffic_surge_exceeds_no_receive_cap_and_members_below_their_cap_lose_nothing() {
     for (loss, seed) in [(0.0, 1), (0.0, 2), (0.02, 3)] {
         let report = storm(vec![0, 150_000, 1_000_000], vec![0.2, 1.0], loss, seed);
         let [free, capped, roomy] = &report.caps[..] else { panic!("three caps") };
@@ -48,7 +48,7 @@ fn a_storm_exceeds_no_receive_cap_and_costs_members_below_their_cap_nothing() {
 /// Members without a cap on incoming traffic receive every message during a surge in the publishing
 /// rate.
 #[test]
-fn a_storm_is_delivered_in_full_without_receive_caps() {
+fn a_traffic_surge_is_delivered_in_full_without_receive_caps() {
     let report = storm(vec![0], vec![1.0], 0.0, 4);
     assert_eq!((report.uncapped_lost, report.caps[0].storm_share), (0, 1.0));
 }

@@ -14,7 +14,7 @@ fn assert_clean(report: &SwarmReport) {
 }
 
 #[test]
-fn every_invariant_holds_under_everything_at_once() {
+fn multicast_invariants_hold_under_all_kinds_of_fault_at_once() {
     let (mut late, mut gaps, mut messages, mut refused) = (0, 0, 0, [0; 3]);
     let checked = |seed| {
         let report = swarm(seed);
@@ -34,7 +34,7 @@ fn every_invariant_holds_under_everything_at_once() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_swarm_trace() {
+fn the_same_seed_gives_the_same_trace_of_a_multicast_fault_simulation() {
     for seed in [1, 2, 3] {
         assert_eq!(swarm(seed).trace, swarm(seed).trace);
     }

@@ -48,7 +48,7 @@ fn agents_that_join_through_one_seed_converge_on_one_table() {
 }
 
 #[test]
-fn an_attribute_set_anywhere_reaches_every_root() {
+fn an_attribute_set_at_any_agent_appears_in_every_agents_root_summary() {
     let mut world = fabric(45, 2, Network { loss_ppm: 100_000, ..Network::default() });
     rounds(&mut world, 60);
     world.set_summary(17, &ZonePath::root(), "load", Some(LOAD)).unwrap();
@@ -66,7 +66,7 @@ fn an_attribute_set_anywhere_reaches_every_root() {
 }
 
 #[test]
-fn representatives_that_die_are_replaced() {
+fn crashed_zone_representatives_are_replaced_and_member_counts_stay_correct() {
     let mut world = fabric(45, 3, Network::default());
     rounds(&mut world, 60);
     // Two of each region's three representatives, and in one region all three.

@@ -14,7 +14,7 @@ fn assert_clean(report: &TableSwarmReport) {
 }
 
 #[test]
-fn the_tables_invariants_hold_under_everything_at_once() {
+fn table_invariants_hold_under_all_kinds_of_fault_at_once() {
     let (mut rows, mut removed, mut refused) = (0, 0, [0; 3]);
     let checked = |seed| {
         let report = table_swarm(seed);

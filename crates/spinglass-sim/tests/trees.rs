@@ -48,7 +48,7 @@ fn waiting(dead: usize, spares: bool) -> Vec<usize> {
 }
 
 #[test]
-fn a_spare_head_forwards_to_its_region_when_the_head_has_crashed() {
+fn a_backup_forwarder_serves_its_region_when_the_primary_forwarder_has_crashed() {
     let second = || REGION..2 * REGION;
     assert_eq!(second().flat_map(|dead| waiting(dead, true)).count(), 0);
     // Without a spare, a dead head keeps its whole region waiting.
@@ -57,7 +57,7 @@ fn a_spare_head_forwards_to_its_region_when_the_head_has_crashed() {
 }
 
 #[test]
-fn a_multicast_over_links_does_not_cross_a_partition() {
+fn ip_multicast_over_a_simulated_topology_does_not_cross_a_network_partition() {
     let mut config = Config::lan();
     config.multicast.dissemination = Dissemination::Multicast;
     let link = Link { delay: Duration::from_millis(1), loss_ppm: 0 };

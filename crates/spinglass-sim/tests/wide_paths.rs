@@ -88,14 +88,14 @@ fn assert_p99_within(limit_ms: u64, case: Case) {
 }
 
 #[test]
-fn little_loss_costs_a_few_round_trips() {
+fn two_percent_packet_loss_keeps_the_p99_delivery_latency_low() {
     assert_p99_within(25, BUSY);
     assert_p99_within(50, Case { rtt_ms: 2.0, loss_percent: 2, ..BUSY });
     assert_p99_within(120, Case { loss_percent: 2, ..BUSY });
 }
 
 #[test]
-fn a_loss_of_a_fifth_does_not_stall_a_stream() {
+fn twenty_percent_packet_loss_does_not_stall_a_stream() {
     assert_p99_within(250, Case { rtt_ms: 2.0, loss_percent: 20, ..BUSY });
     assert_p99_within(700, Case { loss_percent: 20, ..BUSY });
     assert_p99_within(700, Case { loss_percent: 20, per_second: 30, ..BUSY });
@@ -108,7 +108,7 @@ fn jitter_does_not_make_random_loss_look_like_a_full_queue() {
 }
 
 #[test]
-fn reordering_is_not_taken_for_loss() {
+fn packet_reordering_is_not_mistaken_for_loss_and_latency_stays_bounded() {
     assert_p99_within(700, Case { rtt_ms: 40.0, jitter_percent: 80.0, loss_percent: 10, ..BUSY });
     let fast = Case { rtt_ms: 100.0, per_second: 1_000, ..BUSY };
     assert_p99_within(1_300, Case { jitter_percent: 30.0, loss_percent: 2, ..fast });
@@ -120,7 +120,7 @@ fn a_lost_acknowledgment_does_not_stop_a_path_for_a_second() {
 }
 
 #[test]
-fn a_stream_waits_for_the_startup_of_a_long_path() {
+fn a_stream_loses_no_message_while_a_high_latency_path_ramps_up() {
     assert_p99_within(2_000, Case { rtt_ms: 300.0, ..BUSY });
 }
 

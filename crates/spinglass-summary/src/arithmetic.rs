@@ -215,7 +215,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn overflow_gives_a_float_and_zero_divides_to_null() {
+    fn integer_overflow_gives_a_float_and_division_by_zero_gives_null() {
         let max = Value::Int(i64::MAX);
         assert_eq!(calculate(Operator::Add, &max, &Value::Int(1)), Value::float(2_f64.powi(63)));
         assert_eq!(calculate(Operator::Divide, &max, &Value::Int(0)), Value::Null);

@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn aggregates_fold_rows() {
+    fn each_aggregate_computes_the_expected_value_over_integer_rows() {
         let values = ints(&[3, 1, 2, 2]);
         assert_eq!(over("MIN(x)", &values), Value::Int(1));
         assert_eq!(over("MAX(x)", &values), Value::Int(3));
@@ -453,7 +453,7 @@ mod tests {
     }
 
     #[test]
-    fn summaries_compose_upwards() {
+    fn aggregates_merge_the_lists_maps_and_sketches_of_child_zones() {
         assert_eq!(over("FIRST(3, x)", &[list(&[1, 2]), list(&[2, 3, 4])]), list(&[1, 2, 3]));
         assert_eq!(over("UNION(x)", &[list(&[3, 1]), Value::Int(2)]), list(&[1, 2, 3]));
         assert_eq!(over("HISTOGRAM(x, 0, 2, 2)", &[list(&[1, 2]), Value::Int(0)]), list(&[2, 2]));
@@ -470,14 +470,14 @@ mod tests {
     }
 
     #[test]
-    fn a_set_that_overflowed_makes_every_set_above_unknown() {
+    fn a_union_that_overflowed_makes_the_unions_of_parent_zones_unknown() {
         let overflowed = over("UNION(x, 2)", &ints(&[1, 2, 3]));
         assert_eq!(overflowed, Value::list([Value::Null]));
         assert_eq!(over("UNION(x, 2)", &[overflowed.clone(), Value::Int(1)]), overflowed);
     }
 
     #[test]
-    fn groups_are_maps_from_their_keys() {
+    fn group_by_returns_each_output_as_a_map_from_group_key_to_value() {
         let sql = "SELECT v, COUNT(*) AS n, MAX(x) AS m FROM zone WHERE x > 0 GROUP BY v";
         let rows = [("b", 1), ("a", 2), ("b", 3), ("c", 0)]
             .map(|(v, x)| row(&[("v", Value::text(v)), ("x", Value::Int(x))]));

@@ -219,14 +219,14 @@ mod tests {
     }
 
     #[test]
-    fn quotes_are_doubled_inside_quotes() {
+    fn a_doubled_quote_in_a_string_literal_stands_for_one_quote() {
         let expected = [TokenKind::Text("it's".into()), TokenKind::End];
         assert_eq!(kinds("'it''s'"), expected);
         assert_eq!(tokens("'it''s").unwrap_err().kind, SqlErrorKind::Character);
     }
 
     #[test]
-    fn numbers_are_whole_only_without_point_and_exponent() {
+    fn a_numeric_literal_is_an_integer_only_without_a_point_or_exponent() {
         assert_eq!(kinds("7"), [TokenKind::Int(7), TokenKind::End]);
         assert_eq!(kinds("7e0"), [TokenKind::Float(7.0), TokenKind::End]);
         assert_eq!(kinds("99999999999999999999"), [TokenKind::Float(1e20), TokenKind::End]);

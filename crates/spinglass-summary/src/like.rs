@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn work_is_bounded_by_text_times_pattern() {
+    fn like_matching_steps_are_bounded_by_text_length_times_pattern_length() {
         let text = "a".repeat(1000);
         let pattern = "%a".repeat(50) + "b";
         let mut meter = Meter::new(Budget { steps: 200_000, memory_bytes: 0, output_bytes: 0 });

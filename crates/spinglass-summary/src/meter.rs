@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_exhausted_share_costs_the_meter_only_its_own_steps() {
+    fn an_exhausted_sub_budget_charges_its_parent_only_the_allotted_steps() {
         let mut meter = Meter::new(Budget { steps: 100, memory_bytes: 64, output_bytes: 0 });
         let share = meter.share(4);
         let mut left = share;

@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_compare_exactly() {
+    fn integers_and_floats_compare_without_rounding() {
         let large = (1_i64 << 53) + 1;
         assert_eq!(sql(&Value::Int(large), &Value::float(large as f64)), Some(Ordering::Greater));
         assert_eq!(sql(&Value::Int(1), &Value::float(1.0)), Some(Ordering::Equal));
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn different_kinds_and_nan_do_not_compare_but_sort() {
+    fn mixed_types_and_nan_are_incomparable_in_sql_but_have_a_sort_order() {
         assert_eq!(sql(&Value::Int(1), &Value::text("1")), None);
         assert_eq!(sql(&Value::float(f64::NAN), &Value::Int(1)), None);
         assert_eq!(sql(&Value::Null, &Value::Null), None);
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn whole_floats_are_ints() {
+    fn whole_floats_canonicalize_to_integers() {
         assert_eq!(canonical(&Value::float(3.0)), Value::Int(3));
         assert_eq!(canonical(&Value::float(-TWO_TO_63)), Value::Int(i64::MIN));
         assert_eq!(canonical(&Value::float(TWO_TO_63)), Value::float(TWO_TO_63));

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_misspelt_name_finds_the_nearest() {
+    fn a_misspelt_function_name_suggests_the_closest_known_name() {
         assert_eq!(nearest("lenght", names()), Some("LENGTH"));
         assert_eq!(nearest("coalesc", names()), Some("COALESCE"));
         assert_eq!(nearest("zzzzz", names()), None);

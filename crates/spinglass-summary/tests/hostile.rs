@@ -23,7 +23,7 @@ fn outcome(sql: &str, evaluate: impl Fn(&Function) -> Evaluation) -> String {
 }
 
 #[test]
-fn each_ends_with_an_error_that_names_the_cause() {
+fn each_hostile_statement_gives_its_expected_error_or_stays_within_budget() {
     let rows = hostile::zone();
     let keys = keys(rows.len());
     let zone = keyed(&keys, &rows);

@@ -53,7 +53,7 @@ fn transfer(from: &UdpSocket, to: &UdpSocket, count: usize) -> usize {
 }
 
 #[test]
-fn each_direction_is_delayed() {
+fn an_emulated_link_delays_datagrams_in_both_directions() {
     if !can_emulate() {
         return;
     }
@@ -81,7 +81,7 @@ fn the_rate_slows_a_burst_and_a_short_queue_drops_a_part_of_it() {
 }
 
 #[test]
-fn a_share_of_the_frames_is_lost() {
+fn a_link_with_50_percent_loss_drops_about_half_of_the_frames() {
     if !can_emulate() {
         return;
     }
@@ -91,7 +91,7 @@ fn a_share_of_the_frames_is_lost() {
 }
 
 #[test]
-fn the_python_fixture_has_the_same_link() {
+fn the_link_emulator_works_through_the_python_fixture() {
     if !can_emulate() || !require(&[Need::Program("python3")]) {
         return;
     }

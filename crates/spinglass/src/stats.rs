@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_are_classified() {
+    fn socket_error_numbers_map_to_the_expected_categories() {
         let cases = [
             (Errno::CONNREFUSED, SocketError::Refused),
             (Errno::PERM, SocketError::Denied),

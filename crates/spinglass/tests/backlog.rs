@@ -11,7 +11,7 @@ const WAITING: usize = 120;
 /// The subscriber runs directly in `block_on`, as a program's `main` does, where the node's event
 /// loop could starve it.
 #[tokio::test]
-async fn a_subscriber_on_the_same_thread_gets_messages_while_the_socket_has_more() {
+async fn a_subscriber_on_the_nodes_thread_gets_messages_before_the_socket_is_drained() {
     let elsewhere =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let node = Node::builder().start().await.unwrap();

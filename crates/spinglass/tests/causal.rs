@@ -39,7 +39,7 @@ async fn greet(chats: &mut [Causal]) {
 }
 
 #[tokio::test]
-async fn readers_see_each_question_before_its_answer() {
+async fn causal_order_delivers_each_question_before_its_answer_despite_packet_loss() {
     let nodes: Vec<Node> = members(3, |at, builder| builder.drop_probability(0.2, at as u64)).await;
     let mut chats: Vec<Causal> = nodes.iter().map(|node| node.group("chat").causal()).collect();
     patiently(greet(&mut chats)).await;

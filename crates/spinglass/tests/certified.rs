@@ -257,7 +257,7 @@ async fn rules_restrict_founding_voting_and_recovery_of_an_ordered_group() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_region_that_may_not_keep_the_store_has_another_one_begin_it() {
+async fn a_write_from_a_region_barred_from_voting_makes_another_region_create_the_store() {
     let papers = Papers::new("store");
     let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
     let stores: Vec<Store> = nodes.iter().map(Store::new).collect();
@@ -370,7 +370,7 @@ async fn existing_handles_enforce_rules_updated_by_a_directive() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn roots_change_while_members_run() {
+async fn running_members_reload_trusted_roots_and_admit_or_drop_peers_accordingly() {
     let (old, new) = (Papers::new("old-root"), Papers::new("new-root"));
     let root = |papers: &Papers| papers.folder.join("root.crt");
     let [old_root, new_root] =
@@ -411,7 +411,7 @@ async fn roots_change_while_members_run() {
 }
 
 #[tokio::test]
-async fn items_carry_certified_names_and_follow_the_rules() {
+async fn items_carry_their_publishers_certified_name_and_obey_the_access_rules() {
     use spinglass::items::ItemError;
 
     use crate::items::{HOUR, keys, next};
@@ -456,7 +456,7 @@ async fn items_carry_certified_names_and_follow_the_rules() {
 }
 
 #[tokio::test]
-async fn both_ends_of_a_request_check_the_rules() {
+async fn both_requester_and_worker_enforce_the_access_rules() {
     use spinglass::rpc::RpcError;
 
     use crate::rpc::{echo, once_served};

@@ -73,7 +73,7 @@ async fn own_retained_messages_reach_later_local_subscriptions() {
 /// Each subscription may ask for its own fraction of a topic's messages. A smaller fraction is a
 /// subset of a larger one.
 #[tokio::test]
-async fn subscriptions_of_one_member_take_different_shares() {
+async fn subscriptions_of_one_member_can_receive_different_fractions_of_a_topic() {
     let nodes = members(2, |_, builder| builder).await;
     let [here, there] = &nodes[..] else { panic!("two") };
     let fifth = || Wanted::live().with_own().share(Rating::new(0.2).unwrap());
@@ -102,7 +102,7 @@ async fn subscriptions_of_one_member_take_different_shares() {
 }
 
 #[tokio::test]
-async fn topic_and_group_are_the_same_handle() {
+async fn the_topic_and_group_methods_return_handles_to_the_same_topic() {
     let node = Node::builder().start().await.unwrap();
     let topic: spinglass::TopicHandle = node.topic("news");
     let mut subscription = node.group("news").subscribe_to(Wanted::live().with_own());

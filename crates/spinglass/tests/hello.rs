@@ -15,7 +15,7 @@ fn program() {
 
 /// README.md prints the code of the example.
 #[test]
-fn the_readme_shows_this_program() {
+fn the_code_in_the_readme_matches_the_hello_example() {
     let program = |text: &'static str| text.split_once("let node = ").map(|(_, rest)| rest);
     let example = program(include_str!("../examples/hello.rs")).expect("the example starts a node");
     let readme = include_str!("../../../README.md");

@@ -91,7 +91,7 @@ async fn a_slow_watch_skips_to_the_present_state() {
 }
 
 #[tokio::test]
-async fn a_node_that_reaches_no_seed_says_that_its_answer_is_incomplete() {
+async fn an_item_query_is_marked_incomplete_when_the_node_reaches_no_seed() {
     let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let node = Node::builder().seeds(silent.local_addr().ok()).start().await.unwrap();
     node.items().put("ships", "a", ship(0), HOUR).await.unwrap();
@@ -100,7 +100,7 @@ async fn a_node_that_reaches_no_seed_says_that_its_answer_is_incomplete() {
 }
 
 #[tokio::test]
-async fn invalid_arguments_and_limits_are_refused() {
+async fn item_operations_with_invalid_arguments_or_beyond_limits_are_refused() {
     let node = Node::builder().start().await.unwrap();
     let (items, long) = (node.items(), "x".repeat(256));
     for (topic, key, ttl) in [
@@ -133,7 +133,7 @@ async fn invalid_arguments_and_limits_are_refused() {
 /// Eight publishers update 10,000 items 500 times a second, at 5 % loss. `ITEM_MEMBERS=32` gives
 /// the benchmark's size; otherwise, the fleet has a tenth of the items and 8 members.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_busy_fleet_in_four_regions_agrees() {
+async fn members_in_four_regions_converge_on_the_same_items_under_load_and_loss() {
     let size = std::env::var("ITEM_MEMBERS").ok().map(|count| count.parse().unwrap());
     let (count, total, updates) = size.map_or((8, 1_000, 200), |count| (count, 10_000, 5_000));
     let nodes =
@@ -197,7 +197,7 @@ async fn a_busy_fleet_in_four_regions_agrees() {
 }
 
 #[tokio::test]
-async fn a_condition_sees_the_key_and_other_columns_unless_a_field_hides_them() {
+async fn an_item_filter_reads_built_in_columns_unless_a_field_has_the_same_name() {
     let node = members(1, |_, builder| builder.name("dock")).await.remove(0);
     let old = Draft::from("x").header("age", 7_000).unwrap().header("Call-Sign", "PD").unwrap();
     node.items().put("ships", "a", old, HOUR).await.unwrap();

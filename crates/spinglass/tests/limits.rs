@@ -25,7 +25,7 @@ async fn read_all(subscription: &mut Subscription) -> usize {
 }
 
 #[tokio::test]
-async fn retained_messages_of_evicted_streams_are_gaps_for_a_later_pattern() {
+async fn a_later_pattern_subscription_gets_gaps_for_evicted_retained_messages() {
     let nodes = members(2, |_, builder| builder.streams_max(8)).await;
     let pattern = nodes[1].groups("t/#").unwrap();
     let mut first = pattern.subscribe_from(Start::Buffered);

@@ -163,7 +163,7 @@ async fn a_member_reports_traffic_counters_per_topic() {
 }
 
 #[tokio::test]
-async fn only_the_latest_caller_of_follow_messages_gets_sightings() {
+async fn only_the_latest_caller_of_follow_messages_receives_message_trace_events() {
     let nodes = members(3, |_, builder| builder).await;
     let mut subscription = subscribe(&nodes[2]).await;
     let mut before = nodes[2].follow_messages(NonZeroU32::MIN).await.unwrap();
@@ -205,7 +205,7 @@ async fn a_message_of_the_largest_size_arrives_whole() {
 }
 
 #[tokio::test]
-async fn a_sender_faster_than_its_pace_waits_and_loses_nothing() {
+async fn a_publisher_that_exceeds_its_rate_limit_waits_and_loses_no_message() {
     let mut config = Config::lan();
     config.multicast.send_queue_bytes = 10_000;
     let paced = |_, builder: Builder| builder.config(config.clone()).pace(1_000_000, 10_000);
@@ -337,7 +337,7 @@ async fn a_subscription_to_a_dropped_node_ends() {
 
 /// Each concurrent call of `leave` returns only after the node has released its port.
 #[tokio::test]
-async fn all_callers_wait_for_a_node_that_leaves() {
+async fn concurrent_leave_calls_all_wait_until_the_nodes_port_is_free() {
     let nodes = members(1, |_, builder| builder).await;
     nodes[0].group("news").publish("the last").await.expect("publish succeeds");
     let leaves = async || {
@@ -374,7 +374,7 @@ async fn datagrams_without_the_group_key_are_rejected_without_a_reply() {
 }
 
 #[tokio::test]
-async fn a_recording_holds_the_whole_run() {
+async fn a_nodes_recording_contains_its_start_delivered_messages_and_departure() {
     let path = file("recording");
     let record = |index, builder: Builder| match index {
         0 => builder.record(&path),
@@ -406,7 +406,7 @@ async fn a_recording_holds_the_whole_run() {
 }
 
 #[tokio::test]
-async fn what_cannot_work_does_not_start() {
+async fn a_node_with_an_invalid_configuration_fails_to_start() {
     let any: SocketAddr = "0.0.0.0:0".parse().unwrap();
     let refused = Node::builder().bind(any).start().await.unwrap_err();
     assert!(matches!(refused, StartError::NoGroupKey(_)), "{refused}");

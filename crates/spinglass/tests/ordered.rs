@@ -94,7 +94,7 @@ async fn all_members_get_the_same_messages_in_the_same_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_joins_gets_the_state_and_order_survives_its_sequencer() {
+async fn a_late_member_gets_the_state_and_the_group_survives_the_loss_of_its_leader() {
     let mut nodes = nodes(4).await;
     let groups = founded(&nodes[..3]).await;
     let mut words = Vec::new();
@@ -135,7 +135,7 @@ async fn a_group_of_two_continues_after_either_node_has_closed() {
 
 /// The group is idle during the state transfer, so no other traffic drives the transfer forward.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_large_state_travels_quickly() {
+async fn a_new_member_of_an_idle_group_receives_a_large_state_without_stalling() {
     let nodes = nodes(2).await;
     let first = patiently(nodes[0].group("large").ordered(Founders::of(1)).join()).await.unwrap();
     let words = Replicated::join(&first, Words::default()).await.unwrap();
@@ -189,7 +189,7 @@ async fn founding_fails_if_the_founders_disagree_on_their_number() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn followers_get_the_state_and_the_order_and_join_to_publish() {
+async fn learners_get_the_state_and_ordered_messages_and_become_members_to_publish() {
     let nodes = nodes(6).await;
     let mut words = Vec::new();
     for group in founded(&nodes[..3]).await {

@@ -57,7 +57,7 @@ async fn call(words: &Replicated<Words>, word: &str) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_group_survives_the_loss_of_all_its_members_at_once() {
+async fn a_group_with_logs_on_disk_keeps_its_state_when_all_members_crash_at_once() {
     let (folder, torn) = (Folder::new("restart"), Folder::new("torn"));
     let (before, last) = {
         let nodes = nodes().await;
@@ -87,7 +87,7 @@ async fn a_group_survives_the_loss_of_all_its_members_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_returns_with_its_file_or_without() {
+async fn a_restarted_member_rejoins_with_or_without_its_log_file() {
     let folder = Folder::new("return");
     let mut nodes = nodes().await;
     let mut members = joined(&nodes, &folder).await;

@@ -13,7 +13,7 @@ use std::error::Error;
 type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 #[test]
-fn in_a_storm_producers_lack_nothing_and_relays_get_a_part() {
+fn in_the_power_grid_storm_producers_miss_no_reading_while_relays_have_gaps() {
     let seen = simulated::run(128, [2, 3, 1]).unwrap();
     let storm = seen.split("storm").nth(1).unwrap();
     let line = |role: &str| storm.lines().find(|line| line.trim().starts_with(role)).unwrap();
@@ -23,7 +23,7 @@ fn in_a_storm_producers_lack_nothing_and_relays_get_a_part() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_grid_runs_on_real_sockets() {
+async fn in_the_power_grid_example_on_real_sockets_producers_miss_no_reading() {
     let seen = live::run([1, 2, 1]).await.unwrap();
     assert!(seen.contains("producers lacked nothing"), "{seen}");
 }

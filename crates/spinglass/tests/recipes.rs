@@ -17,12 +17,12 @@ mod vote;
 use spinglass_core::table::{Function, Query};
 
 #[test]
-fn a_resource_is_found_by_descending() {
+fn the_find_resource_example_finds_a_resource_by_descending_the_zone_tree() {
     find_resource::main().unwrap();
 }
 
 #[test]
-fn nobody_passes_a_barrier_before_all_have_come() {
+fn in_the_barrier_example_no_member_passes_before_all_have_arrived() {
     barrier::main().unwrap();
 }
 
@@ -32,7 +32,7 @@ fn the_lock_example_has_one_holder_at_a_time() {
 }
 
 #[test]
-fn a_vote_has_one_outcome() {
+fn in_the_vote_example_all_members_see_the_same_outcome() {
     vote::main().unwrap();
 }
 

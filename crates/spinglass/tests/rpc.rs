@@ -61,7 +61,7 @@ async fn requests_carry_json_headers_and_large_payloads_under_loss() {
 }
 
 #[tokio::test]
-async fn a_dropped_request_is_retried_on_demand_and_a_failed_one_never() {
+async fn a_request_with_retry_is_repeated_if_its_worker_drops_it_but_not_if_it_fails() {
     let node = members(1, |_, builder| builder).await.remove(0);
     let (topic, mut worker) = (node.topic("a"), node.topic("a").serve().await.unwrap());
     let serving = tokio::spawn(async move {
@@ -81,7 +81,7 @@ async fn a_dropped_request_is_retried_on_demand_and_a_failed_one_never() {
 }
 
 #[tokio::test]
-async fn a_request_to_all_crosses_regions_and_names_the_silent() {
+async fn a_request_to_all_workers_crosses_regions_and_lists_those_that_did_not_reply() {
     let nodes = members(3, |at, builder| builder.region(["/a", "/a", "/b"][at])).await;
     let _silent = nodes[1].topic("load").serve().await.unwrap();
     echo(&nodes[2], "load").await;
@@ -136,7 +136,7 @@ async fn a_stuck_queue_group_holds_its_publisher_up_for_a_while_and_the_loss_is_
 }
 
 #[tokio::test]
-async fn the_most_workers_fit_a_row_beside_topics_and_attributes() {
+async fn the_maximum_number_of_workers_fits_a_table_row_with_topics_and_attributes() {
     let nodes = members(2, |_, builder| builder).await;
     let _topics: Vec<_> = (0..90).map(|it| nodes[1].topic(&format!("t{it}")).subscribe()).collect();
     for number in 0..20 {

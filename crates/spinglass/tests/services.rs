@@ -14,7 +14,7 @@ async fn usable(node: &Node, name: &str, count: usize) -> Arc<Catalogue> {
 }
 
 #[tokio::test]
-async fn an_instance_comes_and_goes_everywhere() {
+async fn other_nodes_see_a_service_instance_appear_change_health_and_disappear() {
     let nodes = members(3, |index, builder| builder.name(format!("web{index}"))).await;
     let mut web = Service::new("web", 8080).tag("v2");
     web.weight = 50;
@@ -67,7 +67,7 @@ async fn a_node_can_offer_services_up_to_the_limit() {
 }
 
 #[tokio::test]
-async fn other_regions_serve_when_nothing_near_does() {
+async fn service_lookup_falls_back_to_the_nearest_region_with_a_usable_instance() {
     let regions = ["/eu/paris", "/eu/lyon", "/usa/boston"];
     let nodes = members(3, |index, builder| builder.region(regions[index])).await;
     let services: Vec<_> = nodes.iter().map(Node::services).collect();
@@ -105,7 +105,7 @@ async fn offering_a_service_does_not_overwrite_a_user_attribute_named_services()
 }
 
 #[tokio::test]
-async fn a_closure_chooses_by_attributes_of_far_machines() {
+async fn a_closure_policy_selects_instances_by_the_attributes_of_remote_machines() {
     let nodes = members(2, |index, builder| builder.region(["/near", "/far"][index])).await;
     nodes[1].table().set("gpus", 4).await.unwrap();
     let _near = nodes[0].services().offer(Service::new("web", 1)).await.unwrap();

@@ -21,7 +21,7 @@ async fn until_one_waits(store: &Store) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn all_agents_see_the_same_values() {
+async fn store_writes_and_deletes_at_one_agent_are_visible_at_the_others() {
     let (_nodes, stores) = stores(4).await;
     let first = patiently(stores[3].set("config/colour", "blue", None)).await.unwrap();
     let entry = patiently(stores[0].get("config/colour")).await.unwrap().unwrap();
@@ -40,7 +40,7 @@ async fn all_agents_see_the_same_values() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lock_is_held_by_one_and_outlives_its_agent() {
+async fn a_lock_is_exclusive_and_passes_to_a_waiter_when_its_holders_agent_dies() {
     let (mut nodes, stores) = stores(4).await;
     let Locked::Held(guard) = patiently(stores[3].lock("db", true, None)).await.unwrap() else {
         panic!("it is free");
@@ -170,7 +170,7 @@ async fn store_clients_fail_over_when_their_replica_dies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn readers_of_a_large_fleet_follow_an_ordered_topic() {
+async fn in_a_large_fleet_readers_of_an_ordered_topic_stay_learners_until_they_publish() {
     let nodes = members(4, |_, builder: Builder| builder).await;
     let stores: Vec<Store> = nodes.iter().map(|node| Store::held_by_all_of(node, 1)).collect();
     let (mut groups, mut readers) = (Vec::new(), Vec::new());

@@ -47,7 +47,7 @@ async fn work(store: Store, client: usize, history: History, stop: Arc<AtomicBoo
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn calls_keep_their_order_while_agents_die_and_packets_are_lost() {
+async fn the_store_stays_linearizable_while_agents_die_and_packets_are_lost() {
     let lossy = |index: usize, builder: Builder| builder.drop_probability(0.03, index as u64);
     let mut nodes: Vec<Node> = members(5, lossy).await;
     let stores: Vec<Store> = nodes.iter().map(Store::new).collect();
@@ -101,7 +101,7 @@ fn is_linearizable(calls: &[(char, u64, u64, u64, &str)]) -> bool {
 }
 
 #[test]
-fn the_checker_accepts_concurrent_calls_and_finds_each_kind_of_violation() {
+fn the_linearizability_checker_accepts_concurrent_calls_and_finds_each_violation() {
     let (first, second) = (('w', 1, 2, 5, "a"), ('w', 3, 9, 7, "b"));
     let with = |calls: &[_]| is_linearizable(&[&[first, second], calls].concat());
     assert!(with(&[('r', 0, 20, 0, ""), ('r', 4, 8, 5, "a"), ('r', 5, 6, 7, "b")]));

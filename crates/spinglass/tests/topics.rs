@@ -92,7 +92,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
 /// A subscriber that asks for only 0.1 % of a topic still gets every message published with
 /// `for_all`.
 #[tokio::test]
-async fn messages_for_all_are_delivered_regardless_of_the_share() {
+async fn messages_marked_for_all_reach_a_subscriber_that_samples_only_part_of_the_topic() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     reader.group("readings").set_rating(Rating::new(0.001).expect("valid share"));
@@ -137,7 +137,7 @@ async fn a_slow_conflating_subscriber_gets_the_latest_value_of_each_key() {
 }
 
 #[tokio::test]
-async fn a_filter_chooses_by_headers() {
+async fn a_subscription_filter_delivers_only_messages_with_matching_headers() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     let dear = Filter::parse("price > 10 AND symbol LIKE 'I%'").expect("valid filter");
@@ -165,7 +165,7 @@ async fn a_filter_chooses_by_headers() {
 }
 
 #[tokio::test]
-async fn a_pattern_brings_each_topic_that_matches_by_its_name() {
+async fn a_wildcard_subscription_receives_every_topic_whose_name_matches() {
     let mut nodes = members(3, |_, builder| builder).await;
     let mut groups = nodes[1].groups("grid/+/hz").expect("valid pattern");
     let (mut heard, mut beside) = (groups.subscribe(), nodes[1].group("grid/ny/hz").subscribe());

@@ -15,7 +15,7 @@ async fn seeds_beyond_a_loopback_bind_are_refused() {
 }
 
 #[tokio::test]
-async fn the_error_names_the_regions_that_keep_members_apart() {
+async fn a_member_wait_timeout_names_the_mismatched_region_that_keeps_members_apart() {
     let first = Node::builder().region("/usa/ithaca").start().await.unwrap();
     let seeds = [first.local_addr()];
     let other = Node::builder().region("/").seeds(seeds).start().await.unwrap();
@@ -34,7 +34,7 @@ async fn the_error_names_the_regions_that_keep_members_apart() {
 }
 
 #[tokio::test]
-async fn the_error_names_seeds_that_are_silent() {
+async fn a_member_wait_timeout_names_the_seeds_that_did_not_answer() {
     let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
     let node = Node::builder().region("/").seeds([address]).start().await.unwrap();

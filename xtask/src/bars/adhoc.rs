@@ -55,7 +55,7 @@ pub(super) const BARS: &[Bar] = &[
         about: "a flood in ns-3 and in the simulator, on the same 20 movements",
         runs: &[Run {
             label: "",
-            full: test("a_flood_reaches_as_many_in_ns3"),
+            full: test("flooding_delivers_about_as_many_messages_in_our_simulator_as_in_ns3"),
             quick: None,
             figures: &[at_most("points_apart", "/points_apart", 3.0)],
             context: &["/delivered/*"],

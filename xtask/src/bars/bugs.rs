@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_bug_is_tried() {
+    fn every_deliberate_bug_patch_is_used_by_a_benchmark_or_threat_test() {
         let names = names().unwrap();
         assert!(names.len() >= BUGS_MIN);
         for Bug { name, .. } in Bug::all().unwrap() {

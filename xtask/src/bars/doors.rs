@@ -47,13 +47,13 @@ pub(super) const BARS: &[Bar] = &[Bar {
 /// The names of the tests that run PostgreSQL clients against an agent, and of the test that runs
 /// the tutorial.
 const CLIENTS: [&str; 7] = [
-    "psql_reads_changes_and_describes",
-    "psycopg_is_a_client",
-    "asyncpg_sqlalchemy_and_odbc_are_clients",
-    "jdbc_and_isql_are_clients",
-    "who_comes_in_by_a_password_does_what_the_file_says",
-    "sql_from_afar_takes_tls_and_a_password_or_a_certificate",
-    "the_tutorial_runs_as_printed",
+    "psql_can_query_update_and_describe_the_fleet_tables",
+    "psycopg_works_with_the_agents_sql_server",
+    "asyncpg_sqlalchemy_and_odbc_work_with_the_agents_sql_server",
+    "jdbc_and_isql_work_with_the_agents_sql_server",
+    "password_authenticated_sql_users_get_the_permissions_in_the_users_file",
+    "remote_sql_clients_need_tls_and_a_password_or_a_certificate",
+    "the_tutorials_commands_produce_their_documented_output",
 ];
 /// Maximum size of the program in bytes, and maximum time of a clean build in seconds.
 const PROGRAM_BYTES_MAX: f64 = 25e6;

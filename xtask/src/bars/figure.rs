@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn the_worst_array_element_is_compared_with_the_target() {
+    fn the_worst_element_of_a_reported_array_is_compared_with_the_benchmark_target() {
         let least = line("/points/*/p", Target::AtLeast(0.3));
         assert_eq!(least, "BAR core.y.x 0.2500 >=0.3 SHORT (n=3)");
         let most = line("/points/*/p", Target::AtMost(0.5));
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_figure_fails_its_target() {
+    fn a_measurement_missing_from_the_report_fails_its_benchmark_target() {
         assert!(line("/nowhere", Target::Report).contains(" SHORT (the report has nothing"));
         assert!(line("/n", Target::SameAs("/nowhere")).contains(" SHORT "));
     }

@@ -78,7 +78,8 @@ pub(super) fn run_deploy(bar: &str) -> Result<bool> {
 /// Measures how long a new user's steps take: from the built program to a first message, a table
 /// row and the console, and then to a second machine.
 pub(super) fn run_stranger(bar: &str) -> Result<bool> {
-    let ran = tests("machines::stranger::a_stranger_gets_from_one_machine_to_two")?;
+    let ran =
+        tests("machines::stranger::the_readme_quick_start_works_on_one_machine_and_then_on_two")?;
     let mut good = ran.success;
     let most = [("one", ONE_MACHINE_SECONDS_MAX), ("two", TWO_MACHINES_SECONDS_MAX)];
     for (name, most) in most {

@@ -471,7 +471,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bars_are_found_by_name_and_by_family() {
+    fn benchmarks_are_selected_by_full_name_or_family_prefix() {
         assert!(is_a_bar("core") && is_a_bar("core.perturb") && is_a_bar("core.bugs"));
         assert!(!is_a_bar("core.per") && !is_a_bar("nothing"));
         assert!(is_named("console.agents", "console") && is_named("console.agents", "doors"));
@@ -495,7 +495,7 @@ mod tests {
     }
 
     #[test]
-    fn every_bar_is_explained() {
+    fn every_benchmark_is_listed_in_the_documentation() {
         let text = std::fs::read_to_string(root().join("docs/lab/benchmarks.md")).unwrap();
         for name in names() {
             assert!(text.contains(&format!("`{name}`")), "docs/lab/benchmarks.md lacks {name}");

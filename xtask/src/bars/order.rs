@@ -207,7 +207,8 @@ pub(super) fn run_pauses(bar: &str) -> Result<bool> {
 /// Compares the store's longest pause while agents join with its longest pause without a join.
 pub(super) fn run_join(bar: &str) -> Result<bool> {
     let settings = [("JOINS", "10"), ("JOIN_MEBIBYTES", "16")];
-    let report = pauses("the_store_answers_while_an_agent_gets_its_state", &settings)?;
+    let report =
+        pauses("the_store_accepts_writes_during_state_transfer_to_a_new_agent", &settings)?;
     let context = ["join_ms", "joining_ms", "calm_ms"].map(|it| format!("{it}={}", report[it]));
     let over = number(&report, "/over_calm")?;
     let line = Line::at_most(format!("{bar}.over_calm"), over, 1.5, context.join(" "));

@@ -35,12 +35,12 @@ pub(super) const BARS: &[Bar] = &[
     Bar {
         name: "services.haproxy",
         about: "requests that fail behind HAProxy while servers die and restart",
-        runs: proxy!("haproxy_loses_no_request"),
+        runs: proxy!("haproxy_loses_no_request_during_a_server_crash_or_a_rolling_restart"),
     },
     Bar {
         name: "services.envoy",
         about: "the same behind Envoy",
-        runs: proxy!("envoy_loses_no_request"),
+        runs: proxy!("envoy_loses_no_request_during_a_server_crash_or_a_rolling_restart"),
     },
     Bar {
         name: "services.deaths",
@@ -83,7 +83,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Test {
                 package: "spinglass-cli",
-                name: "slow_servers_get_less",
+                name: "load_based_weighting_gives_slower_servers_a_lower_weight",
                 setting: ("SERVICES_FULL", "1"),
             },
             quick: None,
@@ -101,7 +101,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Test {
                 package: "spinglass-cli",
-                name: "another_primary_has_every_acknowledged_row",
+                name: "after_postgresql_failover_the_new_primary_has_every_acknowledged_row",
                 setting: ("PACKS_FAILURES", "50"),
             },
             quick: None,

@@ -234,7 +234,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_package_lacks_is_named() {
+    fn the_metadata_check_reports_missing_fields_and_pinned_dependencies() {
         let mut package = json!({
             "name": "ours", "description": "d", "license": "MIT", "readme": "README.md",
             "keywords": ["a"], "categories": ["b"],
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_block_of_a_language_is_found() {
+    fn the_first_code_block_of_a_language_is_extracted_from_markdown() {
         let page = "```toml\n[a]\n```\n\n```rust\nfn main() {}\n```\n\n```rust\nno\n```\n";
         assert_eq!(first_block(page, "rust"), Some("fn main() {}\n"));
         assert_eq!(first_block("```sh\nls\n```", "rust"), None);

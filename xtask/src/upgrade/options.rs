@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn words_select_releases_and_scenarios() {
+    fn upgrade_command_arguments_select_releases_and_scenarios() {
         assert_eq!(runs(&[]).unwrap(), [("8424810", 2), ("13de4b8a", 3), ("be049dba", 4)]);
         assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1), ("be049dba", 1)]);
         assert_eq!(runs(&["messaging"]).unwrap(), [("be049dba", 1)]);

@@ -152,7 +152,7 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_corpus_breaks_no_invariant_with_any_byte_changed() {
+    fn changing_any_byte_of_the_fuzz_corpus_breaks_no_broker_invariant() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/seed-session");
         let corpus = std::fs::read(path).unwrap();
         for (at, byte) in (0..corpus.len()).flat_map(|at| [(at, 0), (at, 0xff)]) {
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn altered_calls_and_stored_sessions_break_no_invariant() {
+    fn mutated_peer_calls_and_stored_sessions_break_no_broker_invariant() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/seed-move");
         let corpus = std::fs::read(path).unwrap();
         for seed in spinglass_testbed::seeds(0..500) {

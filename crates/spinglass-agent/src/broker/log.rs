@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_is_copied_and_an_unknown_one_is_refused() {
+    fn a_damaged_log_file_is_backed_up_and_an_unknown_format_is_refused() {
         let folder =
             std::env::temp_dir().join(format!("spinglass-mqtt-log-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();

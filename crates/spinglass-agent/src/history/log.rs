@@ -412,7 +412,7 @@ mod tests {
     }
 
     #[test]
-    fn followers_get_each_event_once() {
+    fn a_reader_of_the_event_log_gets_each_event_once_even_if_an_entry_is_replaced() {
         let mut log = Log::new(BEGUN);
         log.on_left(at(1), machine("m1", 1));
         let first = log.last();

@@ -299,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_declares_services() {
+    fn a_toml_service_file_parses_into_one_declaration_per_instance() {
         let text = "[service.web]\nport = 8080\ntags = [\"v2\"]\nweight = 50\nload = \"cpu\"\n\
                     drain = \"10s\"\n\
                     check = { http = \"/healthz\", every = \"500ms\", fall = 3 }\n\

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_first_or_released_lease_is_taken_at_once() {
+    fn a_standby_takes_a_lease_at_once_only_if_it_was_never_held_or_was_released() {
         let (mut rival, released) = (Rival::default(), Lease::Released(Position(8)));
         assert_eq!(reads_before_taking(&mut rival, Lease::Missing), Some(0));
         assert_eq!(reads_before_taking(&mut rival, Lease::Held(Position(7))), Some(10));

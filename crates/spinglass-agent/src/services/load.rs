@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn unequal_servers_become_equally_busy() {
+    fn load_based_weights_make_servers_of_different_speeds_equally_busy() {
         for (delay, demand) in [(1, 0.7), (1, 0.3), (3, 0.7), (10, 0.7)] {
             let worst = spread(delay, demand);
             assert!(worst <= 1.1, "published {delay} s late at a load of {demand}: {worst}");
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn the_processors_load_is_measured() {
+    fn cpu_load_is_unknown_at_the_first_sample_and_then_between_0_and_1() {
         let mut balance = Balance::new(Load::Cpu, &Service::new("web", 80));
         assert_eq!(balance.processors(), None);
         std::thread::sleep(Duration::from_millis(100));

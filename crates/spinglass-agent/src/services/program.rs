@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn programs_that_misbehave_give_no_weights() {
+    async fn a_policy_program_that_hangs_fails_or_prints_bad_output_returns_an_error() {
         let all =
             [Arc::new(Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into()))];
         let question = Question::new("web", &all);

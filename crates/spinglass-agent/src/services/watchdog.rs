@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn active_slots_are_stopped_before_the_next_agent_starts_one() {
+    async fn the_watchdog_stops_served_partitions_before_a_restarted_agent_starts_one() {
         let log = Log::new("restart");
         let stop =
             format!("sleep 0.3; {}", log.append("stop $SPINGLASS_PARTITION $SPINGLASS_TERM"));
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_end_of_the_lease_kills_the_start_hook_and_is_reported_once() {
+    async fn on_lease_expiry_the_watchdog_kills_the_start_hook_and_extend_fails_once() {
         let log = Log::new("lease");
         let watchdog = Watchdog::new("a", &log.append("stop"), Slots::Primary, Vec::new());
         assert!(watchdog.extend(Instant::now() + Duration::from_secs(2)));

@@ -626,7 +626,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_mtu_is_good_if_the_agents_datagrams_fit() {
+    fn the_mtu_check_passes_only_if_the_agents_datagrams_fit_the_interface() {
         let check = |bytes, datagram| mtu(&[("eth0".to_owned(), bytes)], datagram);
         assert!(line(&check(1000, None)).contains("--datagram 920"));
         assert_eq!(check(1000, Some(920)).state, State::Good);
@@ -644,7 +644,7 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_hear_whom_is_a_matrix() {
+    fn the_reachability_matrix_marks_each_agent_that_receives_nothing_from_another() {
         let lines = matrix(&[("a", vec![]), ("bb", vec!["a", "c"]), ("c", vec!["bb"])]);
         let expected = [
             "         1  2  3  (a row hears what a column sends)",

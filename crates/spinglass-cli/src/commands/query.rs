@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_lined_up_under_their_columns() {
+    fn query_results_print_as_an_aligned_table_followed_by_a_summary_line() {
         let want = "  id  load  os\n  a    0.5   -\n1 row, at most 1.2 s old; 2 of 3 zones asked \
                     answered, 4 ruled out by their summaries\n";
         assert_eq!(listed(&sample()), want);

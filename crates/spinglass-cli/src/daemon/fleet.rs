@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn every_zone_summarizes_all_its_machines() {
+    fn the_default_summary_aggregates_machine_attributes_across_nested_zones() {
         let machine = |load: f64, more: &[(&str, Value)]| {
             let facts = [
                 ("cpus", Value::Int(16)),

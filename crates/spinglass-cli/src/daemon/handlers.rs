@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_latest_event_of_a_machine_is_kept() {
+    fn the_handler_queue_keeps_only_the_latest_membership_event_of_each_machine() {
         let mut queue = Queue::default();
         queue.add(event(EventKind::MemberJoin, "a"));
         queue.add(event(EventKind::MemberFailed, "b"));
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn the_message_after_a_dropped_one_is_marked() {
+    fn queue_overflow_marks_the_next_message_as_following_a_gap() {
         let (mut queue, topic) = (Queue::default(), EventKind::Topic("deploy".into()));
         let message = Some(crate::socket::protocol::Hex::of(b"v2"));
         let message = HandlerEvent { message, ..event(topic.clone(), "a") };

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flat_line_is_drawn_flat() {
+    fn the_terminal_plot_draws_constant_throughput_as_equal_bars() {
         let text = for_terminal(&flat());
         let columns: Vec<&str> = text.lines().filter(|line| line.contains('┤')).collect();
         assert_eq!(columns.len(), ROWS);
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn the_svg_holds_every_line_and_no_raw_text() {
+    fn the_svg_plot_draws_all_three_series_and_escapes_the_title() {
         let svg = as_svg(&flat());
         assert_eq!(svg.matches("<polyline").count(), 3);
         assert!(svg.contains("a &lt; b"));

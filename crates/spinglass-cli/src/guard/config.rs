@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_settings_are_refused_by_name() {
+    fn invalid_guard_settings_are_rejected_with_an_error_that_names_the_problem() {
         for (text, named) in [
             ("machines = 1", "at least 2"),
             ("failures = 0", "failures"),

@@ -290,14 +290,14 @@ mod tests {
     }
 
     #[test]
-    fn an_expression_may_match_the_timestamp_itself() {
+    fn a_custom_regex_may_include_the_log_lines_timestamp() {
         let mut pattern = Pattern::own(&[r"\d+-\d+-\d+ \S+ refused <ADDRESS>"]).unwrap();
         let found = pattern.find("2026-03-03 09:15:02 refused 192.0.2.7").unwrap();
         assert_eq!(found.timestamp, None);
     }
 
     #[test]
-    fn a_message_that_sshd_has_cut_is_ignored() {
+    fn a_log_message_truncated_by_sshd_is_ignored() {
         let cut = format!("Failed password for {:x>480}", " from 203.0.113.9 port 1 ssh2");
         assert_eq!(Pattern::named("sshd").unwrap().find(&cut), None);
     }

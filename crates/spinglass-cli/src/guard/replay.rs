@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_count_once_across_restarts() {
+    fn log_lines_are_not_counted_again_after_their_source_restarts() {
         let now = DateTime::parse_from_rfc3339("2027-01-01T00:00:05+01:00").unwrap();
         let mut filter = ReplayFilter::new(now.timestamp_millis() - 10_000);
         assert_eq!(filter.check("Dec 31 23:59:54", &now), Replayed);

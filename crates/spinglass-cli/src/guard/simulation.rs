@@ -69,7 +69,7 @@ fn bans(guard: &mut Detector, now: u64) -> usize {
 }
 
 #[test]
-fn one_machine_bans_only_for_itself_however_many_keys_it_has() {
+fn failures_from_one_machine_ban_only_locally_even_under_many_member_ids() {
     let (mut guard, mut other) = (here(), detector(reporter("other", 0)));
     for id in 0..100 {
         guard.on_failures(CLIENT, 10, NOW + id);
@@ -83,7 +83,7 @@ fn one_machine_bans_only_for_itself_however_many_keys_it_has() {
 }
 
 #[test]
-fn the_allow_list_wins_over_evidence_and_operators() {
+fn allow_listed_addresses_are_not_banned_by_failures_or_by_operators() {
     let mut guard = here();
     for text in ["10.1.2.3", "::ffff:10.1.2.3", "2001:db8::2", "127.0.0.9", "::1", "fe80::1"] {
         let address = text.parse().unwrap();
@@ -110,7 +110,7 @@ fn only_operators_and_the_local_machine_can_ban_or_pardon() {
 }
 
 #[test]
-fn future_timestamps_are_ignored_until_they_are_reached() {
+fn future_dated_failures_and_pardons_are_ignored_until_their_time() {
     let mut guard = here();
     report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW + BAN);
     report(&mut guard, &["d", "e", "f", "here"], CLIENT.address, u64::MAX);
@@ -135,7 +135,7 @@ fn further_failures_do_not_lift_a_ban() {
 }
 
 #[test]
-fn a_reconnection_keeps_bans_until_the_agent_has_all_items() {
+fn bans_survive_a_reconnection_until_resync_and_the_republish_period_end() {
     let mut guard = here();
     report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW);
     guard.on_failures(key(8), 10, NOW);
@@ -167,7 +167,7 @@ fn a_republished_pardon_does_not_cancel_later_failures() {
 }
 
 #[test]
-fn bans_keep_their_remaining_time_over_steps_of_the_clock() {
+fn bans_keep_their_remaining_time_across_clock_jumps() {
     for hours in [&[2][..], &[-2], &[2, -2], &[-2, 2]] {
         let (mut guard, mut now) = (here(), NOW);
         guard.on_failures(CLIENT, 10, now);
@@ -184,7 +184,7 @@ fn bans_keep_their_remaining_time_over_steps_of_the_clock() {
 }
 
 #[test]
-fn a_flood_of_addresses_leaves_room_for_a_repeated_one() {
+fn a_repeat_offender_is_reported_and_banned_despite_a_flood_of_addresses() {
     let mut guard = here();
     for number in 0..ENTRIES_MAX as u32 + 100 {
         guard.on_failures(key(100 + number), 1, NOW);
@@ -198,7 +198,7 @@ fn a_flood_of_addresses_leaves_room_for_a_repeated_one() {
 }
 
 #[test]
-fn mutated_items_of_one_machine_ban_nobody() {
+fn corrupted_failure_reports_from_one_machine_cause_no_ban() {
     let (mut guard, mut rng) = (here(), Prng::new(1));
     let json = json!({ "failures_ms": [0, NOW, NOW, NOW - 1, u64::MAX] }).to_string();
     for id in 0..500 {
@@ -301,7 +301,7 @@ fn run_fleet(seed: u64) -> usize {
 }
 
 #[test]
-fn a_faulty_fleet_bans_nobody_wrongly_and_converges() {
+fn guards_ban_no_address_wrongly_and_converge_despite_partitions_and_restarts() {
     let seeds = spinglass_testbed::seeds(0..30);
     let count = seeds.end - seeds.start;
     let bans = seeds.map(run_fleet).sum::<usize>() as u64;

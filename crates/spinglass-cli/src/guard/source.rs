@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_backlog_of_a_restarted_command_counts_once() {
+    async fn old_lines_replayed_by_a_restarted_log_command_are_not_counted_again() {
         let (sender, mut batches) = tokio::sync::mpsc::channel(8);
         let mut collector = Collector::new(0, Pattern::named("address").unwrap(), sender);
         let time = (Local::now() + chrono::TimeDelta::seconds(30)).to_rfc3339();

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn quantiles_are_within_a_bucket() {
+    fn histogram_quantiles_are_accurate_to_one_bucket_width() {
         let mut histogram = Histogram::default();
         for value in 1..=100_000 {
             histogram.add(value);
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn every_value_lies_in_its_bucket() {
+    fn a_histogram_buckets_upper_bound_is_at_or_just_above_its_values() {
         for value in (0..64).flat_map(|bit| [(1_u64 << bit) - 1, 1 << bit, (1 << bit) + 1]) {
             let largest = largest_in(bucket_of(value));
             assert!(largest >= value, "{value} {largest}");

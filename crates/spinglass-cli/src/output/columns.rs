@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn columns_line_up() {
+    fn tables_left_align_the_first_column_and_right_align_the_others() {
         let rows = [vec!["a".to_owned(), "10".to_owned()], vec!["long".to_owned(), "7".to_owned()]];
         assert_eq!(table(&["", "n"], &rows), "         n\n  a     10\n  long   7\n");
     }

@@ -397,7 +397,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_confirmation_that_arrives_with_the_first_answer_is_kept() {
+    async fn a_publisher_keeps_a_flush_confirmation_buffered_with_the_stream_start() {
         let (client, mut agent) = UnixStream::pair().unwrap();
         agent.write_all(b"\"begun\"\n{\"flushed\":0}\n").await.unwrap();
         let mut client = BufReader::new(client);

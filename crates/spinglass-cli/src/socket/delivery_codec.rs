@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn both_encodings_decode_to_the_same_events_however_reads_split_them() {
+    fn json_and_compact_encodings_decode_to_the_same_events_at_any_read_size() {
         let mut rng = Prng::new(1);
         let events: Vec<_> = (0..500).map(|_| event(&mut rng)).collect();
         let [released, compact] = [false, true].map(|continues| encoded(&events, continues));
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_input_is_refused_without_a_panic() {
+    fn the_event_decoder_rejects_corrupted_input_without_a_panic() {
         assert!(decoded(&[CONTINUATION; CONTINUATION_BYTES], 1).is_err());
         assert!(decoded(&vec![b'['; LINE_BYTES_MAX], LINE_BYTES_MAX).is_err());
         let mut rng = Prng::new(2);

@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_socket_is_its_users_alone() {
+    async fn the_agent_socket_has_owner_only_permissions() {
         let folder = std::env::temp_dir().join(format!("spinglass-socket-{}", std::process::id()));
         let path = folder.join("agent.sock");
         let _listener = Socket(AgentSocket::new(Some(path.clone()))).listen().await.unwrap();

@@ -732,7 +732,7 @@ mod tests {
     }
 
     #[test]
-    fn a_search_matches_as_it_is_typed() {
+    fn the_search_filters_rows_on_every_keystroke() {
         let mut screen = screen(fleet());
         type_in(&mut screen, "/web1");
         assert_eq!(names(&screen), ["web10"]);
@@ -757,7 +757,7 @@ mod tests {
     }
 
     #[test]
-    fn a_search_finds_machines_in_zones_below() {
+    fn a_search_finds_machines_in_descendant_zones() {
         let mut screen = screen(fleet());
         type_in(&mut screen, "/web");
         assert_eq!(screen.question(), None, "all machines of the region are here");

@@ -38,7 +38,7 @@ fn resident_bytes(process: &Process) -> Option<u64> {
 }
 
 #[test]
-fn processes_that_move_get_all_messages_once_they_meet() {
+fn processes_that_move_receive_all_messages_once_they_are_in_radio_range() {
     let (nodes, times) =
         if number("ADHOC_FULL", 0) > 0 { (20, [5, 295, 300]) } else { (8, [2, 8, 9]) };
     let Some(fleet) = Fleet::new("moving", nodes) else { return };
@@ -86,7 +86,7 @@ fn processes_that_move_get_all_messages_once_they_meet() {
 
 #[test]
 #[ignore = "needs ns-3: `cargo xtask bars adhoc.ns3` runs it"]
-fn a_flood_reaches_as_many_in_ns3() {
+fn flooding_delivers_about_as_many_messages_in_our_simulator_as_in_ns3() {
     let [program, trace] =
         ["flood", "trace"].map(|it| format!("{}/{it}", env!("CARGO_TARGET_TMPDIR")));
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../../opponents/ns3/flood.cc");

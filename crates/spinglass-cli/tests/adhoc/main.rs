@@ -52,7 +52,7 @@ fn fixes(fleet: &Fleet, machine: usize) -> Vec<String> {
 }
 
 #[test]
-fn a_node_carries_messages_to_an_interface_that_returns() {
+fn an_adhoc_node_forwards_stored_messages_when_a_lost_interface_returns() {
     for (name, way) in
         [("air", ""), ("air4", "--multicast 239.255.77.12"), ("air6", "--multicast ff02::7712")]
     {
@@ -107,7 +107,7 @@ fn adhoc_errors_name_their_cause() {
 }
 
 #[test]
-fn a_bridge_passes_each_message_once() {
+fn a_bridge_between_fleet_and_adhoc_network_forwards_each_message_once() {
     let Some(fleet) = Fleet::new("bridge", 2) else { return };
     fleet.keygen("team");
     let _agent = fleet.agent(1, "");
@@ -134,7 +134,7 @@ fn a_bridge_passes_each_message_once() {
 }
 
 #[tokio::test]
-async fn a_modem_of_200_bytes_that_loses_frames_carries_a_long_message() {
+async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
     let modem = UdpSocket::bind("127.0.0.1:0").unwrap();
     modem.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
     let [first, second] = [(); 2].map(|()| {
@@ -165,7 +165,7 @@ async fn a_modem_of_200_bytes_that_loses_frames_carries_a_long_message() {
 }
 
 #[test]
-fn the_demo_loses_less_with_gossip() {
+fn the_adhoc_demo_delivers_more_messages_with_gossip_than_without() {
     let page = std::env::temp_dir().join(format!("spinglass-{}-adhoc.html", std::process::id()));
     let mut demo = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     let said = demo

@@ -97,7 +97,7 @@ fn run_python(script: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn psql_reads_changes_and_describes() {
+fn psql_can_query_update_and_describe_the_fleet_tables() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let fleet = fleet();
     let [first, second, _] = &fleet;
@@ -152,7 +152,7 @@ fn psql_reads_changes_and_describes() {
 }
 
 #[test]
-fn who_comes_in_by_a_password_does_what_the_file_says() {
+fn password_authenticated_sql_users_get_the_permissions_in_the_users_file() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let file = folder().join("users.toml");
     let mut users = std::fs::File::create(&file).expect("the file is created");
@@ -191,14 +191,14 @@ fn who_comes_in_by_a_password_does_what_the_file_says() {
 }
 
 #[test]
-fn psycopg_is_a_client() {
+fn psycopg_works_with_the_agents_sql_server() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, second, _third] = &fleet();
     run_python("with_psycopg.py", &[first.port("sql"), second.port("sql")]);
 }
 
 #[test]
-fn asyncpg_sqlalchemy_and_odbc_are_clients() {
+fn asyncpg_sqlalchemy_and_odbc_work_with_the_agents_sql_server() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _second, _third] = &fleet();
     run_python("with_asyncpg.py", &[first.port("sql")]);
@@ -251,7 +251,7 @@ expect() {
 
 /// Runs every command of docs/start/tutorial.md in one shell, inside a private network namespace.
 #[test]
-fn the_tutorial_runs_as_printed() {
+fn the_tutorials_commands_produce_their_documented_output() {
     if !require(&[Need::UserNamespaces]) {
         return;
     }
@@ -320,7 +320,7 @@ echo "$failed"
 "#;
 
 #[test]
-fn sql_from_afar_takes_tls_and_a_password_or_a_certificate() {
+fn remote_sql_clients_need_tls_and_a_password_or_a_certificate() {
     if !require(&[Need::UserNamespaces]) {
         return;
     }
@@ -373,7 +373,7 @@ fn write_clients(folder: &Path) {
 }
 
 #[test]
-fn jdbc_and_isql_are_clients() {
+fn jdbc_and_isql_work_with_the_agents_sql_server() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     if !require(&[Need::Clients, Need::Program("java"), Need::Program("isql")]) {
         return;

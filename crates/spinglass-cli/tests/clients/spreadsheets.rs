@@ -24,7 +24,7 @@ fn sql_names_may_be_qualified_with_the_database() {
 }
 
 #[test]
-fn the_catalogue_has_what_calc_and_npgsql_read() {
+fn the_sql_catalogue_answers_the_metadata_queries_of_libreoffice_and_npgsql() {
     let agent = start("catalogue", "/", None, &[]);
     for (sql, expected) in [
         (
@@ -88,7 +88,7 @@ fn get(agent: &Agent, path: &str, sql: &str) -> String {
 }
 
 #[test]
-fn csv_has_no_formulas_and_loses_no_rows_silently() {
+fn csv_output_escapes_formulas_and_is_partial_only_on_request() {
     const OK: &str = "200 text/csv; charset=utf-8; header=present";
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _second, third] = fleet();

@@ -11,7 +11,7 @@ use super::{TURN, answer, fleet, run, run_python, start, wait_for};
 use crate::machines::require::{Need, require};
 
 #[test]
-fn timestamps_match_in_every_literal_format() {
+fn sql_timestamp_comparisons_work_with_every_literal_format() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     let all = answer(first, "SELECT count(*) FROM events");
@@ -319,7 +319,7 @@ fn grafana_finds_tables_and_columns() {
 }
 
 #[test]
-fn the_manuals_examples_run_as_printed() {
+fn the_examples_in_the_sql_clients_guide_run_without_errors() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let manual = include_str!("../../../../docs/guides/sql-clients.md");

@@ -104,7 +104,7 @@ fn promtool_finds_nothing_wrong_with_the_metrics() {
 }
 
 #[test]
-fn each_shipped_alert_fires_by_its_cause() {
+fn each_shipped_prometheus_alert_has_a_passing_rule_test_and_documentation() {
     if !has_prometheus() {
         return;
     }

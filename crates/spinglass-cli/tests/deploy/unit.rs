@@ -155,7 +155,7 @@ fn the_systemd_service_reads_its_key_and_keeps_its_member_id() {
 }
 
 #[test]
-fn systemd_takes_the_unit() {
+fn the_shipped_unit_file_passes_systemd_analyze_verify() {
     if !require(&[Need::Program("systemd-analyze")]) {
         return;
     }
@@ -170,7 +170,7 @@ fn systemd_takes_the_unit() {
 /// Runs the Debian package's `postinst` script twice, as for an install and an upgrade, on a copy
 /// of this machine's `/etc`.
 #[test]
-fn the_package_makes_the_services_user_once() {
+fn the_debian_postinst_script_creates_the_service_user_idempotently() {
     let Some(fleet) = Fleet::new("package", 0) else { return };
     let script = repository().join("deploy/debian/postinst");
     let etc = fleet.folder.join("etc");

@@ -130,7 +130,7 @@ fn psycopg_works_with_the_system_libpq() {
 }
 
 #[test]
-fn asyncpg() {
+fn asyncpg_works_from_another_machine() {
     let Some(scene) = Scene::new("asyncpg") else { return };
     scene.run(scene.clients.join("bin/python"), &[&script("with_asyncpg.py")]);
 }

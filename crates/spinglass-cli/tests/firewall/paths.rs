@@ -90,7 +90,7 @@ fn internet() -> Option<Namespace> {
 }
 
 #[test]
-fn neighbours_behind_a_nat_use_their_own_network() {
+fn agents_behind_the_same_nat_communicate_over_their_local_network() {
     let Some(outside) = internet() else { return };
     let folder = Folder::new("neighbours");
     let _seed = start(&folder, &outside, "seed", &format!("--region /outside --bind {OUTSIDE}"));
@@ -104,7 +104,7 @@ fn neighbours_behind_a_nat_use_their_own_network() {
 }
 
 #[test]
-fn neighbours_with_a_relay_need_it_only_for_a_site_with_the_same_addresses() {
+fn agents_behind_nat_use_the_relay_only_between_sites_with_equal_addresses() {
     let Some(outside) = internet() else { return };
     let folder = Folder::new("relayed-neighbours");
     let _relay = relay(&folder, &outside);
@@ -125,7 +125,7 @@ fn neighbours_with_a_relay_need_it_only_for_a_site_with_the_same_addresses() {
 }
 
 #[test]
-fn doctor_names_a_path_with_a_small_mtu() {
+fn doctor_reports_a_network_path_with_a_small_mtu() {
     if !require(&[Need::Program("nft")]) {
         return;
     }

@@ -5,12 +5,12 @@ use std::process::Command;
 use crate::machines::require::{Need, require};
 
 #[test]
-fn three_guards_ban_a_client_and_nobody_else() {
+fn guards_on_three_machines_ban_only_the_client_that_guesses_ssh_passwords() {
     run("safety.py");
 }
 
 #[test]
-fn guards_recover_from_restarts_and_reloads() {
+fn login_guards_recover_from_restarts_and_reloads() {
     run("recovery.py");
 }
 

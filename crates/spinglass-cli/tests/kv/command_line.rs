@@ -33,7 +33,7 @@ fn assert_error(output: &Output, exit_code: i32, code: &str) {
 }
 
 #[test]
-fn help_is_grouped_and_version_is_a_command() {
+fn help_has_section_headings_and_the_version_command_matches_the_flag() {
     let help = stdout(run("--help"));
     assert!(help.starts_with("Spinglass ") && help.contains("\nMessaging:\n  send, pub"), "{help}");
     assert!(stdout(run("agent --help")).contains("\nSecurity:\n"));
@@ -42,7 +42,7 @@ fn help_is_grouped_and_version_is_a_command() {
 }
 
 #[test]
-fn a_data_directory_is_created_and_keeps_the_store() {
+fn the_data_directory_is_created_and_persists_the_store_across_a_restart() {
     let scene = Scene::new("data-dir");
     let directory = scene.folder.join("var/lib/data");
     let options = ["--data-dir", directory.to_str().unwrap(), "--keep-identity"];
@@ -58,7 +58,7 @@ fn a_data_directory_is_created_and_keeps_the_store() {
 }
 
 #[test]
-fn a_message_may_be_an_argument_and_a_nats_subject_gets_a_hint() {
+fn pub_accepts_a_message_argument_and_sub_prints_a_hint_for_nats_wildcards() {
     let scene = Scene::new("argument");
     let agent = scene.agent(0, &[]);
     let recv = ["sub", "--buffered", "--count", "1", "news", "orders.*"];
@@ -79,7 +79,7 @@ fn an_oversized_input_line_is_identified_in_the_error() {
 }
 
 #[test]
-fn errors_are_json_with_a_code() {
+fn with_the_json_flag_cli_errors_are_printed_as_json_with_a_code() {
     for line in ["--json nonsense", "kv get --json", "agent --json --pace fast", "lab --json x"] {
         assert_error(&run(line), 2, "usage");
     }
@@ -106,7 +106,7 @@ fn errors_are_json_with_a_code() {
 }
 
 #[test]
-fn released_clients_get_errors_without_codes() {
+fn socket_clients_of_older_releases_get_plain_errors_without_codes() {
     let scene = Scene::new("no-codes");
     let agent = scene.agent(0, &[]);
     let mut socket = UnixStream::connect(&agent.socket).unwrap();
@@ -134,7 +134,7 @@ fn status_reports_services_and_does_not_bootstrap_the_store() {
 }
 
 #[test]
-fn status_answers_without_a_quorum() {
+fn status_still_responds_and_reports_failing_when_the_store_loses_quorum() {
     let scene = Scene::new("status-quorum");
     let [agent, second, third] = scene.fleet(&[]);
     assert_eq!(overview(&agent)["members"]["alive"], 3);

@@ -35,7 +35,7 @@ fn the_state_option_alone_makes_the_store_durable() {
 }
 
 #[test]
-fn keepers_that_share_a_machine_tolerate_the_failure_of_an_agent_only() {
+fn voters_on_one_machine_report_tolerating_an_agent_but_not_a_machine_failure() {
     let first = start_agent_with("shared0", "/", &["--store-expect", "3"]);
     let others =
         ["shared1", "shared2"].map(|it| start_agent_with(it, "/", &["--seeds", &first.address]));
@@ -49,7 +49,7 @@ fn keepers_that_share_a_machine_tolerate_the_failure_of_an_agent_only() {
 }
 
 #[test]
-fn an_agent_whose_identity_cannot_be_kept_starts_and_doctor_warns_of_memory() {
+fn with_an_unusable_identity_file_doctor_warns_that_the_store_is_memory_only() {
     let scene = Scene::new("memory");
     std::fs::create_dir_all(scene.folder.join("agent0/state.key")).unwrap();
     let agent = scene.durable_agent(0, &[]);
@@ -60,7 +60,7 @@ fn an_agent_whose_identity_cannot_be_kept_starts_and_doctor_warns_of_memory() {
 }
 
 #[test]
-fn no_store_is_founded_before_the_expected_agents_are_seen() {
+fn the_store_is_not_bootstrapped_until_the_expected_number_of_agents_join() {
     let scene = Scene::new("expect");
     let first = scene.agent(0, &["--store-expect", "2"]);
     let lock = ["lock", "job", "--timeout", "3", "--", "true"];
@@ -93,7 +93,7 @@ fn keys_in_memory_survive_the_replacement_of_every_agent() {
 }
 
 #[test]
-fn the_successor_of_a_crashed_keeper_is_ready_only_as_a_keeper() {
+fn the_replacement_of_a_crashed_voter_reports_ready_only_once_it_votes() {
     let scene = Scene::new("successor");
     let mut agents = Vec::from(scene.fleet(&[]));
     for number in 3..6 {
@@ -113,7 +113,7 @@ fn the_successor_of_a_crashed_keeper_is_ready_only_as_a_keeper() {
 }
 
 #[test]
-fn without_a_quorum_errors_say_so_and_recovery_continues() {
+fn store_errors_report_quorum_loss_and_kv_recover_restores_service() {
     if !require(&[Need::Program("psql")]) {
         return;
     }
@@ -165,7 +165,7 @@ fn without_a_quorum_errors_say_so_and_recovery_continues() {
 }
 
 #[test]
-fn an_agent_outside_the_store_recovers_from_its_last_copy() {
+fn an_agent_that_left_the_store_can_recover_it_from_its_last_saved_copy() {
     let scene = Scene::new("outside");
     let lost = scene.durable_agent(0, &[]);
     set(&lost, "early", "kept");

@@ -74,7 +74,7 @@ impl Http {
 }
 
 #[test]
-fn unknown_parameters_are_refused_and_change_nothing() {
+fn http_store_requests_with_unknown_parameters_are_rejected_and_change_nothing() {
     let (scene, http) = (Scene::new("parameters"), Http::new());
     let agent = scene.agent(0, &http.options());
     set(&agent, "k", "old");
@@ -100,7 +100,7 @@ fn unknown_parameters_are_refused_and_change_nothing() {
 }
 
 #[test]
-fn resuming_from_any_event_id_skips_nothing() {
+fn an_http_key_watch_resumed_from_any_event_id_skips_no_change() {
     let (scene, http) = (Scene::new("events"), Http::new());
     let agent = scene.agent(0, &http.options());
     let revisions = ["a/1", "a/2", "a/3"].map(|key| set(&agent, key, "v"));

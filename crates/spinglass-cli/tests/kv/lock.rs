@@ -66,7 +66,7 @@ fn has_setsid() -> bool {
 }
 
 #[test]
-fn a_signal_reaches_all_descendants_and_those_that_stay_are_killed() {
+fn lock_forwards_sigterm_to_all_descendants_and_kills_those_that_ignore_it() {
     if !has_setsid() {
         return;
     }
@@ -80,7 +80,7 @@ fn a_signal_reaches_all_descendants_and_those_that_stay_are_killed() {
 }
 
 #[test]
-fn the_command_does_not_outlive_a_killed_lock_command() {
+fn killing_spinglass_lock_stops_its_command_before_the_next_holder_runs() {
     if !has_setsid() {
         return;
     }
@@ -93,7 +93,7 @@ fn the_command_does_not_outlive_a_killed_lock_command() {
 }
 
 #[test]
-fn a_daemon_does_not_outlive_a_killed_process_group() {
+fn killing_the_lock_holders_process_group_also_stops_its_detached_daemon() {
     if !has_setsid() {
         return;
     }
@@ -105,7 +105,7 @@ fn a_daemon_does_not_outlive_a_killed_process_group() {
 }
 
 #[test]
-fn the_command_does_not_outlive_a_killed_supervisor() {
+fn killing_the_lock_supervisor_stops_the_command_before_the_next_holder_runs() {
     if !has_setsid() {
         return;
     }
@@ -129,21 +129,21 @@ fn lose_the_agent(name: &'static str, how: Signal) {
 }
 
 #[test]
-fn the_command_is_gone_before_the_lock_of_a_frozen_agent_passes_on() {
+fn a_lock_holders_command_ends_before_handover_when_its_agent_freezes() {
     if has_setsid() {
         lose_the_agent("frozen", Signal::STOP);
     }
 }
 
 #[test]
-fn the_command_is_gone_before_the_lock_of_a_crashed_agent_passes_on() {
+fn a_lock_holders_command_ends_before_handover_when_its_agent_crashes() {
     if has_setsid() {
         lose_the_agent("crashed", Signal::KILL);
     }
 }
 
 #[test]
-fn the_command_is_gone_before_the_lock_of_a_stopped_agent_passes_on() {
+fn a_lock_holders_command_ends_before_handover_when_its_agent_shuts_down() {
     if has_setsid() {
         lose_the_agent("stopped", Signal::TERM);
     }
@@ -165,7 +165,7 @@ fn a_suspended_job_is_stopped_when_its_lock_is_lost() {
 }
 
 #[test]
-fn a_command_cleans_up_under_the_lock_and_its_work_is_not_done() {
+fn an_interrupted_command_keeps_its_lock_during_cleanup_and_is_not_marked_done() {
     let scene = Scene::new("cleanup");
     let agent = scene.agent(0, &[]);
     let once = ["lock", "job", "--once", "today", "--", "sh", "-c"];
@@ -181,7 +181,7 @@ fn a_command_cleans_up_under_the_lock_and_its_work_is_not_done() {
 }
 
 #[test]
-fn streams_descriptors_and_exit_codes_are_those_of_the_command() {
+fn lock_passes_through_its_commands_stdio_file_descriptors_and_exit_code() {
     let scene = Scene::new("flock");
     let agent = scene.agent(0, &[]);
     let shell = |script| stdout(scene.program(&agent, "sh").args(["-c", script]).output().unwrap());
@@ -201,7 +201,7 @@ fn streams_descriptors_and_exit_codes_are_those_of_the_command() {
 }
 
 #[test]
-fn a_command_that_ends_by_itself_may_leave_a_background_job() {
+fn a_background_job_survives_when_the_lock_holders_command_exits_normally() {
     let scene = Scene::new("background");
     let agent = scene.agent(0, &[]);
     let script = "(while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo alive) &";
@@ -213,7 +213,7 @@ fn a_command_that_ends_by_itself_may_leave_a_background_job() {
 }
 
 #[test]
-fn a_hang_up_is_ignored_under_nohup() {
+fn the_lock_command_ignores_sighup_under_nohup() {
     let scene = Scene::new("nohup");
     let agent = scene.agent(0, &[]);
     let script = "echo held; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done";
@@ -230,7 +230,7 @@ fn a_hang_up_is_ignored_under_nohup() {
 }
 
 #[test]
-fn a_timeout_ends_the_wait_and_withdraws_the_request() {
+fn a_lock_timeout_fails_the_command_and_removes_it_from_the_wait_queue() {
     let scene = Scene::new("timeout");
     let agent = scene.agent(0, &[]);
     let script = "echo held; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done";
@@ -254,7 +254,7 @@ fn a_timeout_ends_the_wait_and_withdraws_the_request() {
 /// Replays the socket messages that `spinglass lock` of release 13de4b8a sends, and checks the
 /// replies that it expects.
 #[test]
-fn an_older_command_still_holds_and_releases_a_lock() {
+fn a_client_of_an_older_release_can_acquire_and_release_a_lock() {
     let scene = Scene::new("older");
     let agent = scene.agent(0, &[]);
     set(&agent, "ready", "yes");

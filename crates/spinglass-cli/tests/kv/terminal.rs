@@ -28,7 +28,7 @@ fn has_terminal() -> bool {
 }
 
 #[test]
-fn a_command_reads_the_terminal_and_keeps_its_lock_while_suspended() {
+fn a_command_under_a_lock_reads_the_terminal_and_keeps_the_lock_while_suspended() {
     if !has_terminal() {
         return;
     }
@@ -66,7 +66,7 @@ fn ctrl_c_stops_the_command_its_background_jobs_and_the_script_around_it() {
 }
 
 #[test]
-fn a_value_cannot_control_the_terminal() {
+fn kv_get_escapes_terminal_control_sequences_in_values() {
     if !has_terminal() {
         return;
     }

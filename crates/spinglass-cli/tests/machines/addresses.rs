@@ -61,7 +61,7 @@ fn an_agent_may_start_before_its_network_is_up() {
 }
 
 #[test]
-fn ip_multicast_moves_with_its_interface() {
+fn ip_multicast_membership_survives_an_address_change_of_the_interface() {
     let Some(fleet) = Fleet::new("group", 2) else { return };
     let _first = fleet.agent(1, "--interface 10.88.0.1");
     let join = "--bind 0.0.0.0:7710 --interface 10.88.0.2 --seeds 10.88.0.1";

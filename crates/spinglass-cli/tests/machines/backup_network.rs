@@ -16,7 +16,7 @@ fn start_on_two_networks(fleet: &Fleet) -> [Process; 3] {
 }
 
 #[test]
-fn the_only_live_seed_follows_to_the_backup_network() {
+fn an_agent_and_the_only_live_seed_reconnect_over_the_backup_network() {
     let Some(fleet) = Fleet::new("lastseed", 3) else { return };
     let [_seed, dead, _other] = start_on_two_networks(&fleet);
     [1, 3].into_iter().for_each(|at| fleet.wait_for_members(at, 3));

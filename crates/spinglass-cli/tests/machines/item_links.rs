@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use super::fleet::{Fleet, address, is_installed, wait_for};
 
 #[test]
-fn a_fetch_over_a_slow_link_finishes_and_no_partial_answer_is_complete() {
+fn item_list_over_a_slow_link_finishes_and_never_succeeds_with_partial_results() {
     let Some(fleet) = Fleet::new("slowitems", 3).filter(|_| is_installed("tc")) else { return };
     let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--seeds {}", address(1))));
     [1, 2, 3].into_iter().for_each(|it| fleet.wait_for_members(it, 3));

@@ -45,7 +45,7 @@ fn a_group_key_mismatch_is_reported_on_both_sides() {
 }
 
 #[test]
-fn a_group_changes_its_key_while_messages_flow() {
+fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
     let Some(fleet) = Fleet::new("next-key", 5) else { return };
     let mut agents: Vec<Process> = (1..=3).map(|machine| agent(&fleet, machine, "key")).collect();
     fleet.wait_for_members(1, 3);

@@ -94,7 +94,7 @@ fn join(mebibytes: u64) -> Option<[Duration; 3]> {
 }
 
 #[test]
-fn the_store_answers_while_an_agent_gets_its_state() {
+fn the_store_accepts_writes_during_state_transfer_to_a_new_agent() {
     let joins = (0..number("JOINS", 1)).map(|_| join(number("JOIN_MEBIBYTES", 1)));
     let Some(joins) = joins.collect::<Option<Vec<_>>>() else { return };
     let millis = |time: Duration| (time.as_micros() / 100) as f64 / 10.0;
@@ -107,7 +107,7 @@ fn the_store_answers_while_an_agent_gets_its_state() {
 }
 
 #[test]
-fn the_store_goes_on_soon_after_any_agent_dies() {
+fn the_store_goes_on_accepting_writes_after_its_leader_or_a_follower_is_killed() {
     let Some(fleet) = Fleet::new("pauses", MACHINES) else { return };
     let mut agents: Vec<Process> = (1..=MACHINES).map(|machine| fleet.agent(machine, "")).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::fleet::{Fleet, is_installed, wait_for};
 
 #[test]
-fn a_narrow_link_to_another_region_is_measured_and_loses_nothing() {
+fn a_slow_link_between_regions_has_its_rate_measured_and_loses_no_messages() {
     let Some(fleet) = Fleet::new("regions", 2).filter(|_| is_installed("tc")) else { return };
     let _near = fleet.agent(1, "--region /near");
     let _far = fleet.agent(2, "--region /far");

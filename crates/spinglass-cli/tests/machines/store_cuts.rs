@@ -4,7 +4,7 @@ use super::chaos::{Teardown, plug};
 use super::fleet::{Fleet, address, wait_for};
 
 #[test]
-fn an_agent_that_was_cut_off_makes_a_quorum_as_soon_as_it_is_back() {
+fn an_isolated_agent_counts_towards_the_store_quorum_as_soon_as_it_reconnects() {
     let Some(fleet) = Fleet::new("cuts", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let seeds = [1, 2, 3].map(address).join(",");
@@ -29,7 +29,7 @@ fn an_agent_that_was_cut_off_makes_a_quorum_as_soon_as_it_is_back() {
 }
 
 #[test]
-fn the_only_seed_is_ready_alone_and_finds_the_store_after_its_restart() {
+fn a_sole_seed_agent_becomes_ready_alone_and_rejoins_the_store_after_a_restart() {
     let Some(fleet) = Fleet::new("seed", 2) else { return };
     let _teardown = Teardown(&fleet, 2);
     let start = |machine: usize| {

@@ -35,7 +35,7 @@ fn terminal(fleet: &Fleet, machine: usize, typed: &str) -> Command {
 }
 
 #[test]
-fn a_stranger_gets_from_one_machine_to_two() {
+fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
     let Some(fleet) = Fleet::new("stranger", 2) else { return };
     let begun = Instant::now();
     let says = |machine: usize, typed: &str| {

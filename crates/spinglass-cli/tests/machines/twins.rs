@@ -26,7 +26,7 @@ fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
 }
 
 #[test]
-fn both_agents_with_a_cloned_disk_report_the_conflict() {
+fn two_agents_with_a_cloned_identity_both_raise_an_alarm() {
     let Some(fleet) = Fleet::new("clones", 3) else { return };
     let _first = fleet.agent(1, "");
     let identity = "--identity 2/identity --state 2/state";

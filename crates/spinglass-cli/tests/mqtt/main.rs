@@ -47,7 +47,7 @@ macro_rules! cases {
         })*
 
         #[test]
-        fn every_case_of_the_scripts_is_a_test() {
+        fn every_case_in_the_mqtt_python_scripts_is_registered_as_a_rust_test() {
             if require(&[Need::Clients]) {
                 $(assert_listed(stringify!($script), &[$(stringify!($case)),*]);)*
             }

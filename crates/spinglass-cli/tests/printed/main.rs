@@ -185,7 +185,7 @@ macro_rules! pages {
         })*
 
         #[test]
-        fn no_page_is_left_out() {
+        fn every_documentation_page_with_shell_examples_has_a_test() {
             let mut pages = pages();
             assert!(pages.contains_key("lab/simulating.md"), "pages in folders count, too");
             pages.retain(|name, page| !blocks(name, page).is_empty());

@@ -60,7 +60,7 @@ fn section(operation: &Value, shared_parameters: &Value) -> String {
 }
 
 #[test]
-fn the_http_reference_is_current() {
+fn the_http_reference_page_matches_the_openapi_document() {
     let api = document();
     let about = text(&api["info"]["description"]);
     let mut body = format!("{about}\n`/openapi.json` has this page's content.\n\n## Operations\n");

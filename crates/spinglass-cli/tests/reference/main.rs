@@ -56,7 +56,7 @@ fn populated_agent(folder: &Folder) -> HttpAgent {
 }
 
 #[test]
-fn the_command_reference_is_current() {
+fn the_command_reference_page_matches_the_help_output() {
     // There is one manual page for each command, such as `spinglass-kv-set.1`.
     let folder = Folder::new("reference-commands");
     folder.run("man .");
@@ -78,7 +78,7 @@ fn the_command_reference_is_current() {
 }
 
 #[test]
-fn the_settings_reference_is_current() {
+fn the_settings_reference_page_matches_print_config() {
     let template = output("agent --print-config");
     check_file("deploy/agent.toml", &template);
     let introduction = "`spinglass agent --print-config` prints this file. Remove the `#` before a \
@@ -88,7 +88,7 @@ fn the_settings_reference_is_current() {
 }
 
 #[test]
-fn the_metrics_reference_is_current() {
+fn the_metrics_reference_page_matches_the_exported_metrics() {
     let folder = Folder::new("reference-metrics");
     let (_, text) = populated_agent(&folder).http("GET", "/metrics", "");
     let lines = |start| text.lines().filter_map(move |it| it.strip_prefix(start)?.split_once(' '));

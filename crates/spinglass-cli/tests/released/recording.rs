@@ -10,7 +10,7 @@ use super::released;
 /// Checks that every entry of a protocol recording made by a released agent still decodes, and
 /// re-encodes to the same bytes.
 #[test]
-fn a_released_recording_is_read_to_the_end() {
+fn a_recording_from_an_earlier_release_decodes_and_reencodes_unchanged() {
     let recording = std::fs::read(released("stored/recording")).expect("the file is read");
     let (mut rest, mut kinds, mut messages) = (&recording[..], BTreeMap::new(), Vec::new());
     while !rest.is_empty() {

@@ -12,7 +12,7 @@ fn groups() -> Vec<String> {
 
 /// Checks that the current agent accepts every setting of earlier releases in a settings file.
 #[test]
-fn all_settings_are_read_from_a_file() {
+fn all_released_settings_are_accepted_in_a_settings_file() {
     let folder = Folder::new("settings");
     let file = folder.0.join("agent.toml");
     for group in groups().into_iter().chain([read_all("handlers.toml")]) {
@@ -27,7 +27,7 @@ fn all_settings_are_read_from_a_file() {
 /// Checks that every released setting except `attributes` is accepted as a `SPINGLASS_*`
 /// environment variable.
 #[test]
-fn all_settings_are_read_from_the_environment() {
+fn all_released_settings_are_accepted_as_environment_variables() {
     for group in groups() {
         let table: toml::Table = group.parse().expect("valid TOML");
         let mut command = spinglass();
@@ -50,7 +50,7 @@ fn all_settings_are_read_from_the_environment() {
 }
 
 #[test]
-fn all_settings_of_the_guard_are_read() {
+fn the_guard_settings_file_of_an_earlier_release_is_still_valid() {
     let folder = Folder::new("guard");
     folder.copy("be049dba/guard.toml");
     let checked = folder.run("guard --config guard.toml --check-config");

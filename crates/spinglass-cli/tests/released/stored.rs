@@ -104,7 +104,7 @@ fn an_agent_restarts_from_released_identity_and_state_files() {
 /// Guards against truncated fixtures: the recorded lists of commands, HTTP fields, metrics and SQL
 /// columns must have a minimum length.
 #[test]
-fn lists_of_the_release_are_complete() {
+fn the_recorded_release_interface_lists_are_not_truncated() {
     assert!(lines("commands.txt").len() > 100 && lines("http.txt").len() > 100);
     assert!(lines("metrics.txt").len() > 60 && lines("sql.txt").len() > 20);
 }

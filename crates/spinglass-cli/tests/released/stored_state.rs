@@ -114,7 +114,7 @@ fn for_each_release(test: fn(&str)) {
 }
 
 #[test]
-fn a_released_single_agents_store_and_services_are_restored() {
+fn store_and_services_are_restored_from_a_single_agent_of_an_earlier_release() {
     for_each_release(open_lone_agent);
 }
 
@@ -155,7 +155,7 @@ fn open_lone_agent(release: &str) {
 }
 
 #[test]
-fn a_fleet_that_lost_power_opens_its_store() {
+fn store_files_left_by_an_earlier_release_after_a_power_loss_keep_all_keys() {
     for_each_release(open_fleet);
 }
 
@@ -172,7 +172,7 @@ fn open_fleet(release: &str) {
 /// Checks that a lock held at a power loss can be acquired again with a higher fencing token.
 /// Release 13de4b8a never freed such a lock.
 #[test]
-fn a_lock_that_was_held_when_the_fleet_lost_power_passes_on() {
+fn a_lock_held_when_the_fleet_lost_power_can_be_acquired_after_the_restart() {
     for_each_release(take_held_lock);
 }
 
@@ -191,7 +191,7 @@ fn take_held_lock(release: &str) {
 }
 
 #[test]
-fn service_declarations_are_accepted() {
+fn service_definition_files_of_an_earlier_release_are_still_accepted() {
     let folder = Folder::new("declarations");
     fs::copy(released("13de4b8a/services.toml"), folder.0.join("all.toml"))
         .expect("the file is copied");

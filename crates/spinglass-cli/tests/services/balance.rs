@@ -31,7 +31,7 @@ fn offer(fleet: &Fleet, machine: usize, more: &str) {
 }
 
 #[test]
-fn slow_servers_get_less() {
+fn load_based_weighting_gives_slower_servers_a_lower_weight() {
     let is_full = number("SERVICES_FULL", 0) > 0;
     let count = if is_full { 10 } else { 2 };
     if !require(&[Need::Program("haproxy")]) {

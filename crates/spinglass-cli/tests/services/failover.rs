@@ -345,7 +345,7 @@ fn roles_stay_exclusive_when_their_keys_are_deleted_or_rolled_back() {
 /// Two isolated machines run the services on a store of their own, which the larger side's store
 /// replaces when the network heals.
 #[test]
-fn roles_get_new_terms_when_the_store_is_replaced() {
+fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };
     let _teardown = Teardown(&fleet, 5);
     let small = [VICTIM, 4];

@@ -181,7 +181,7 @@ fn signal_server(fleet: &Fleet, machine: usize, signal: &str) {
 }
 
 #[test]
-fn another_primary_has_every_acknowledged_row() {
+fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
     let programs = programs();
     let needs = [Need::Other("a PostgreSQL server", programs.is_some()), Need::Program("setpriv")];
     if !require(&needs) {

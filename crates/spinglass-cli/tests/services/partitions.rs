@@ -81,7 +81,7 @@ fn all_doors_tell(fleet: &Fleet, owners: &[String]) {
 }
 
 #[test]
-fn data_moves_with_its_partitions() {
+fn partition_data_follows_ownership_as_servers_join_drain_and_fail() {
     let Some(fleet) = Fleet::new("partitions", 3) else { return };
     for folder in [address(1), address(2), address(3), "serving".into()] {
         fs::create_dir(fleet.folder.join(folder)).expect("mkdir succeeds");

@@ -28,7 +28,7 @@ fn offer(agent: &Agent, port: &str) {
 }
 
 #[test]
-fn a_sql_policy_can_be_previewed_and_then_applies_on_all_agents() {
+fn a_sql_load_balancing_policy_can_be_previewed_and_then_applies_on_all_agents() {
     let first = start_agent_with("sql1", "/", &["--seeds", "127.0.0.1:1", "--set", "build=1"]);
     let second = start_agent_with("sql2", "/", &["--seeds", &first.address, "--set", "build=3"]);
     offer(&first, "81");

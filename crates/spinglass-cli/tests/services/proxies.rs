@@ -199,7 +199,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
 }
 
 #[test]
-fn haproxy_loses_no_request() {
+fn haproxy_loses_no_request_during_a_server_crash_or_a_rolling_restart() {
     if !require(&[Need::Program("haproxy"), Need::Program("nginx")]) {
         return;
     }
@@ -207,7 +207,7 @@ fn haproxy_loses_no_request() {
 }
 
 #[test]
-fn envoy_loses_no_request() {
+fn envoy_loses_no_request_during_a_server_crash_or_a_rolling_restart() {
     if !require(&[Need::Program("nginx")]) {
         return;
     }

@@ -471,7 +471,7 @@ mod tests {
     }
 
     #[test]
-    fn added_calls_are_read_from_extensions_and_from_the_forms_of_be049dba() {
+    fn newer_calls_decode_from_both_the_extension_and_the_legacy_encoding() {
         let (topic, to) = (TopicId([7; 8]), MemberId([9; 16]));
         let address: SocketAddr = "192.0.2.1:7710".parse().unwrap();
         let stretch = |times| Call::Stretch { topic, times };

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_load_encodes_in_one_byte_within_20_percent() {
+    fn a_data_rate_encodes_in_one_byte_within_20_percent() {
         for bytes in [1, 2, 3, 1_000, 48_000, 125_000_000, u64::MAX / 2] {
             let reported = Load::of(bytes).bytes_per_second();
             assert!(
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn twice_the_load_ceiling_halves_the_share() {
+    fn a_stream_at_twice_the_rate_ceiling_halves_the_fraction_received() {
         let ceiling = Load::of(1_024);
         let left = |times: u64| ceiling.leaves(Load::of(1_024 * times), 1_000_000);
         assert_eq!([left(1), left(2), left(32)], [1_000_000, 500_000, 31_250]);
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_reported_load_rises_only_between_messages() {
+    fn a_streams_measured_rate_rises_only_between_messages() {
         let mut meter = LoadMeter::default();
         let first = meter.note(1_000, false, Instant::START);
         assert!((0..100).all(|_| meter.note(1_000, true, Instant::START) == first));

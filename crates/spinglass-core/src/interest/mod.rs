@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_lists_the_share_of_each_topic() {
+    fn a_table_row_lists_the_subscribed_fraction_of_each_topic() {
         let taken = [(topic(1), Rating::ALL), (topic(2), share(0.01)), (topic(3), Rating::NONE)];
         let row = row(of_topics(taken.into_iter()));
         let read = [1, 2, 3, 4].map(|number| of(&row, number));
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_or_malformed_interest_subscribes_to_everything() {
+    fn a_row_with_missing_or_malformed_subscriptions_receives_every_topic() {
         assert_eq!(of(&Row::default(), 1), Rating::ALL);
         for bytes in [&b""[..], b"?", b"F", b"F\x00\x00\x01", b"L\x00\x01abcd"] {
             let mut builder = RowBuilder::default();
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_subscribes_to_the_largest_share_of_its_members() {
+    fn a_zone_subscribes_to_the_largest_fraction_that_any_member_wants() {
         let one = row(of_topics([(topic(1), share(0.2)), (topic(2), share(0.5))].into_iter()));
         let other = row(of_topics([(topic(1), share(0.3))].into_iter()));
         let zone = row(Interest::of_rows([&one, &other].into_iter()));
@@ -427,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn an_overflowing_list_never_understates_interest() {
+    fn no_subscription_is_lost_when_the_topic_list_overflows() {
         let zone = row(Interest::of_rows([&subscriber(0..80), &subscriber(80..300)].into_iter()));
         assert!((0..300).all(|number| of(&zone, number) == Rating::ALL));
         let others = (1_000..2_000).filter(|number| of(&zone, *number) > Rating::NONE);
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_are_listed_beside_topics_and_united() {
+    fn rows_list_patterns_beside_topics_and_a_zone_merges_its_members_patterns() {
         let pattern = |text| Pattern::new(text).unwrap();
         let of = |row: &Row, matching: &Matching| {
             share_in(said(row).map(AsRef::as_ref), topic(9), matching).rating
@@ -466,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn interest_shrinks_to_a_filter_or_is_omitted_when_space_is_short() {
+    fn subscriptions_shrink_to_a_bloom_filter_or_are_omitted_when_space_is_short() {
         let taking = |topics: u32| of_topics((0..topics).map(|it| (topic(it), Rating::ALL)));
         let bytes =
             |interest: Interest, capacity| interest.encode(capacity).map(|it| it.encoded_bytes());
@@ -476,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn features_are_announced_where_they_fit_and_change_no_share() {
+    fn feature_flags_are_added_only_if_they_fit_and_leave_subscriptions_unchanged() {
         let topic = |number: u64| TopicId(mix(1, number).to_le_bytes());
         let bytes = |value: Value| match value {
             Value::Bytes(bytes) => bytes,

@@ -236,7 +236,7 @@ mod tests {
         /// A pattern's hash is among those computed from a topic name exactly if the pattern
         /// matches the topic.
         #[test]
-        fn a_topic_has_the_tags_of_just_the_patterns_that_match_it(
+        fn a_topic_name_yields_the_hashes_of_exactly_the_patterns_that_match_it(
             topic in prop::collection::vec(level(), 1..11),
             wild in prop::collection::vec(0..4_u8, 8),
             cut in 1..9_usize,

@@ -258,14 +258,14 @@ mod tests {
     }
 
     #[test]
-    fn a_million_consecutive_sequence_numbers_cover_every_rank() {
+    fn a_million_consecutive_sequence_numbers_cover_every_sampling_threshold() {
         let mut seen = alloc::vec![false; ONE as usize];
         (7..7 + u64::from(ONE)).for_each(|number| seen[rank(number) as usize] = true);
         assert!(seen.iter().all(|seen| *seen));
     }
 
     #[test]
-    fn a_share_selects_evenly_spaced_packets() {
+    fn sampling_selects_evenly_spaced_packets() {
         for (share, apart) in [(0.2, 5), (0.1, 10), (0.02, 50), (0.01, 100), (0.001, 1_000)] {
             assert!(gaps(share, 20_000).iter().all(|gap| *gap == apart), "{share}");
         }
@@ -273,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_selects_its_fraction_of_any_sequence_range() {
+    fn sampling_selects_the_requested_fraction_of_any_sequence_range() {
         for share in [0.01, 0.05, 0.1, 0.2, 0.25, 0.5, 0.75, 0.9, 1.0] {
             let sieve = sieve(share);
             for start in [0, 17, 123_456, 1 << 60] {
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn a_smaller_share_selects_a_subset_of_a_larger_one() {
+    fn a_smaller_packet_sample_is_a_subset_of_a_larger_one() {
         let (less, more) = (sieve(0.37), sieve(0.62));
         assert!((0..10_000).all(|number| !less.takes(number) || more.takes(number)));
         assert!((0..10_000).all(|number| !sieve(0.0).takes(number) && sieve(1.0).takes(number)));
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn a_packet_is_selected_exactly_if_the_share_exceeds_its_rank() {
+    fn a_packet_is_selected_exactly_if_the_sampling_fraction_exceeds_its_threshold() {
         let stream = StreamId::default();
         let sieve = sieve(0.3);
         for number in 0..1_000 {
@@ -314,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_above_the_load_ceiling_is_thinned_within_the_share() {
+    fn a_stream_above_the_rate_ceiling_is_thinned_to_an_even_subset_of_the_sample() {
         let ceiling = Load::of(8_192);
         let share = Share { rating: Rating::new(0.5).unwrap(), ceiling };
         let sieve = Sieve::new(share, &StreamId::default());

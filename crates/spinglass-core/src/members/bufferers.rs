@@ -171,7 +171,7 @@ mod tests {
     use crate::rng::Prng;
 
     #[test]
-    fn a_member_knows_from_its_arcs_whether_it_is_selected() {
+    fn a_members_local_hash_ring_check_matches_the_full_choice_of_bufferers() {
         let mut rng = Prng::new(1);
         for case in 0..20_000 {
             // Few distinct values, so that points also hit keys.
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn bufferers_decrease_by_one_per_two_doublings_down_to_two() {
+    fn buffered_copies_per_region_fall_by_one_as_the_group_quadruples_down_to_two() {
         let in_two_packets =
             |count, doublings| (0..2).map(|packet| bufferers_of(packet, count, doublings)).sum();
         let all: Vec<u32> = (0..12).map(|doublings| in_two_packets(6, doublings)).collect();

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn introductions_back_off_exponentially_up_to_a_limit() {
+    fn resending_a_member_record_backs_off_exponentially_up_to_a_limit() {
         let (mut backoff, mut now, mut waits) = (Backoff::default(), Instant::START, [0; 20]);
         for wait in &mut waits {
             let before = now;

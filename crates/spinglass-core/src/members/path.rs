@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn path_answers_must_match_the_last_request_and_proofs_need_a_third_party() {
+    fn a_reachability_reply_must_match_the_request_and_come_from_the_right_member() {
         let (seed, other) = (address("192.0.2.1:1"), address("192.0.2.2:2"));
         let answer = |number, is_try| PathAnswer { number, is_try, address: address("[::1]:3") };
         let mut paths = Paths::new(Prng::new(1));

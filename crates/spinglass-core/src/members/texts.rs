@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_text_is_requested_with_backoff_until_it_is_known() {
+    fn a_topic_name_is_requested_with_backoff_until_it_is_known() {
         let (mut texts, topic) = (Texts::default(), TopicId([1; 8]));
         let asked: Vec<u32> =
             (1..=200).filter(|round| texts.ask(topic, *round).is_some()).collect();
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn the_topic_text_cache_and_its_send_budget_are_bounded() {
+    fn the_topic_name_cache_and_its_send_budget_are_bounded() {
         let mut texts = Texts::default();
         for number in 0..10_000_u64 {
             let topic = TopicId(number.to_be_bytes());
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_fit_the_cache_stay_however_often_their_streams_end() {
+    fn topic_names_that_fit_the_cache_stay_however_often_their_streams_end() {
         let (mut texts, topics) =
             (Texts::default(), (0..400_u64).map(|it| TopicId(it.to_be_bytes())));
         topics.clone().for_each(|topic| _ = texts.learn(topic, "a"));
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_text_is_not_evicted_while_named_or_in_use() {
+    fn a_topic_name_is_not_evicted_while_the_application_or_a_stream_uses_it() {
         let (mut texts, topic) = (Texts::default(), |number: u64| TopicId(number.to_be_bytes()));
         let fill = |texts: &mut Texts, is_used: bool| {
             for number in 10..10_000 {

@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn all_streams_together_stay_well_below_the_cap_whatever_they_do() {
+    fn the_per_stream_rate_ceiling_divides_half_the_receive_limit_among_streams() {
         let streams = [(ALL, Load::of(1_000)); 10];
         let ceilings = after(20, &streams, |_| 10_000);
         assert!(ceilings.iter().all(|ceiling| *ceiling == Load::of(5_000)), "{ceilings:?}");
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_busy_stream_gets_the_unused_part_of_the_cap() {
+    fn a_single_busy_stream_gets_the_unused_part_of_the_receive_limit() {
         let storm = Load::of(1_000_000);
         let mut streams = alloc::vec![(ALL, Load::of(1_000)); 9];
         streams.push((ALL, storm));

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_claim_from_a_second_member_triggers_an_immediate_request() {
+    fn a_packet_is_requested_at_once_only_if_a_second_member_advertises_it() {
         let (stream, wait) = (StreamId::default(), Duration::from_millis(45));
         let (mut claims, now) = (Claims::default(), Instant::START);
         let mut due = |port| claims.add(stream, 1, 0, source(port, now), now, wait);
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_claim_is_followed_up_with_backoff_until_it_expires() {
+    fn a_packet_advertised_once_is_requested_with_backoff_until_a_timeout() {
         let (mut claims, start) = (Claims::default(), Instant::START);
         let (stream, retry) = (StreamId::default(), Duration::from_millis(10));
         let (mut next, mut times) =

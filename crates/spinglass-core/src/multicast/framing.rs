@@ -515,7 +515,7 @@ mod tests {
     proptest! {
         /// Members must agree on the messages of a faulty sender, however its packets arrive.
         #[test]
-        fn joined_packets_give_the_same_messages_and_errors(
+        fn reassembly_gives_the_same_result_for_packets_fed_singly_or_in_batches(
             bytes in prop::collection::vec(
                 prop_oneof![20 => (0..20_u8).prop_map(|it| it * 2), 1 => any::<u8>()],
                 1..400,
@@ -545,7 +545,7 @@ mod tests {
         }
 
         #[test]
-        fn messages_come_back(
+        fn messages_split_into_packets_are_reassembled_unchanged(
             sizes in prop::collection::vec(0_usize..700, 0..40),
             capacity in 1_usize..300,
         ) {
@@ -601,7 +601,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_beyond_the_limit_is_refused() {
+    fn reassembly_rejects_a_message_length_above_the_size_limit() {
         let mut content = Vec::new();
         content.put_varint((MESSAGE_BYTES_MAX as u64 + 1) << 1);
         let pushed = Assembler::at_start().push(Sequence(0), 0, &content.into(), |_| ());

@@ -394,7 +394,7 @@ mod tests {
     use crate::time::Instant;
 
     #[test]
-    fn a_sender_that_forgets_a_position_continues_above_it() {
+    fn a_sender_reuses_no_sequence_number_after_evicting_an_idle_streams_position() {
         let capacity = PacketCapacity { packet_bytes: 1_000, introduction_bytes: 0 };
         let (own, now) = (MemberId([1; 16]), Instant::START);
         let mut multicast =

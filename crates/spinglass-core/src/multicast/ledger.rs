@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn members_that_catch_up_leave_room_for_one_that_lacks_little() {
+    fn members_that_catch_up_leave_repair_budget_for_one_that_lacks_few_packets() {
         let mut ledger = Ledger::default();
         assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [256, 0, 0, 0]);
         assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [128, 64, 32, 8]);

@@ -375,7 +375,7 @@ mod tests {
 
     #[test]
     #[expect(deprecated, reason = "released programs may call it")]
-    fn larger_groups_are_more_reliable() {
+    fn the_gossip_model_predicts_fewer_partial_deliveries_in_larger_groups() {
         let printed = [(20, 1.2e-6), (30, 1.2e-7), (40, 8.7e-9), (50, 5.9e-10), (60, 3.9e-11)];
         for (members, probability) in printed {
             let got = neither_few_nor_most(&gossip_once(members, 7.0, 0.05, 0.001, 10));

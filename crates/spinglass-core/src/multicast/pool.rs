@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn buffers_are_reused_unless_they_are_shared_and_freed_when_streams_are_idle() {
+    fn the_pool_reuses_only_unshared_buffers_and_frees_them_when_idle() {
         let mut pool = Pool::default();
         let kept = round(&mut pool, 10, 1);
         (2..50).for_each(|byte| drop(round(&mut pool, 10, byte)));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn unused_buffers_are_bounded() {
+    fn the_pool_limits_the_total_size_of_its_unused_buffers() {
         let mut pool = Pool::default();
         round(&mut pool, 1_000, 0);
         assert_eq!(pool.free_bytes(), FREE_BYTES_MAX / BYTES * BYTES);

@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_positions_are_evicted() {
+    fn eviction_removes_the_oldest_saved_stream_positions() {
         let mut positions = Positions::default();
         (0..16).for_each(|topic| positions.insert(stream(topic, 1), at(99 - u32::from(topic)), 1));
         assert_eq!(positions.evict(), [(stream(15, 1), at(84)), (stream(14, 1), at(85))]);
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn the_positions_of_a_forgotten_sender_are_freed() {
+    fn forgetting_a_sender_frees_its_saved_stream_positions() {
         let mut positions = Positions::default();
         for sender in 0..100 {
             (0..3).for_each(|topic| positions.insert(stream(topic, sender), at(1), 0));

@@ -79,7 +79,7 @@ fn any_part_of_a_burst_is_rebuilt_from_its_fragments_over_two_hops() {
 }
 
 #[test]
-fn damaged_fragments_yield_only_packets_that_would_parse_alone() {
+fn reassembly_of_corrupt_fragments_never_yields_a_malformed_packet() {
     let (mut rng, mut outcomes) = (Prng::new(2), [0; 2]);
     let runs: Vec<_> = [0, u64::MAX - 40]
         .into_iter()
@@ -110,7 +110,7 @@ fn damaged_fragments_yield_only_packets_that_would_parse_alone() {
 }
 
 #[test]
-fn incomplete_runs_are_bounded_and_suspend_the_invitation() {
+fn a_reassembly_overflow_or_timeout_stops_requesting_fragments_for_a_while() {
     let (mut rng, mut table) = (Prng::new(3), Reassembly::default());
     let draw = || fragments(&burst(0, 64, &mut rng).1[0], &mut rng);
     let bodies = core::iter::repeat_with(draw).take(99).find(|it| it.len() > 1).unwrap();
@@ -129,7 +129,7 @@ fn incomplete_runs_are_bounded_and_suspend_the_invitation() {
 }
 
 #[test]
-fn stored_runs_behave_like_a_map_of_packets() {
+fn buffered_packet_batches_behave_like_a_map_from_sequence_number_to_packet() {
     for seed in 0..30 {
         let (mut rng, mut pool) = (Prng::new(seed), Pool::default());
         let (mut packets, mut source) = (Vec::new(), Vec::new());

@@ -520,7 +520,7 @@ mod tests {
 
     /// A backlog's bursts are full, so they do not wait for each other.
     #[test]
-    fn the_last_message_of_a_backlog_waits_for_one_signature_at_most() {
+    fn the_last_message_of_a_backlog_waits_at_most_one_signing_interval() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
         for _ in 0..1000 {
             (0..100).for_each(|_| pacer.came());
@@ -531,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn small_messages_take_half_of_the_pace_from_a_backlog_at_most() {
+    fn small_messages_that_overtake_a_backlog_use_at_most_half_of_the_send_rate() {
         let overtaken = |rate| {
             let mut pacer = Pacer::new(rate, 32_000, Instant::START);
             let times = (0..1000).map(|ms| Instant::from_nanos(ms * 1_000_000));

@@ -283,7 +283,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directives_round_trip_through_rows() {
+    fn fleet_wide_commands_round_trip_through_table_rows() {
         let who = NamePattern::parse("spiffe://example.org/usa/**").unwrap();
         let directives = [
             Directive::Rekey { epoch: 70_000, hash: Hash([7; 16]) },

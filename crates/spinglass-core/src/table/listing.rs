@@ -283,7 +283,7 @@ mod tests {
     use crate::rng::Prng;
 
     #[test]
-    fn a_page_survives_encoding_and_no_mutation_of_it_panics() {
+    fn table_listing_pages_round_trip_and_parsing_corrupted_ones_never_panics() {
         let (from, next) = (Cursor::start_of(0), Cursor { depth: 1, key: RowKey(9) });
         let page =
             Page { is_synchronized: true, is_full: false, from, next, rows: [from; 32].into() };

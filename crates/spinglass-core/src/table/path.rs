@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn ancestors_and_children_are_inverse() {
+    fn zone_path_ancestor_and_child_are_inverse_operations() {
         let path = ZonePath::parse("/usa/ithaca/cs").unwrap();
         assert_eq!(path.ancestor(0), ZonePath::root());
         assert_eq!(path.ancestor(2).as_str(), "/usa/ithaca");

@@ -184,7 +184,7 @@ mod tests {
     /// The change counter must advance with the cached SQL, because agents recompute a zone's
     /// summary only after a counted change.
     #[test]
-    fn adding_or_pruning_a_function_text_counts_as_a_change() {
+    fn caching_or_pruning_a_summary_functions_sql_advances_the_change_counter() {
         let mut texts = Texts::default();
         let object = ObjectName::new(Hash::default(), 10).unwrap();
         let at_first = texts.changes();

@@ -353,7 +353,7 @@ mod tests {
     const ROUND: Duration = Duration::from_millis(100);
 
     #[test]
-    fn paths_in_debt_share_a_few_datagrams_a_second() {
+    fn paths_without_send_credit_together_send_only_a_few_datagrams_per_second() {
         let sent_in_six_seconds = |starved| {
             let common = CommonLoss { paths: 32, starved, ..CommonLoss::default() };
             let mut credit = Credit::new(1_200, &common);
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn an_introduction_leaves_the_credit_for_its_packet() {
+    fn a_member_record_sent_before_a_packet_does_not_use_up_the_packets_credit() {
         let mut credit = Credit::new(1_200, &CommonLoss::default());
         credit.spend(Class::Essential, credit.available(Class::Essential) - 300);
         credit.on_introduction(330);

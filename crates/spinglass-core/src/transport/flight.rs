@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn late_answers_undo_a_loss_and_duplicates_do_not() {
+    fn a_late_ack_cancels_a_counted_loss_but_a_duplicate_ack_does_not() {
         assert_eq!(unanswered(&[2]), 20);
         assert_eq!(unanswered(&[2, 1, 0]), 2);
         assert_eq!(unanswered(&[2, 2, 1, 1]), 11);

@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn random_loss_is_no_overload_once_it_is_measured() {
+    fn random_loss_is_not_classified_as_link_overload_after_initial_measurements() {
         for (rtt_ms, loss) in [(8, 20), (50, 20), (2, 50)] {
             let verdicts = verdicts(&[(20, 2, 0), (2_000, rtt_ms, loss)]);
             assert!(verdicts[0] && !verdicts[20..].contains(&true), "{rtt_ms} ms, {loss} %");
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn an_overload_behind_a_queue_counts_for_ten_seconds_after_its_loss() {
+    fn link_overload_with_queueing_delay_is_remembered_for_ten_seconds_after_loss_ends() {
         let verdicts = verdicts(&[(100, 2, 0), (20, 100, 75), (120, 100, 0)]);
         assert_eq!([99, 119, 200, 239].map(|at| verdicts[at]), [false, true, true, false]);
     }

@@ -514,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pause_does_not_lengthen_the_timeout_and_a_queue_does() {
+    fn one_delayed_reply_does_not_raise_a_paths_timeout_but_sustained_delay_does() {
         let mut member = Member::new();
         member.measure([80].into_iter().cycle());
         let before = member.timeout();
@@ -525,34 +525,34 @@ mod tests {
     }
 
     #[test]
-    fn a_pause_during_the_first_sample_is_forgotten() {
+    fn an_inflated_first_rtt_sample_is_discarded_when_later_ones_are_much_shorter() {
         let mut member = Member::new();
         member.measure([3_000].into_iter().chain([1].into_iter().cycle()));
         assert_eq!(member.timeout(), MS(2));
     }
 
     #[test]
-    fn a_late_repair_does_not_lengthen_the_expected_time_and_an_early_one_shortens_it() {
+    fn one_slow_retransmission_does_not_raise_the_expected_rtt_but_a_fast_one_lowers_it() {
         let mut member = Member::new();
         assert_eq!([40, 900, 20].map(|ms| member.repair(1, MS(ms))), [40, 40, 20].map(MS));
     }
 
     #[test]
-    fn repeated_late_repairs_gradually_raise_the_expected_time() {
+    fn repeated_slow_retransmissions_gradually_raise_the_expected_rtt() {
         let mut member = Member::new();
         assert_eq!([90, 700, 730].map(|ms| member.repair(1, MS(ms)).as_millis()), [90, 90, 166]);
         assert!((0..40).map(|_| member.repair(1, MS(700))).last() > Some(MS(690)));
     }
 
     #[test]
-    fn a_push_that_overtakes_a_request_does_not_shorten_a_long_path() {
+    fn an_implausibly_fast_retransmission_does_not_lower_the_rtt_estimate() {
         let mut member = Member::new();
         member.measure([600].into_iter().cycle());
         assert_eq!(member.repair(1, MS(5)), MS(600));
     }
 
     #[test]
-    fn an_unknown_path_is_expected_to_be_as_long_as_most() {
+    fn the_expected_rtt_of_an_unmeasured_path_is_a_high_percentile_of_measured_ones() {
         let mut member = Member::new();
         (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
         assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
@@ -563,7 +563,7 @@ mod tests {
     }
 
     #[test]
-    fn one_late_answer_does_not_make_a_path_the_longest() {
+    fn a_single_unconfirmed_sample_does_not_count_towards_the_longest_rtt() {
         let mut member = Member::new();
         member.repair(1, MS(300));
         member.table.on_round(true, false, 2, member.now);
@@ -571,7 +571,7 @@ mod tests {
     }
 
     #[test]
-    fn requested_probes_are_limited() {
+    fn on_demand_rtt_probes_are_rate_limited_across_all_peers() {
         let Member { mut table, mut outbox, now } = Member::new();
         for port in (1..1_000).flat_map(|port| [port, port]) {
             table.refresh(address(port), now, &mut outbox.post(None));
@@ -580,7 +580,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_member_keeps_no_records() {
+    fn a_member_without_topics_stores_no_rtt_measurements() {
         let Member { mut table, mut outbox, now } = Member::new();
         table.on_probe_sent(address(1), 7, now);
         table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));

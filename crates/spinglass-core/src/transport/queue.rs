@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn resent_packets_go_first_and_repairs_get_every_other_turn() {
+    fn the_send_queue_serves_resends_first_then_alternates_repairs_and_new_packets() {
         let mut queue = FairQueue::default();
         (10..13).for_each(|it| _ = push(&mut queue, PacketKind::Spread, it, S));
         (5..7).for_each(|it| _ = queue.resend(StreamId::default(), packet(it, S), Instant::START));
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flow_does_not_begin_to_drop_within_a_message() {
+    fn an_overfull_send_queue_starts_dropping_only_at_a_message_boundary() {
         let (mut queue, kind) = (FairQueue::default(), PacketKind::Spread);
         let id = FlowId::new(StreamId::default(), kind);
         for it in 0..800 {
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_waits_whole_and_a_steady_excess_is_cut_back() {
+    fn the_send_queue_buffers_a_whole_burst_but_drops_packets_under_sustained_overload() {
         // 100 packets a second arrive, and a single one much later.
         let after = |seconds: u32| {
             let mut queue = FairQueue::default();

@@ -109,7 +109,7 @@ mod tests {
     const MS: fn(u64) -> Duration = Duration::from_millis;
 
     #[test]
-    fn the_estimate_follows_rfc_9002() {
+    fn the_rtt_estimate_and_timeout_follow_rfc_9002() {
         let mut rtt = Rtt::new(MS(80));
         assert_eq!((rtt.smoothed(), rtt.timeout()), (MS(80), MS(240)));
         rtt.update(MS(160));

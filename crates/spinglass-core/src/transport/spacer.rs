@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_leaves_in_order_at_the_narrowest_rate_or_within_the_delay() {
+    fn a_datagram_burst_is_spaced_in_order_and_sped_up_to_meet_the_maximum_delay() {
         assert_eq!(departures(4), [0, 10, 20, 30]);
         assert_eq!(departures(1_000).last(), Some(&149));
     }

@@ -103,7 +103,7 @@ impl Member {
 }
 
 #[test]
-fn many_paths_offer_their_link_little_more_than_it_carries() {
+fn paths_that_share_a_link_together_send_less_than_twice_its_capacity() {
     // The link carries 16 datagrams in a round, which is 256 kbit/s.
     let loss_ppm = |count: usize| (count.saturating_sub(16) * 1_000_000 / count.max(1)) as u32;
     let load = |paths, class| Member::rate((paths, 100), class, loss_ppm) / 16.0;
@@ -116,7 +116,7 @@ fn many_paths_offer_their_link_little_more_than_it_carries() {
 }
 
 #[test]
-fn random_loss_slows_only_redundant_gossip_down() {
+fn random_loss_throttles_gossip_only_above_the_tolerance_of_its_traffic_class() {
     let share = |class, loss_ppm| Member::rate((1, 100), class, |_| loss_ppm) / 100.0;
     assert!(share(Class::Redundant, 50_000) > 0.9);
     assert!(share(Class::Essential, 200_000) > 0.9);
@@ -134,7 +134,7 @@ fn paths_recover_within_two_seconds_of_an_outage() {
 }
 
 #[test]
-fn paths_that_lose_all_share_a_rate_and_do_not_slow_a_healthy_or_a_new_one() {
+fn paths_with_total_loss_share_a_rate_limit_that_spares_healthy_and_new_paths() {
     let (mut member, healthy, new) = (Member::new(), address(100), address(101));
     for round in 1..=30 {
         let Member { windows, now, .. } = &mut member;
@@ -152,7 +152,7 @@ fn paths_that_lose_all_share_a_rate_and_do_not_slow_a_healthy_or_a_new_one() {
 }
 
 #[test]
-fn a_light_path_has_no_acknowledgments_and_is_forgotten() {
+fn a_lightly_used_path_requests_no_acks_and_its_congestion_state_is_dropped() {
     let mut member = Member::new();
     for round in 0..100 {
         member.round((1, usize::from(round % 10 == 0)), Class::Redundant, |_| 0);
@@ -162,7 +162,7 @@ fn a_light_path_has_no_acknowledgments_and_is_forgotten() {
 }
 
 #[test]
-fn a_path_asks_again_if_its_request_has_overtaken_the_data() {
+fn a_sender_requests_another_ack_if_its_ack_request_arrived_before_the_data() {
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let mut exchange = |windows: &mut Windows, bytes, received| {
         windows.on_sent(to, Sent { bytes, stream: None, has_waited: false }, now);
@@ -182,7 +182,7 @@ fn a_path_asks_again_if_its_request_has_overtaken_the_data() {
 }
 
 #[test]
-fn data_that_was_overtaken_returns_its_credit_even_beside_gossip() {
+fn send_credit_for_reordered_data_is_refunded_even_if_acked_together_with_gossip() {
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     for (data, gossip, received) in [(0, 0, 0), (0, 0, 0), (4_000, 0, 0), (0, 40, 4_040)] {
         windows.on_sent(to, Sent { bytes: data, stream: None, has_waited: false }, now);
@@ -202,7 +202,7 @@ fn many_new_paths_share_their_initial_credit() {
 }
 
 #[test]
-fn urgent_datagrams_go_first_and_no_kind_takes_the_room_of_another() {
+fn urgent_datagrams_are_sent_first_and_each_traffic_class_has_its_own_queue_space() {
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let kinds = [Traffic::Unsigned, Traffic::Signed, Traffic::Urgent];
     for traffic in kinds {
@@ -218,7 +218,7 @@ fn urgent_datagrams_go_first_and_no_kind_takes_the_room_of_another() {
 }
 
 #[test]
-fn waiting_gossip_is_bounded_and_the_table_and_small_requests_go_first() {
+fn the_gossip_queue_is_bounded_and_sends_table_digests_and_small_requests_first() {
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let path = (to, Class::Essential);
     windows.admit_gossip(path, envelope(to, request(1)), now);
@@ -251,7 +251,7 @@ fn waiting_direct_datagrams_are_bounded_and_their_drops_counted() {
 
 /// Jitter hides the shortest round trip, so BBR measures it again every ten seconds.
 #[test]
-fn a_light_stream_is_not_paced_at_its_own_rate_after_a_measurement() {
+fn a_low_rate_stream_can_still_burst_after_bbr_remeasures_the_minimum_rtt() {
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     for round in 1..=130 {
         windows.on_sent(to, Sent { bytes: 300, stream: None, has_waited: false }, now);
@@ -274,7 +274,7 @@ fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut In
 }
 
 #[test]
-fn a_path_goes_on_after_one_lost_burst_and_pauses_after_a_second_loss() {
+fn a_path_keeps_send_credit_after_one_lost_burst_but_not_after_a_second_loss() {
     let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
     windows.grant_window(address(1), now);
     let credits = [0, 0, 18_000, 1_200].map(|bytes| {
@@ -285,7 +285,7 @@ fn a_path_goes_on_after_one_lost_burst_and_pauses_after_a_second_loss() {
 }
 
 #[test]
-fn redundant_gossip_yields_to_a_queue_that_loses_nothing() {
+fn queueing_delay_without_loss_reduces_the_send_credit_of_redundant_gossip() {
     let credit_after = |rtt| {
         let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
         let [_, before] = acknowledge(&mut windows, 0, ROUND, &mut now);
@@ -296,7 +296,7 @@ fn redundant_gossip_yields_to_a_queue_that_loses_nothing() {
 }
 
 #[test]
-fn a_local_path_follows_a_policer_but_not_random_loss() {
+fn a_local_path_slows_to_a_traffic_policers_rate_but_ignores_random_loss() {
     const TICK: Duration = Duration::from_millis(1);
     let (mut windows, mut now, mut rng) = (Windows::new(DATAGRAM), Instant::START, Prng::new(1));
     let (to, bytes, mut received) = (address(1), DATAGRAM as u64, 0);

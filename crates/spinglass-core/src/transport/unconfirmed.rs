@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn each_lost_packet_is_returned_once_although_answers_are_lost() {
+    fn each_lost_packet_is_selected_for_resending_exactly_once_despite_lost_acks() {
         for (seed, datagram) in (0..100).zip([576, 1200].into_iter().cycle()) {
             let (mut rng, mut unconfirmed) = (Prng::new(seed), Unconfirmed::new(datagram));
             let (mut next, mut lost) = (alloc::vec![0; 1 + rng.index(40)], BTreeSet::new());

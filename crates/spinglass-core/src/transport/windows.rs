@@ -744,7 +744,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_prompt_answer_shows_that_a_path_has_no_queue() {
+    fn a_path_counts_as_free_of_queueing_only_after_a_valid_and_prompt_ack() {
         let mut windows = Windows::new(1200);
         exchange(&mut windows, 1, [0, 1], true);
         assert!(windows.meets_queue(address(1), at(1)));
@@ -755,7 +755,7 @@ mod tests {
     }
 
     #[test]
-    fn late_answers_on_many_paths_count_for_all() {
+    fn delayed_acks_on_several_paths_imply_queueing_on_every_path() {
         let mut windows = Windows::new(1200);
         (0..4).for_each(|port| exchange(&mut windows, port, [0, 1], false));
         for (port, is_shared) in [(1, false), (2, false), (3, true)] {

@@ -120,7 +120,7 @@ fn no_fuzz_target_panics_on_the_corpus_or_its_mutations() {
 }
 
 #[test]
-fn the_member_fuzz_seed_delivers_the_messages_of_its_peer() {
+fn replaying_the_member_fuzz_seed_delivers_all_four_of_its_messages() {
     let life = fs::read(corpus().join("member/seed-a-life")).expect("the seed is readable");
     assert_eq!(member::member_messages(&life), 4, "the seed reaches behind every check");
 }

@@ -77,7 +77,7 @@ pub(super) fn reseal(group: &mut Group, at: usize, change: impl FnOnce(&mut [u8]
 }
 
 #[test]
-fn runs_have_the_same_effect_as_their_packets_one_by_one() {
+fn receiving_packets_in_batches_delivers_the_same_events_as_one_at_a_time() {
     for seed in 0..12 {
         let [single, together] = [1, 3 + 20 * seed as usize].map(|batch| {
             let (mut stream, mut rng) = (Stream::new(12, batch), Prng::new(seed));
@@ -108,7 +108,7 @@ fn runs_have_the_same_effect_as_their_packets_one_by_one() {
 }
 
 #[test]
-fn messages_that_span_the_packets_of_a_run_are_not_copied() {
+fn messages_spanning_packets_of_one_received_batch_are_delivered_without_copying() {
     let mut stream = Stream::new(2, 64);
     // The first burst opens the path's window.
     stream.bursts(2, 40);
@@ -122,7 +122,7 @@ fn messages_that_span_the_packets_of_a_run_are_not_copied() {
 /// A forwarding member holds the group key and can re-encrypt a tampered packet, so the publisher's
 /// signature must catch the change.
 #[test]
-fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
+fn a_packet_with_tampered_proof_or_content_is_rejected_alone_or_in_a_batch() {
     for batch in [1, 3, 64] {
         let mut stream = Stream::new(2, batch);
         // Without segmentation offload, each packet has its own proof.
@@ -149,7 +149,7 @@ fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
 }
 
 #[test]
-fn fast_streams_take_long_turns_only_if_all_announce_them() {
+fn fast_streams_rotate_forwarders_less_often_only_if_all_members_support_it() {
     let parents = |all_announce: bool| {
         let mut stream = Stream::new(12, 256);
         let (now, driver) = (stream.group.now(), &mut stream.group.nodes[11].0);

@@ -49,7 +49,7 @@ impl Stream {
 }
 
 #[test]
-fn clean_paths_carry_one_proof_per_run_through_a_whole_tree() {
+fn loss_free_paths_send_one_proof_per_packet_batch_throughout_the_multicast_tree() {
     for batch in [1, 7, 256] {
         let mut stream = Stream::clean(12, batch);
         let bytes = stream.bytes_per_message();
@@ -59,7 +59,7 @@ fn clean_paths_carry_one_proof_per_run_through_a_whole_tree() {
 }
 
 #[test]
-fn a_receiver_that_does_not_invite_fragments_gets_none() {
+fn a_receiver_that_does_not_opt_in_to_fragmented_batches_is_sent_no_fragments() {
     let mut stream = Stream::new(2, 64);
     for _ in 0..60 {
         assert_eq!(stream.send_run(), []);
@@ -77,7 +77,7 @@ fn a_receiver_that_does_not_invite_fragments_gets_none() {
 }
 
 #[test]
-fn fragments_may_arrive_in_any_order() {
+fn fragments_of_packet_batches_are_reassembled_in_any_arrival_order() {
     let (mut stream, mut rng) = (Stream::clean(2, 3), Prng::new(1));
     for _ in 0..20 {
         stream.send_run();
@@ -105,7 +105,7 @@ fn a_lost_fragment_is_repaired_by_other_receivers() {
 }
 
 #[test]
-fn a_loss_brings_the_proofs_back_until_the_path_is_clean_again() {
+fn after_a_lost_fragment_packets_carry_individual_proofs_until_loss_has_stopped() {
     // The receiver notices a lost fragment, and only the sender a lost run.
     for lost in [1, 10] {
         let mut stream = Stream::clean(2, 64);
@@ -123,7 +123,7 @@ fn a_loss_brings_the_proofs_back_until_the_path_is_clean_again() {
 /// A forwarding member holds the group key and can re-encrypt a tampered fragment, so the
 /// publisher's signature must catch the change.
 #[test]
-fn a_run_with_a_changed_byte_is_refused_and_ends_the_invitation() {
+fn a_tampered_fragment_makes_the_receiver_reject_its_batch_and_opt_out_of_fragments() {
     // The last fragment has content, a packet's fields, the sender, the incarnation, the first
     // number, the signature and hashes at these positions.
     let signed = [18, 315, 319, 321, 323, 422, 438, 446, 454, 517, 518, 534];

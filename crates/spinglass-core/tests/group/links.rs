@@ -89,13 +89,13 @@ fn slow_downlinks(members: usize, mbits: usize) {
 }
 
 #[test]
-fn slow_links_to_the_members_of_a_tree_lose_nothing() {
+fn no_message_is_lost_when_all_receivers_in_a_multicast_tree_have_slow_downlinks() {
     slow_downlinks(12, 20);
     slow_downlinks(24, 5);
 }
 
 #[test]
-fn a_slow_link_from_the_root_of_a_tree_loses_nothing() {
+fn no_message_is_lost_when_the_root_of_a_multicast_tree_has_a_slow_uplink() {
     slow_link(12, 20);
 }
 

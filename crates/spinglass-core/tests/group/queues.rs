@@ -120,7 +120,7 @@ fn a_large_message_reaches_the_only_receiver() {
 }
 
 #[test]
-fn a_stream_passes_long_queues() {
+fn a_stream_is_delivered_without_gaps_over_slow_links_with_deep_queues() {
     for (receivers, queue_ms) in [(2, 300), (2, 1000), (1, 1000)] {
         assert_delivered(Case { receivers, queue_ms, ..STREAM }, 71);
     }

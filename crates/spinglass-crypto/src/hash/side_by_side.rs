@@ -228,7 +228,7 @@ mod tests {
     /// Tests the kernels that this processor supports, and the portable one with the number of
     /// lanes that it has on narrower and wider processors.
     #[test]
-    fn every_kernel_hashes_every_length_and_number_of_messages() {
+    fn every_simd_kernel_matches_the_scalar_hash_for_all_lengths_and_batch_sizes() {
         let bytes: Vec<u8> = (0..LANE_BYTES * 2).map(|at| (at * 7 + at / 251) as u8).collect();
         let portable = [hash::<1>, hash::<4>, hash::<8>, hash::<16>].into_iter().zip([1, 4, 8, 16]);
         let portable = portable.map(|(kernel, lanes)| SideBySide::new(lanes, kernel, kernel));

@@ -41,7 +41,7 @@ fn frames(signer: u8) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn only_genuine_packets_are_kept_and_delivered() {
+fn an_ad_hoc_node_rejects_forged_damaged_and_replayed_packets_and_delivers_valid_ones() {
     let (mut node, now) = (node(Spread::Flood), Instant::START);
     let mut reader = node.subscribe(Pattern::new("t").unwrap(), false);
     assert_eq!(node.handle_datagram(now, &mut sealed(0, &frames(2).concat())), Err(Reject::Forged));

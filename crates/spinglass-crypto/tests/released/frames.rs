@@ -103,7 +103,7 @@ fn read_frames(mut frames: &[u8], kinds: &mut BTreeSet<u8>) {
 /// The capture from agents that share only a group key covers packets, digests, repairs, member
 /// records, table gossip, probes, queries and objects.
 #[test]
-fn datagrams_under_a_group_key_are_understood() {
+fn datagrams_captured_from_an_older_release_with_a_group_key_decrypt_and_round_trip() {
     let found = open_all("plain.pcap");
     println!("{} datagrams, frames {:?}", found.opened, found.kinds);
     assert_eq!((found.foreign, found.later), (0, 0));
@@ -114,7 +114,7 @@ fn datagrams_under_a_group_key_are_understood() {
 /// The capture from agents with certificates also covers certificate chains, key rotation and the
 /// join handshake.
 #[test]
-fn datagrams_of_certified_members_are_understood() {
+fn datagrams_captured_from_an_older_release_with_certificates_decrypt_and_round_trip() {
     let found = open_all("certified.pcap");
     let Found { kinds, strange, later, foreign, opened } = found;
     println!("{opened} datagrams, {foreign} foreign, {later} later, frames {kinds:?}");

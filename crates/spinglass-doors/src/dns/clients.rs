@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_are_limited_for_each_client_and_in_all() {
+    fn dns_responses_are_rate_limited_per_client_and_in_total() {
         let mut clients =
             Clients::new(vec!["10.0.0.0/24".parse().unwrap()], NonZeroU32::new(3).unwrap());
         let start = Instant::now();

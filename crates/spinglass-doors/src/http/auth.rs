@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_are_compared_whole() {
+    fn token_comparison_rejects_different_shorter_and_longer_tokens() {
         assert!(is_same("abc", "abc"));
         assert!(!is_same("abc", "abd") && !is_same("abc", "ab") && !is_same("abc", "abcd"));
     }

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_rows_are_an_error() {
+    fn a_csv_export_with_missing_rows_fails_with_service_unavailable() {
         let problem = require_complete(false, Some("a zone is silent")).unwrap_err();
         assert_eq!(problem.into_response().status(), StatusCode::SERVICE_UNAVAILABLE);
     }

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn origins_are_read_as_browsers_write_them() {
+    fn origins_are_normalized_like_a_browsers_origin_header_and_invalid_ones_rejected() {
         for (text, shown) in [
             ("https://fleet.example.org", "https://fleet.example.org"),
             ("https://Fleet.example.org:443/", "https://fleet.example.org"),

@@ -466,7 +466,7 @@ mod tests {
     }
 
     #[test]
-    fn metrics_are_named_by_the_conventions() {
+    fn exported_metric_names_and_labels_follow_the_prometheus_conventions() {
         let mut stats = Stats::default();
         stats.protocol.bytes_sent = 7;
         let text = rendered(&stats, 3, &[Alarm::new("clock", "", "")], &[group()]);
@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_get_the_format_that_they_prefer() {
+    fn the_accept_header_selects_between_openmetrics_and_plain_text_metrics() {
         let prometheus = "application/openmetrics-text;version=1.0.0;q=0.5,\
                           text/plain;version=0.0.4;q=0.3,*/*;q=0.1";
         for (accept, is_open) in [
@@ -501,7 +501,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_format_names_counters_after_their_samples() {
+    fn the_prometheus_text_format_adds_the_total_suffix_to_counter_help_and_type_lines() {
         let text = as_plain_text(&rendered(&Stats::default(), 3, &[], &[]));
         let sent = "# HELP spinglass_sent_bytes_total Bytes of the datagrams sent, once per \
                     destination.\n# TYPE spinglass_sent_bytes_total counter\n\

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn waiting_events_share_chunks_of_a_bounded_size() {
+    async fn ready_server_sent_events_are_batched_into_chunks_of_bounded_size() {
         let text = "x".repeat(1024 - "data: \n\n".len());
         let events = stream::repeat_with(move || SseEvent::message(&text)).take(100);
         let body = answer(events.chain(stream::pending())).into_body().into_data_stream();
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_written_as_browsers_read_them() {
+    fn server_sent_events_are_encoded_in_the_standard_event_stream_format() {
         for (event, written) in [
             (SseEvent::message(""), "data: \n"),
             (SseEvent::message("a"), "data: a\n"),

@@ -279,7 +279,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_close_frame_names_the_error() {
+    async fn an_invalid_websocket_frame_gets_a_close_frame_with_the_matching_code_and_reason() {
         for (sent, code, reason) in [
             // Frames with a text of one byte: without a mask, and with one.
             (&[0x81, 1, b'a'][..], 1002_u16, "unmasked"),

@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn at_the_limit_the_oldest_packet_proceeds_until_it_is_evicted() {
+    fn at_the_receive_memory_limit_only_the_oldest_packet_may_grow_until_it_is_evicted() {
         let (budget, now, waker) = (Budget::default(), Instant::now(), Waker::noop());
         let [mut oldest, mut second, mut newest] = [(); 3].map(|()| budget.account());
         assert!(oldest.charge(BYTES_MAX / 2, now, waker) && second.may_grow(now));

@@ -74,7 +74,7 @@ mod tests {
     use super::fuzz;
 
     #[test]
-    fn the_corpus_passes_with_any_byte_cut_off_or_replaced() {
+    fn the_mqtt_fuzz_target_survives_truncated_and_mutated_corpus_files() {
         let corpus = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/mqtt");
         for entry in fs::read_dir(corpus).unwrap() {
             let bytes = fs::read(entry.unwrap().path()).unwrap();

@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_limited_and_escaped() {
+    fn mqtt_refusal_log_lines_are_rate_limited_and_client_text_is_escaped() {
         let (mut log, now) = (RefusalLog::default(), Instant::now());
         assert_eq!((0..25).filter_map(|_| log.admit(now)).count(), 10);
         assert_eq!(log.admit(now + WINDOW), Some(15));

@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_is_reported_with_its_line_but_without_the_password() {
+    fn an_error_in_the_users_file_names_its_line_but_not_the_password() {
         let cases = [
             (format!("'{PBKDF2}'\npublsh = []"), "line 3: unknown field `publsh`"),
             (format!("'{PBKDF2}'\npublish = ['a',\n'#/b']"), "line 4: invalid topic filter"),

@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_statement_changes_all_or_nothing() {
+    fn a_statement_over_the_memory_quota_adds_none_of_its_changes() {
         let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
         let notify = |bytes| Change::Notify { topic: "t".into(), payload: "x".repeat(bytes) };
         changes.add(vec![notify(9 << 20)], &share).unwrap();

@@ -707,7 +707,7 @@ mod tests {
     }
 
     #[test]
-    fn only_texts_that_are_compared_with_times_must_be_times() {
+    fn only_strings_compared_with_timestamps_are_validated_as_timestamps() {
         for (sql, expected) in [
             ("now() - interval '1 day' < at", &[][..]),
             ("at + interval '1 hour' > now()", &[]),

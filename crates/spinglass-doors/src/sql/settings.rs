@@ -372,7 +372,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn settings_follow_their_transaction() {
+    fn set_survives_only_a_commit_and_set_local_ends_with_its_transaction() {
         let mut settings = Scoped::new(Settings::default());
         let zone = |settings: &Scoped| settings.now.zone.to_string();
         settings.set("TimeZone", "Europe/Berlin", false).unwrap();
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_shown_in_units() {
+    fn statement_timeout_accepts_units_and_is_capped_at_one_minute() {
         let mut settings = Scoped::new(Settings::default());
         let mut within = |value: &str| {
             settings

@@ -675,7 +675,7 @@ mod tests {
     }
 
     #[test]
-    fn statements_are_prepared_and_executed() {
+    fn prepare_and_execute_parse_and_malformed_forms_are_rejected() {
         let sql = "PREPARE p (int, text) AS SELECT $1, $2";
         let Ok(Verb::Prepare { name, parsed, declared }) = read(sql) else { panic!("{sql}") };
         assert_eq!((name.as_str(), declared), ("p", vec![Some(Type::INT4), Some(Type::TEXT)]));
@@ -701,7 +701,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_have_numbers_up_to_a_limit() {
+    fn out_of_range_parameter_numbers_and_malformed_listen_or_notify_are_rejected() {
         let code = |sql: &str| Parsed::read(tokens(sql)).map_err(|fault| fault.code).err();
         assert_eq!(code("SELECT $1, $1000"), None);
         assert_eq!(code("SELECT $0"), Some("42P02"));

@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_sent_in_their_binary_forms() {
+    fn dates_times_and_intervals_encode_in_the_postgres_binary_format() {
         let sent = |text: &str, of: Type| bytes_of(&Cell::Text(text.into()), &of, true);
         let bytes = |words: &[i32]| Some(words.iter().flat_map(|it| it.to_be_bytes()).collect());
         assert_eq!(sent("2000-01-02", Type::DATE), bytes(&[1]));
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn arrays_are_read_in_either_form() {
+    fn arrays_parse_from_both_postgres_and_json_syntax() {
         let mixed = [Json::from(1), Json::from("b, c"), Json::Null, Json::from("null")];
         assert_eq!(items(r#"{1,"b, c",NULL,"null"}"#), mixed);
         assert_eq!(items("[1,\"b, c\",null,\"null\"]"), mixed);

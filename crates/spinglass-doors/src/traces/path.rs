@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_is_bounded() {
+    fn the_oldest_spans_are_exported_early_when_too_many_are_open() {
         let many = u64::try_from(OPEN_MAX).unwrap_or(0) + 5;
         let seen: Vec<_> = (0..many).map(|first| (first, first, CAME)).collect();
         assert_eq!(spans(OWN, &seen, 0).len(), 5, "the oldest are exported as they are");

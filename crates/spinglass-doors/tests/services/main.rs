@@ -21,7 +21,7 @@ fn the_services_fuzz_target_passes_on_its_mutated_corpus() {
 }
 
 #[test]
-fn an_assignment_of_format_1_is_read() {
+fn a_partition_assignment_stored_in_format_1_still_parses() {
     let stored = fs::read(format!("{CORPUS}/seed-assignment")).unwrap();
     let plan = spinglass::Assignment::parse(&stored, 7).unwrap();
     assert_eq!((plan.owner(0).unwrap().name.as_str(), plan.owner(1)), ("/b:2", None));

@@ -127,7 +127,7 @@ fn targets() -> [(&'static str, Body, Inputs); 3] {
 }
 
 #[test]
-fn the_corpus_has_one_input_of_each_kind() {
+fn the_stored_fuzz_corpus_matches_the_generated_seed_inputs() {
     for (target, _, seeds) in targets() {
         for (name, bytes) in seeds {
             let path = corpus(target).join(name);

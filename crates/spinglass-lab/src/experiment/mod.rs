@@ -214,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn points_are_means_over_seeds_in_order() {
+    fn plot_points_average_over_seeds_and_are_sorted_by_x() {
         let mut results = Results::default();
         for (x, seed, value) in [(0.5, 1, 3.0), (0.1, 1, 1.0), (0.5, 2, 5.0)] {
             let job = Job { protocol: "a".into(), members: 4, x, seed };

@@ -33,14 +33,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_probability_of_no_bufferer_matches_the_paper() {
+    fn the_probability_that_no_member_buffers_a_message_matches_the_paper() {
         let near = |value: f64, wanted: f64| (value / wanted - 1.0).abs() < 0.03;
         assert!(near(nobody(100, 6.0), 2.1e-3) && near(nobody(100, 10.0), 2.7e-5));
         assert!(near(nobody(1_000_000, 6.0), 2.5e-3) && near(nobody(1_000_000, 3.0), 5.0e-2));
     }
 
     #[test]
-    fn the_sampled_probability_of_no_bufferer_matches_the_formula() {
+    fn the_sampled_probability_that_no_member_buffers_a_message_matches_the_formula() {
         let (computed, counted) = (nobody(200, 3.0), nobody_counted(200, 3.0, 20_000, 1));
         assert!((computed - counted).abs() < 0.006, "{computed} {counted}");
     }

@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn broadcast_exponents_match_the_paper() {
+    fn recovery_broadcast_exponents_match_the_gossip_failure_detection_paper() {
         for (members, wanted) in [(10, 4.76), (100, 7.54), (1_000, 10.43), (10_000, 13.40)] {
             let a = broadcast_exponent(members);
             assert!((a - wanted).abs() < 0.006, "{members}: {a}");

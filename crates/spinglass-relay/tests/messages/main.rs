@@ -45,7 +45,7 @@ fn seeds() -> Vec<(&'static str, Vec<u8>)> {
 }
 
 #[test]
-fn the_corpus_has_one_message_of_each_kind() {
+fn the_fuzz_corpus_has_an_up_to_date_relay_message_of_each_kind() {
     for (name, bytes) in seeds() {
         let path = corpus().join(name);
         if std::env::var_os("SPINGLASS_BLESS").is_some() {

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hidden_senders_collide_and_others_defer() {
+    fn radios_out_of_each_others_range_collide_while_radios_in_range_defer_sending() {
         for is_hidden in [true, false] {
             let mut air = Air::new(3, Prng::new(1));
             let in_range: &[usize] = if is_hidden { &[1] } else { &[1, 2] };

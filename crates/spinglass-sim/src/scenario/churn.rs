@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn churn_removes_no_running_agent_and_costs_little() {
+    fn churn_removes_no_running_agent_and_adds_under_50_percent_to_traffic_and_latency() {
         let parameters = Parameters { agents: 256, replaced: 0.02, seconds: 120, seed: 1 };
         let report @ Report { calm, churn, .. } = &run(&parameters);
         assert_eq!((calm.false_removals, churn.false_removals), (0, 0), "{report:?}");

@@ -309,7 +309,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_model_of_a_flat_system_gives_the_computed_rounds() {
+    fn the_single_zone_gossip_model_matches_the_known_round_counts() {
         // FACTS 4.9: 6.0, 6.5 and 9.2 rounds for 64, 100 and 1,000 agents.
         for (agents, rounds) in [(64, 6.0), (100, 6.5), (1000, 9.2)] {
             let found = flat_model(agents, 200, 1);
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn an_update_spreads_through_a_flat_system_faster_than_the_model_predicts() {
+    fn an_update_spreads_through_a_single_zone_faster_than_the_gossip_model_predicts() {
         let parameters = Parameters {
             agents: 100,
             branching: 100,

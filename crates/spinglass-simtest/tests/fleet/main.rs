@@ -56,7 +56,7 @@ fn for_each<T: Send>(
 }
 
 #[test]
-fn every_promise_holds_outside_the_excluded_regions() {
+fn every_promise_holds_outside_known_failing_conditions_in_random_fleets() {
     let seeds = seeds(0..24);
     let is_logged = seeds.end - seeds.start == 1;
     let is_thorough = std::env::var_os("THOROUGH").is_some();
@@ -84,7 +84,7 @@ fn every_promise_holds_outside_the_excluded_regions() {
 /// These random seeds give fleets with round trips of 250 ms to 1 s, between regions and within
 /// one. They fail if timeouts do not adapt to the round-trip time.
 #[test]
-fn every_promise_holds_over_long_paths() {
+fn every_promise_of_the_manual_holds_over_high_latency_network_paths() {
     let seeds = [88, 169, 727, 2405, 3403].into_iter();
     let options = Options { is_logged: false, is_thorough: true };
     for report in for_each(seeds, |seed| run::run(seed, options)) {
@@ -122,7 +122,7 @@ fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
 /// Members of a region behind a saturated link get gaps if its representative declares a packet
 /// lost too early, or if a neighbour that fetched the packet late discards it too early.
 #[test]
-fn a_region_shares_the_packets_that_it_gets_late() {
+fn members_behind_a_saturated_link_repair_each_other_with_packets_fetched_late() {
     let options = Options { is_logged: false, is_thorough: true };
     let report = run::run(2049, options);
     assert!(report.broken_for_issue(68).is_empty(), "{report}");
@@ -146,7 +146,7 @@ fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
 /// mistakes that for a full link, low-rate streams wait in queues, and no item query ever
 /// completes.
 #[test]
-fn every_promise_holds_at_a_high_random_loss() {
+fn every_promise_of_the_manual_holds_under_high_random_packet_loss() {
     let report = run::run(153, Options { is_logged: false, is_thorough: true });
     assert!(report.unexpected().next().is_none(), "{report}");
 }
@@ -177,7 +177,7 @@ fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
 }
 
 #[test]
-fn each_excluded_region_has_a_failing_seed() {
+fn each_known_failure_exclusion_still_fails_with_its_recorded_seed() {
     let pinned = || EXCLUSIONS.iter().filter_map(|it| Some((it, it.failing_seed?)));
     let reports = for_each(0..pinned().count() as u64, |index| {
         let (_, seed) = pinned().nth(index as usize).unwrap();

@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn estimates_are_within_three_standard_errors() {
+    fn distinct_count_estimates_are_within_three_standard_errors() {
         for count in [1, 10, 100, 1000, 10_000, 100_000] {
             let estimate = sketch(0..count).estimate();
             let error = (estimate - count).abs() as f64 / count as f64;
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn hashes_are_the_same_everywhere() {
+    fn sketch_hashes_are_stable_and_equal_for_equal_ints_and_floats() {
         assert_eq!(
             hash(&Value::Int(1), &mut Vec::new()),
             hash(&Value::float(1.0), &mut Vec::new())

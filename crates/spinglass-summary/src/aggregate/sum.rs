@@ -200,14 +200,14 @@ mod tests {
     }
 
     #[test]
-    fn infinities_cancel_to_null() {
+    fn the_sum_of_positive_and_negative_infinity_is_null() {
         assert_eq!(sum(&[f64::INFINITY, f64::NEG_INFINITY]), Value::Null);
         assert_eq!(sum(&[f64::INFINITY, 1.0]), Value::float(f64::INFINITY));
         assert_eq!(sum(&[]), Value::Null);
     }
 
     #[test]
-    fn ints_are_exact_and_become_a_float_when_they_do_not_fit() {
+    fn an_integer_sum_is_exact_and_becomes_a_float_if_it_overflows() {
         let mut sum = Sum::default();
         sum.add(Number::Int(i64::MAX));
         sum.add(Number::Int(1));

@@ -90,7 +90,7 @@ mod tests {
     ];
 
     #[test]
-    fn positions_are_decoded_and_damaged_ones_skipped() {
+    fn ais_positions_are_decoded_and_damaged_sentences_are_skipped() {
         let position = Position { lat: -33.5, lon: -71.75, speed: Some(12.5), course: None };
         for sentence in SENTENCES {
             assert_eq!(decode(sentence), Some((123_456_789, position)));
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn mutated_sentences_give_a_valid_position_or_none() {
+    fn mutated_ais_sentences_decode_to_a_valid_position_or_none() {
         let mut rng = spinglass_core::Prng::new(1);
         for sentence in SENTENCES.repeat(2_000) {
             let mut bytes = sentence.as_bytes()[1..sentence.len() - 3 - rng.index(12)].to_vec();

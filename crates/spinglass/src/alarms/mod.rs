@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_held_alarm_ends_with_its_last_guard() {
+    fn an_alarm_is_cleared_when_its_last_guard_is_dropped() {
         let alarms = Alarms::default();
         let [first, second] = [(); 2].map(|()| alarms.hold(Alarm::new("disk", "it hangs", "")));
         drop(first);

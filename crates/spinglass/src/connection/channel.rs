@@ -353,7 +353,7 @@ mod tests {
     const LIMITS: Limits = Limits { window: 8, message_bytes: 1_000, header_bytes: 50 };
 
     #[test]
-    fn the_timeout_is_short_again_once_packets_no_longer_wait_for_the_path() {
+    fn the_retransmission_timeout_drops_to_its_minimum_once_queueing_delay_ends() {
         let (slow, start) = (Some(Rtt::with_sample(None, BACKOFF_MAX / 2)), Instant::START);
         let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, slow, start));
         near.push(0, (vec![0; 4], Bytes::new()), false, start);
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn the_late_echo_of_a_needless_copy_is_no_round_trip() {
+    fn a_late_ack_of_a_spurious_retransmission_is_not_used_as_an_rtt_sample() {
         let at = |ms| Instant::START + Duration::from_millis(ms);
         let poll = |channel: &mut Channel, ms| channel.poll(1_000, &mut 1_000, at(ms)).unwrap();
         let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, None, at(0)));

@@ -354,7 +354,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_cannot_leave_many_answers_incomplete() {
+    fn a_client_refuses_calls_once_the_server_has_too_many_partial_responses_open() {
         let (mut peer, now, lane) = (Peer::default(), Instant::START, Priority::High);
         let is_refused = |id: &CallId| {
             let (phase, answer) = (Phase::Waiting, Vec::new());

@@ -242,7 +242,7 @@ impl World {
 }
 
 #[test]
-fn every_call_ends_and_none_arrives_twice_or_altered() {
+fn under_network_faults_every_call_ends_and_none_is_duplicated_or_corrupted() {
     for seed in spinglass_testbed::seeds(0..60) {
         let mut world = World::new(seed, LAN);
         let rng = &mut world.rng;
@@ -281,7 +281,7 @@ fn every_call_ends_and_none_arrives_twice_or_altered() {
 /// Large calls on a 128 kbit/s link succeed, although each response takes a minute and the last
 /// ones queue for longer.
 #[test]
-fn a_call_that_makes_progress_has_no_timeout_and_holds_up_no_small_one() {
+fn slow_large_calls_do_not_time_out_while_progressing_or_block_a_small_call() {
     let byte_time = Duration::from_nanos(62_500);
     let mut world = World::new(1, Link { delay: MS(40), byte_time, window: 3_000, ..LAN });
     let large: Vec<_> = (0..6).map(|_| world.call(0, 1_000_000)).collect();
@@ -298,7 +298,7 @@ fn a_call_that_makes_progress_has_no_timeout_and_holds_up_no_small_one() {
 /// Transfers a 20 MB response that takes 8 s at line rate, once with loss and once with jitter that
 /// reorders dozens of datagrams.
 #[test]
-fn a_long_path_that_loses_or_reorders_is_filled_and_little_is_sent_twice() {
+fn a_high_latency_link_with_loss_or_reordering_is_saturated_with_few_retransmits() {
     let long =
         Link { delay: MS(150), byte_time: Duration::from_nanos(400), window: 1 << 20, ..LAN };
     for link in [Link { loss_ppm: 20_000, ..long }, Link { jitter: MS(30), ..long }] {
@@ -311,7 +311,7 @@ fn a_long_path_that_loses_or_reorders_is_filled_and_little_is_sent_twice() {
 }
 
 #[test]
-fn a_silent_member_is_unavailable_at_once_until_it_answers() {
+fn calls_to_an_unreachable_member_fail_fast_until_a_handshake_succeeds() {
     let mut world = World::new(1, Link { loss_ppm: 1_000_000, ..LAN });
     for waited in [MS(75), Duration::ZERO] {
         let call = world.call(0, 0);
@@ -326,7 +326,7 @@ fn a_silent_member_is_unavailable_at_once_until_it_answers() {
 }
 
 #[test]
-fn a_restart_resets_the_connection_and_a_replay_repeats_nothing() {
+fn a_server_restart_resets_the_connection_and_replayed_packets_rerun_no_request() {
     let mut world = World::new(1, LAN);
     assert_eq!(world.exchange(0, 0), Ok(()));
     world.restart_server();
@@ -373,7 +373,7 @@ fn an_idle_connection_sends_nothing_and_is_opened_again_without_an_error() {
 }
 
 #[test]
-fn calls_beyond_the_bounds_are_refused_and_later_ones_succeed() {
+fn calls_over_the_size_or_count_limits_are_refused_and_later_calls_succeed() {
     let mut world = World::new(1, LAN);
     let too_large = world.call_within([0, 100_000, 99_999]);
     assert_eq!(world.finish(too_large).0, Err(CallError::Refused));
@@ -390,7 +390,7 @@ fn calls_beyond_the_bounds_are_refused_and_later_ones_succeed() {
 }
 
 #[tokio::test]
-async fn both_ends_check_the_rules_and_an_unknown_service_is_refused() {
+async fn client_and_server_enforce_access_rules_and_an_unknown_service_is_refused() {
     let (clock, members) = (Clock::start(), World::new(1, LAN).members);
     let [client, server] = [1, 2].map(|seed| Connections::new(clock, seed));
     let layer =

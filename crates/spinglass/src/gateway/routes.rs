@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patterns_leave_room_for_named_topics_among_released_members() {
+    fn pattern_subscriptions_leave_part_of_the_gateway_stream_limit_for_exact_topics() {
         let mut routes = Routes { gateways: 2, ..Routes::default() };
         let mut open = |prefix: &str, kind| {
             (0..1200).filter(|it| routes.open(id_of(&format!("{prefix}/{it}")), kind)).count()

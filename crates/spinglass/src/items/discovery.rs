@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_path_extends_only_a_discovery_that_is_under_way() {
+    fn a_long_rtt_extends_item_discovery_only_while_it_is_in_progress() {
         for (rtt_ms, seen_at, expected_ms) in
             [(1, 500, 2_000), (250, 500, 4_000), (900, 500, 5_000), (250, 2_000, 2_000)]
         {
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn holders_are_called_until_one_has_all_sources_or_each_has_answered_or_is_gone() {
+    fn discovery_calls_replicas_until_one_lists_all_publishers_or_none_remain() {
         let calls = |result| {
             let (mut discovery, mut calls) = (with_holders(5), 0);
             while let Some((holder, _)) = discovery.poll_call() {
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn congestion_delays_a_discovery_unless_an_inventory_has_all_sources() {
+    fn congestion_prolongs_item_discovery_unless_a_replica_lists_all_publishers() {
         let end = |has_all| {
             let mut discovery = with_holders(1);
             let (holder, _) = discovery.poll_call().unwrap();

@@ -362,7 +362,7 @@ fn random_history(seed: u64) {
 }
 
 #[test]
-fn random_histories_converge_to_the_model() {
+fn random_item_writes_under_faults_converge_to_the_reference_model() {
     let seeds = spinglass_testbed::seeds(0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
     let failed: Vec<_> = seeds.chain([1814, 2425, 3613, 8504]).filter(fails).take(3).collect();
@@ -370,7 +370,7 @@ fn random_histories_converge_to_the_model() {
 }
 
 #[test]
-fn an_item_outlasts_100_000_writes_of_others_in_bounded_memory() {
+fn an_item_survives_100_000_writes_to_other_keys_and_memory_stays_bounded() {
     let mut world = World::new(1, 2, Limits::DEFAULT);
     world.write(0, 0, Some(HOUR_MS)).unwrap();
     world.run(15_000);
@@ -455,7 +455,7 @@ fn a_reader_at_250_kbit_fetches_each_record_about_once() {
 }
 
 #[test]
-fn readers_that_start_together_share_the_responses() {
+fn item_replicas_that_restart_together_share_multicast_fetch_responses() {
     for is_legacy in [false, true] {
         let mut world = World { is_legacy, ..World::new(1, 11, Limits::DEFAULT) };
         (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
@@ -477,7 +477,7 @@ fn with_a_stale_member() -> World {
 }
 
 #[test]
-fn a_publisher_that_recovers_from_a_stale_member_revives_nothing() {
+fn a_publisher_recovering_from_a_stale_replica_does_not_revive_deleted_items() {
     let mut world = with_a_stale_member();
     world.restart(0, None);
     world.members[0].side = 1;
@@ -491,7 +491,7 @@ fn a_publisher_that_recovers_from_a_stale_member_revives_nothing() {
 }
 
 #[test]
-fn a_checkpoint_refuses_old_versions_of_the_keys_that_it_keeps() {
+fn a_replica_rejects_item_versions_older_than_those_listed_in_a_checkpoint() {
     let mut world = with_a_stale_member();
     world.members[1].side = 2;
     world.write(0, 0, Some(HOUR_MS)).unwrap();
@@ -505,7 +505,7 @@ fn a_checkpoint_refuses_old_versions_of_the_keys_that_it_keeps() {
 }
 
 #[test]
-fn a_busy_publisher_recovers_the_items_of_its_earlier_run() {
+fn a_restarted_publisher_recovers_its_earlier_items_while_it_keeps_writing() {
     let mut world = World::new(1, 4, Limits::DEFAULT);
     (1..500).for_each(|key| world.write(0, key, Some(HOUR_MS)).unwrap());
     world.run(1_000);
@@ -557,7 +557,7 @@ fn a_full_item_index_is_incomplete_until_items_are_deleted() {
 }
 
 #[test]
-fn idle_traffic_does_not_grow_with_the_followers() {
+fn idle_anti_entropy_traffic_does_not_grow_with_the_number_of_item_replicas() {
     let mut world = World::new(1, 60, Limits::DEFAULT);
     world.write(0, 0, Some(HOUR_MS)).unwrap();
     world.run(30_000);

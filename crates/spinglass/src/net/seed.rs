@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_and_names_are_distinguished() {
+    fn seed_parsing_accepts_addresses_and_host_names_and_rejects_malformed_ones() {
         let seed = |text: &str| text.parse::<Seed>().map(|seed| seed.to_string());
         for (text, means) in [
             ("10.1.2.3:9", "10.1.2.3:9"),

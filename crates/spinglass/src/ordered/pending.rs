@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slow_group_gets_fewer_bytes() {
+    fn a_slowly_committing_lan_group_accepts_fewer_uncommitted_bytes() {
         for (span, is_wide, has_capacity) in
             [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
         {

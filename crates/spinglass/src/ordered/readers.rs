@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_reader_that_is_too_slow_learns_of_it() {
+    async fn a_slow_subscriber_gets_an_overrun_event_and_its_stream_ends() {
         let mut readers = Readers::default();
         let (mut slow, mut gone) = (readers.add(), readers.add());
         gone.batches.close();
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn large_messages_overrun_only_the_reader_that_leaves_them() {
+    async fn large_messages_overrun_only_the_subscriber_that_does_not_read_them() {
         let mut readers = Readers::default();
         let (mut slow, mut fast) = (readers.add(), readers.add());
         let (position, from, payload) =

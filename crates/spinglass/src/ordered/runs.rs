@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn the_highest_number_is_refused() {
+    fn inserting_a_message_with_sequence_number_u64_max_is_rejected() {
         let mut runs = Runs::default();
         assert!(!runs.insert(u64::MAX, Bytes::new()) && runs.insert(u64::MAX - 1, Bytes::new()));
         assert_eq!(runs.remove(Packets { from: 0, until: u64::MAX }).len(), 1);

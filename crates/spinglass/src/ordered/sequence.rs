@@ -98,7 +98,7 @@ mod tests {
         /// Inferred sequence numbers stay correct when unrelated messages lie between batches and
         /// arbitrary messages are lost.
         #[test]
-        fn no_message_gets_a_wrong_number(
+        fn inferred_sequence_numbers_are_correct_despite_loss_and_unrelated_messages(
             sent in prop::collection::vec((1..7_u64, 0..3_usize), 1..12),
             lost in prop::collection::btree_set(0..60_usize, 0..8),
         ) {

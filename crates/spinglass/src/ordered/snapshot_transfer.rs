@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn offered_snapshots_outlast_later_ones_within_bounds() {
+    fn older_snapshots_stay_available_up_to_the_count_and_byte_limits() {
         for (bytes, retained) in [(1, 32), (2 << 20, 3), (5 << 20, 2)] {
             let (mut made, state) = (Snapshots::default(), vec![7; bytes]);
             let keep = |at| made.keep(EncodedSnapshot::new(Position(at), &state).unwrap());

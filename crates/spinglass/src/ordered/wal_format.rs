@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_bit_in_the_last_write_is_damage_and_a_missing_sector_is_not() {
+    fn a_flipped_bit_in_the_last_wal_write_is_corruption_but_a_zeroed_sector_is_not() {
         let mut frames = Frames::default();
         frames.append(&file(1));
         (1..3).for_each(|number| frames.message(SENDER, number, &[7; 2048]));

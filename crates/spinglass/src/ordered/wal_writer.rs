@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_state_larger_than_the_queue_is_written_once() {
+    async fn a_snapshot_larger_than_the_wal_queue_limit_does_not_trigger_another_rewrite() {
         let (path, owner) = (path("large"), Owner::default());
         let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
         let mut new = Frames::default();
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn each_damaged_file_is_kept_under_its_own_name() {
+    fn each_damaged_wal_is_renamed_without_overwriting_an_earlier_one() {
         let (path, owner) = (path("damaged"), Owner::default());
         for (last, suffix) in [(1, ".old"), (2, ".old.2")] {
             fs::write(&path, [&[0; 512][..], &[last]].concat()).unwrap();

@@ -52,7 +52,7 @@ fn placement_respects_weights_regions_and_draining() {
 /// Key routing and partition placement must stay the same across versions, since other releases and
 /// clients compute them independently.
 #[test]
-fn hashes_never_change() {
+fn key_routing_and_partition_placement_hashes_match_fixed_values() {
     assert_eq!(Assignment::new(PLAIN).route(b"123456789").partition, 0x926);
     let all = ["/a:1", "/b:1", "/c:1"].map(|name| candidate(name.into()));
     assert_eq!(targets(PLAIN, &all)[..8].concat(), [1, 2, 1, 1, 1, 0, 0, 2]);
@@ -198,7 +198,7 @@ impl World {
 }
 
 #[test]
-fn one_server_serves_each_partition_whatever_fails() {
+fn at_most_one_server_serves_each_partition_under_random_failures() {
     let seeds = spinglass_testbed::seeds(0..120);
     for seed in seeds {
         eprintln!("seed {seed}");
@@ -216,7 +216,7 @@ fn one_server_serves_each_partition_whatever_fails() {
 }
 
 #[test]
-fn few_partitions_move_at_a_time() {
+fn rebalancing_onto_a_new_server_moves_only_a_few_partitions_at_a_time() {
     let mut world = World::new(1, Layout { partitions: 100, has_data: true, ..PLAIN });
     world.settle(|_| ());
     world.machines.push(Machine::default());
@@ -229,7 +229,7 @@ fn few_partitions_move_at_a_time() {
 }
 
 #[test]
-fn the_only_copy_is_awaited_until_its_server_is_forgotten() {
+fn a_partition_whose_only_copy_is_down_has_no_owner_until_that_server_is_removed() {
     let mut world = World::new(1, Layout { partitions: 16, has_data: true, ..PLAIN });
     world.settle(|_| ());
     let held = world.machines[0].serves.clone();
@@ -262,7 +262,7 @@ fn a_server_that_is_slow_to_release_keeps_its_lease_when_it_is_cut_off() {
 }
 
 #[test]
-fn a_partition_is_owned_again_after_the_lease_has_lapsed() {
+fn a_server_reruns_the_own_hook_for_its_partitions_after_its_lease_expires() {
     let mut world = World::new(1, Layout { partitions: 16, ..PLAIN });
     world.settle(|_| ());
     let mut duties = world.machines[0].duties.take().unwrap();

@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn drops_are_reported_in_order() {
+    fn a_full_subscriber_queue_reports_dropped_events_at_their_place_in_the_stream() {
         let queue = new();
         let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
         let sent = [message(1, 0, 60), message(1, 1, 60), message(2, 0, 1), message(1, 2, 60)];

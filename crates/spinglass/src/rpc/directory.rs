@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_match_the_topics_that_their_patterns_match() {
+    fn hashed_worker_advertisements_match_the_same_topics_as_their_patterns() {
         let (mut rng, mut matches) = (Prng::new(1), 0);
         let mut text = |levels: &[&str]| {
             (0..=rng.index(10))

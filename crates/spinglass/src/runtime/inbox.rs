@@ -506,7 +506,7 @@ mod tests {
     }
 
     #[test]
-    fn urgent_messages_overtake_others_and_find_room_behind_them() {
+    fn urgent_messages_overtake_others_and_have_separate_inbox_capacity() {
         let inbox = Inbox::default();
         for number in 0..3 {
             publish(&inbox, TOPIC, vec![number; 100].into()).unwrap();
@@ -559,7 +559,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_that_only_wait_for_others_let_the_task_sleep() {
+    fn messages_that_fit_the_current_batch_do_not_wake_the_event_loop() {
         let all_of = |bytes| std::iter::repeat((TOPIC, bytes));
         assert_eq!(wakes_at(3500, all_of(1000).take(3)), None);
         assert_eq!(wakes_at(3500, all_of(1000)), Some(3), "the burst is full");

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn lives_rise_also_when_the_clock_does_not() {
+    fn incarnations_increase_even_if_the_clock_does_not() {
         let path = file("state");
         let first = incarnation(&path);
         assert!(incarnation(&path) > first);

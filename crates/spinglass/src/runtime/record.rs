@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_that_stalls_for_seconds_loses_nothing() {
+    fn a_recording_loses_nothing_when_the_disk_stalls_for_seconds() {
         let alarms = Arc::new(Alarms::default());
         let (log, mut disk) = start(&alarms);
         let reader = std::thread::spawn(move || {
@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quiet_node_writes_without_filling_a_chunk() {
+    fn an_idle_node_flushes_its_recording_before_a_chunk_is_full() {
         let (log, mut disk) = start(&Arc::default());
         log.lock().since = Instant::now() - CHUNK_AGE_MAX;
         log.append(&Entry::Verified(true));

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read_and_any_damage_is_seen() {
+    fn the_peer_file_round_trips_and_any_corruption_is_detected() {
         let text = encode(&addresses());
         assert_eq!(decode(&text), Some(addresses()));
         assert_eq!(decode(&encode(&[])), Some(Vec::new()));
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_file_fits_its_bound() {
+    fn the_largest_possible_peer_file_is_within_the_size_limit() {
         let longest = "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535".parse().unwrap();
         let text = encode(&vec![longest; ACQUAINTANCES_MAX]);
         assert!(text.len() as u64 <= FILE_BYTES_MAX);

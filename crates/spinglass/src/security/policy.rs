@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_come_in_their_order_with_their_lines() {
+    fn parsed_access_rules_keep_their_order_and_line_numbers() {
         let file = parse(
             "# who may do what\n[[rule]]\nwho = \"spiffe://example.org/usa/bad\"\n\
              deny = \"publish **\"\n\n[[rule]]\nwho = [\"spiffe://example.org/usa/**\"]\n\
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_report_their_line() {
+    fn policy_file_errors_report_their_line_number() {
         let who = "who = \"spiffe://example.org/**\"";
         let check = |text: &str, line: usize, what: &str| {
             let error = parse(text).unwrap_err().to_string();

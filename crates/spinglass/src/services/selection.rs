@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_few_lost_probes_remove_no_instance() {
+    fn a_few_lost_probes_lower_an_instances_weight_without_removing_it() {
         let good = instance(0, None, false);
         let doubtful = Arc::new(Instance { contact: Contact::Doubtful, ..Instance::clone(&good) });
         let weights = usable(&[good, doubtful]).into_iter().map(|it| it.service.weight);
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn machines_that_do_not_answer_are_left_out_unless_most_do_not() {
+    fn unresponsive_instances_are_excluded_unless_they_are_the_majority() {
         let (good, doubtful) = (instance(0, None, false), instance(0, None, true));
         let all = |these: &[&Arc<Instance>]| {
             usable(&these.iter().map(|it| Arc::clone(it)).collect::<Vec<_>>()).len()

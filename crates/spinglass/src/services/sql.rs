@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_query_selects_and_weighs() {
+    fn an_sql_policy_filters_service_instances_and_assigns_their_weights() {
         let cases: [(&str, &[(u16, u8)]); 7] = [
             ("cpus AS weight FROM instances", &[(1, 1), (2, 2), (4, 4)]),
             ("cpus * 1000 AS weight FROM instances", &[(1, 64), (2, 128), (4, 255)]),
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
+    fn invalid_weighting_policies_give_errors_that_name_the_mistake() {
         for (sql, expected) in [
             ("SELECT cpus FROM instances", "cpus AS weight"),
             ("SELECT weight FROM hosts", "FROM instances"),

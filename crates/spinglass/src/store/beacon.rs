@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {
+    fn the_beacon_topic_shares_its_id_prefix_with_events_so_table_rows_do_not_grow() {
         assert_eq!(id_of(WANTED).0[..4], id_of("&events").0[..4]);
     }
 }

@@ -85,7 +85,7 @@ fn parse(bytes: &Bytes) -> [bool; 5] {
 }
 
 #[test]
-fn mutated_input_is_refused_or_read_consistently() {
+fn store_parsers_reject_or_round_trip_mutated_input() {
     let (corpus, mut rng, mut accepted) = (corpus(), Prng::new(1), [0; 5]);
     for _ in 0..std::env::var("STORE_FUZZ").map_or(50_000, |count| count.parse().unwrap()) {
         let mut bytes = corpus[rng.index(corpus.len())].to_vec();

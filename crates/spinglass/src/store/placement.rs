@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_voting_class_is_invited_and_other_machines_come_first() {
+    fn placement_invites_only_the_best_voter_class_and_prefers_distinct_machines() {
         let changed = |mut agents: Vec<Agent>, change: fn(&mut Traits)| {
             agents.iter_mut().for_each(|(_, traits)| change(traits));
             agents

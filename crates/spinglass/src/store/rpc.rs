@@ -282,7 +282,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn calls_and_answers_keep_their_content(id: u64, name: String, at: u64, bytes: Vec<u8>) {
+        fn requests_and_replies_round_trip(id: u64, name: String, at: u64, bytes: Vec<u8>) {
             let (revision, bytes) = (Position(at), Bytes::from(bytes));
             let views = [
                 View::Key(name.clone()),

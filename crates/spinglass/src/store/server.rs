@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn large_lists_come_in_parts() {
+    fn a_large_prefix_listing_is_split_into_sorted_pages() {
         let state = large_state();
         let (mut seen, mut after, mut parts) = (Vec::new(), None, 0);
         loop {
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn all_pages_are_of_one_revision() {
+    fn all_pages_of_a_pinned_snapshot_have_the_same_revision() {
         let (pinned, id) = (Pinned::default(), (MemberId::default(), 1));
         let first =
             pinned_page(&pinned, id, Some((Position(5), large_state().entries)), ("", None));

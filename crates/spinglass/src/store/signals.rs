@@ -150,7 +150,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn exactly_the_affected_watchers_wake(
+        fn a_key_change_wakes_exactly_the_watchers_with_a_matching_prefix(
             prefixes in prop::collection::vec("[abü]{0,3}", 0..20),
             key in "[abü]{1,4}",
         ) {

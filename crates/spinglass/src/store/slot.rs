@@ -41,7 +41,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_store_with_options_becomes_the_shared_one() {
+    async fn a_store_started_with_options_is_the_one_that_the_node_returns() {
         let node = Node::builder().start().await.unwrap();
         let store = Store::with_options(&node, StoreOptions::default().expect(3));
         assert!(Arc::ptr_eq(&store.0, &node.store().0));

@@ -191,7 +191,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_backup_keeps_every_byte(
+        fn a_json_backup_round_trips_arbitrary_values_and_rejects_truncation(
             keys in prop::collection::btree_map(".{1,20}", any::<(Vec<u8>, u64, u32)>(), 0..8),
         ) {
             let entry = |(key, (value, revision, ttl)): (String, (Vec<u8>, u64, u32))| {

@@ -540,7 +540,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_saves_the_state_as_it_was() {
+    fn a_snapshot_is_unaffected_by_later_commands() {
         let mut it = state();
         let before =
             [set("a", None), lock(1, true, None), lock(2, true, None), unlock(1, Some("x"))];
@@ -623,7 +623,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_is_done_is_not_repeated() {
+    fn a_lock_request_for_already_completed_work_is_not_granted() {
         let mut it = state();
         let monday = Some("monday");
         assert!(matches!(apply(&mut it, 1, ONE, lock(1, true, monday)), Changed::Held(_)));
@@ -642,7 +642,7 @@ mod tests {
     }
 
     #[test]
-    fn the_store_is_bounded() {
+    fn a_full_store_rejects_new_keys_but_allows_replacing_a_value() {
         let mut it = state();
         let value = Bytes::from(vec![0; VALUE_BYTES_MAX]);
         let put = |number: u64| {
@@ -683,7 +683,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upgraded_lock_ends_with_its_lease_and_not_with_a_view() {
+    fn in_an_upgraded_store_a_lock_ends_on_lease_expiry_not_on_a_membership_change() {
         let mut it = state();
         apply(&mut it, 1, ONE, lock(1, true, None));
         upgrade(&mut it, 2);
@@ -700,7 +700,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_lease_outlasts_a_snapshot_and_is_used_up_by_renewals() {
+    fn an_extended_lease_survives_a_snapshot_and_expires_once_its_extension_is_spent() {
         const SESSION: u64 = 1_000;
         let (mut first, mut it) = (state(), state());
         upgrade(&mut first, 1);
@@ -730,7 +730,7 @@ mod tests {
     }
 
     #[test]
-    fn revisions_and_tokens_rise_above_those_of_a_store_that_gave_way() {
+    fn revisions_and_fencing_tokens_rise_above_those_of_a_superseded_store() {
         let mut it = state();
         upgrade(&mut it, 1);
         apply(&mut it, 2, ONE, Extended::Absorb { stores: vec![], floor: 900 }.into());
@@ -741,7 +741,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_damaged_snapshot_is_read_or_refused(at: prop::sample::Index, byte: u8, is_cut: bool) {
+        fn loading_a_bad_snapshot_never_panics(at: prop::sample::Index, byte: u8, is_cut: bool) {
             let mut it = state();
             upgrade(&mut it, 1);
             let lasts = Some(Duration::from_secs(9));

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_time_after_a_timer_was_seen_counts() {
+    fn a_timer_counts_down_only_after_a_tick_whose_proposer_had_seen_it() {
         let (mut timers, timer) = (Timers::default(), Timer::Session(1));
         timers.arm(timer.clone(), 5, Duration::from_secs(1));
         let mut tick =

@@ -209,7 +209,7 @@ fn an_unrecoverable_message_is_reported_as_skipped_before_the_next_view() {
 }
 
 #[test]
-fn a_reader_that_takes_nothing_costs_bounded_memory() {
+fn buffered_messages_stay_bounded_when_the_application_reads_no_events() {
     let (mut flush, large) = (Flush::new(id(0)), Bytes::from(vec![0; 1 << 20]));
     flush.on_view(Duration::ZERO, view(1, 0..2));
     for (view, number) in (0..200).flat_map(|number| [(1, number), (9, number)]) {

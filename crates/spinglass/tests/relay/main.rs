@@ -147,7 +147,7 @@ async fn set_and_see(nodes: &[&Node]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_behind_a_relay_is_a_member_like_others() {
+async fn a_member_behind_a_relay_exchanges_messages_and_attributes_with_direct_members() {
     let tls = Tls::new("like-others");
     let relay = Running::for_group(&tls).await;
     let loss = |builder: Builder, seed| builder.drop_probability(0.05, seed);
@@ -177,7 +177,7 @@ async fn a_member_behind_a_relay_is_a_member_like_others() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_connection_passes_through_a_relay() {
+async fn a_store_client_reads_a_large_value_over_a_connection_through_a_relay() {
     let tls = Tls::new("connection");
     let relay = Running::for_group(&tls).await;
     let server = member().start().await.expect("node starts");

@@ -76,7 +76,7 @@ fn megabyte(topic: &str) -> Message {
 }
 
 #[test]
-fn the_index_and_the_patterns_find_what_the_filters_match() {
+fn the_subscription_index_and_covering_patterns_match_every_topic_that_a_filter_matches() {
     let (mut rng, mut total) = (Prng::new(1), 0);
     let mut text = |levels: &[&str]| {
         let count = [1, 2, 3, 3, 4, 10][rng.index(6)];
@@ -125,7 +125,7 @@ fn a_client_id_cannot_widen_its_rights_or_take_another_users_session() {
 }
 
 #[test]
-fn packet_ids_skip_one_that_is_never_acknowledged() {
+fn wrapping_packet_ids_skip_an_id_that_is_still_unacknowledged() {
     let (mut state, publisher) = start();
     let link = subscriber(&mut state, "reader", "a");
     for number in 0..66_000 {
@@ -139,7 +139,7 @@ fn packet_ids_skip_one_that_is_never_acknowledged() {
 }
 
 #[test]
-fn stalled_subscribers_are_bounded_and_cost_a_healthy_one_nothing() {
+fn queues_of_stalled_subscribers_are_bounded_and_a_healthy_subscriber_loses_nothing() {
     let (mut state, publisher) = start();
     let healthy = subscriber(&mut state, "healthy", "#");
     let mut stalled = Vec::new();
@@ -193,7 +193,7 @@ fn empty_offline_sessions_are_evicted_before_one_with_queued_messages() {
 }
 
 #[test]
-fn a_message_counts_while_stalled_connections_write_it() {
+fn a_message_counts_towards_queued_bytes_until_stalled_connections_have_written_it() {
     for retain in [false, true] {
         let (mut state, publisher) = start();
         let large = Message { qos: 0, retain, ..megabyte("a") };
@@ -222,7 +222,7 @@ fn sleeper(state: &mut State, login: Connect, filter: &str, qos: u8) {
 }
 
 #[test]
-fn the_charge_for_queues_is_within_a_quarter_of_their_real_memory() {
+fn the_accounted_queue_memory_is_within_a_quarter_of_the_real_allocation() {
     for seed in spinglass_testbed::seeds(0..16) {
         let (mut rng, (mut state, _)) = (Prng::new(seed), start());
         sleeper(&mut state, persistent("reader"), "a", 1);
@@ -254,7 +254,7 @@ fn at_the_total_queue_limit_the_user_with_the_most_queued_loses_sessions() {
 }
 
 #[test]
-fn each_limit_of_a_user_refuses_only_that_user_and_recovers() {
+fn per_user_limits_refuse_only_that_user_and_only_until_its_usage_drops() {
     let (mut state, other) = start();
     let limits = UserLimits {
         connections: Some(1),

@@ -239,7 +239,7 @@ impl World {
 }
 
 #[test]
-fn the_published_state_follows_the_declared_one() {
+fn published_services_match_their_declarations_under_random_edits_and_restarts() {
     let seeds = spinglass_testbed::seeds(0..300);
     for seed in seeds {
         println!("seed {seed}");

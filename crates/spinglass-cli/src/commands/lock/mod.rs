@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timeouts_have_units_or_are_seconds() {
+    fn lock_timeouts_parse_with_units_or_as_plain_seconds() {
         let valid = [("0", 0), ("0s", 0), ("0.5", 500), ("250ms", 250), ("1m30s", 90_000)];
         for (text, milliseconds) in valid {
             assert_eq!(parse_timeout(text).unwrap(), Duration::from_millis(milliseconds), "{text}");

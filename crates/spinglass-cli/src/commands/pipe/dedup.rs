@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn gaps_of_unknown_topics_do_not_hide_each_other() {
+    fn gap_notices_for_unnamed_topics_under_a_pattern_are_not_deduplicated() {
         let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
         let (topic, from) = ("t/#".into(), "a".into());
         let what = DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1 };

@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whole_levels_count_as_wildcards() {
+    fn nats_wildcards_are_translated_only_when_they_form_a_whole_topic_level() {
         for (subject, pattern) in
             [("a.*", "a/+"), ("a.*.b.>", "a/+/b/#"), (">", "#"), ("a/*", "a/+")]
         {

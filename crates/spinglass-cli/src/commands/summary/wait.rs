@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_is_within_itself_and_those_above() {
+    fn a_zone_is_within_itself_and_its_ancestors() {
         assert!(is_within("/usa", "/") && is_within("/", "/") && is_within("/usa/ny", "/usa"));
         assert!(!is_within("/usable", "/usa") && !is_within("/", "/usa"));
     }

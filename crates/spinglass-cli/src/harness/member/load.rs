@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_wait_for_their_batch() {
+    fn batched_messages_are_not_sent_before_their_tick() {
         let batches = Emission { tick: Duration::from_millis(5), ..STEADY };
         let (_, taken, before_ns) = run(Taking::default(), batches);
         // Ten messages are due in each tick.
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn an_eager_sender_stops_in_time_and_reports_how_long_it_was_held_back() {
+    fn an_unpaced_sender_stops_at_its_time_limit_and_reports_backpressure_delay() {
         let slow = Taking { pause: Duration::from_millis(2), ..Taking::default() };
         let (published, taken, _) = run(slow, Emission::eager(3, 100, 0.03));
         assert!((1..=16).contains(&published.count), "{}", published.count);

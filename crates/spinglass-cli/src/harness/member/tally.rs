@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reported_miss_differs_from_an_unreported_one() {
+    fn missing_messages_without_a_gap_notice_are_counted_separately() {
         let mut counting = counting();
         counting.on_message(&message(Kind::Counted, 0, b""), 20);
         counting.on_gap(3);

@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn an_agent_that_has_moved_to_another_network_returns_at_once() {
+    fn a_removed_agent_may_rejoin_at_once_after_an_address_change() {
         let mut health = after_silence(25);
         health.on_removed();
         assert!(!health.may_return(10));

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn the_observer_and_subject_relations_are_inverse() {
+    fn an_agent_probes_exactly_the_agents_that_count_it_as_an_observer() {
         let agents = agents(40);
         for subject in &agents {
             let observers = observers(*subject, agents.iter().copied(), RINGS);

@@ -403,7 +403,7 @@ mod tests {
     }
 
     #[test]
-    fn forwarder_votes_are_weighted_by_their_subtrees() {
+    fn overload_reports_of_forwarders_are_weighted_by_the_members_they_serve() {
         assert!(!votes(&[1, 2], 2).are_overloaded(), "two may sleep");
         let all = votes(&[1, 2, 3], 2);
         assert!(all.are_overloaded());
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unanswered_pace_request_counts_as_overload_without_a_rate() {
+    fn an_unanswered_flow_control_request_counts_as_overload_of_unknown_capacity() {
         let mut feedback = Feedback::new(Prng::new(1));
         feedback.note_subscribers(1, 1);
         let ask =

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fair_rate_divides_the_intake_among_backlogged_senders() {
+    fn the_fair_rate_divides_the_receive_rate_among_backlogged_senders() {
         let mut intake = Intake::new(10);
         let ask = |rate, wants_more| PaceAsk { mark: 0, rate, wants_more };
         intake.on_ask(id(1), &ask(500, true), 10);
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_calm_member_reports_the_mean_of_senders_that_compete() {
+    fn a_receiver_that_keeps_up_reports_the_mean_rate_of_competing_senders() {
         let mut intake = Intake::new(30);
         let mut ask = |sender, rate, wants_more, packets| {
             (0..packets).for_each(|_| intake.note(id(sender), 1, CALM, 30));
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_that_come_late_by_dissemination_are_not_lost() {
+    fn reordered_packets_do_not_count_towards_the_loss_rate() {
         let mut intake = Intake::new(1);
         let hole = Arrival { expected: 2, missed: 1, is_late: false };
         let late = Arrival { expected: 0, missed: 0, is_late: true };

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pace_report_is_no_larger_than_its_request() {
+    fn a_flow_control_report_is_no_larger_than_its_request() {
         let (mut ask, mut report) = (Vec::new(), Vec::new());
         PaceAsk { mark: 1, rate: 2, wants_more: true }.encode(&mut ask);
         PaceReport { mark: 1, strains: 1, level: 2, lost: 3, behind: 4 }.encode(&mut report);

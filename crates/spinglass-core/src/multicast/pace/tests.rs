@@ -271,7 +271,7 @@ fn a_slow_minority_of_receivers_does_not_slow_the_sender() {
 }
 
 #[test]
-fn senders_that_start_one_after_another_get_equal_parts() {
+fn senders_that_start_one_after_another_converge_to_equal_rates() {
     for seed in 0..10 {
         let starts = (0..8).map(|sender| sender * SECOND).collect();
         let seen = run(&Setup { starts, seed, ..Setup::default() }, 40 * SECOND);
@@ -302,7 +302,7 @@ fn a_sender_follows_a_capacity_that_falls_and_returns() {
 }
 
 #[test]
-fn members_without_pace_support_do_not_affect_the_rate() {
+fn receivers_without_flow_control_support_do_not_limit_the_send_rate() {
     let late = |receivers, is_old, capacity| {
         let setup = Setup { receivers, is_old, capacity, ..Setup::default() };
         used(&run(&setup, 20 * SECOND)[5 * SECOND as usize..], 20 * MB)
@@ -314,7 +314,7 @@ fn members_without_pace_support_do_not_affect_the_rate() {
 }
 
 #[test]
-fn a_sender_starts_at_the_ceiling_and_adapts_to_its_only_receiver() {
+fn a_sender_with_one_receiver_starts_at_the_maximum_rate_and_then_adapts() {
     let setup = Setup { receivers: 1, capacity: |_, _| 80 * MB, ..Setup::default() };
     assert!(run(&setup, 10 * SECOND).iter().all(|it| it.rates == [CEILING]));
     let slow = Setup { capacity: |_, _| 20 * MB, ..setup };
@@ -338,7 +338,7 @@ fn rates(start: u64, votes: Votes, rounds: u32) -> Vec<u64> {
 }
 
 #[test]
-fn the_rate_leaps_only_while_members_answer_at_once() {
+fn the_send_rate_doubles_only_while_receivers_answer_promptly() {
     let idle = Votes { prompt: 31, ..Votes::default() };
     assert_eq!(rates(MB, idle, 5), [2, 4, 8, 12, 16].map(|mb| mb * MB));
     for busy in [Votes { prompt: 20, ..idle }, Votes { is_feeder_busy: true, ..idle }] {
@@ -347,7 +347,7 @@ fn the_rate_leaps_only_while_members_answer_at_once() {
 }
 
 #[test]
-fn a_fast_stream_keeps_queues_short() {
+fn queueing_delay_limits_the_rate_of_a_fast_sender_but_not_of_a_slow_one() {
     let queued = |ms| Votes { queued: Duration::from_millis(ms), ..Votes::default() };
     assert_eq!(rates(64 * MB, queued(2), 9), [64 * MB; 9]);
     assert!((19 * MB..23 * MB).contains(&rates(64 * MB, queued(20), 99)[98]));

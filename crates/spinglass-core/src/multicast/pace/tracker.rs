@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_delay_of_a_majority_or_of_its_feeders_counts() {
+    fn only_delay_at_most_receivers_or_their_forwarders_lowers_the_send_rate() {
         let undisturbed = rate_after(2 * FAST, 0, &[]);
         assert!(undisturbed > 16 * FAST);
         assert_eq!(rate_after(2 * FAST, 2, &[2, 3, 4].map(address)), undisturbed);
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn delay_does_not_lower_a_slow_rate() {
+    fn queueing_delay_does_not_slow_a_sender_below_the_fast_stream_threshold() {
         assert_eq!(rate_after(FAST / 2, 5, &[]), FAST / 2);
     }
 }

@@ -163,7 +163,7 @@ fn recorded_directives_round_trip() {
 }
 
 #[test]
-fn arguments_that_calls_refuse_leave_the_recording_readable() {
+fn oversized_call_arguments_leave_the_recording_readable() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let mut bytes = Vec::new();
     let huge = Bytes::from(alloc::vec![0; 18 << 20]);
@@ -178,7 +178,7 @@ fn arguments_that_calls_refuse_leave_the_recording_readable() {
 }
 
 #[test]
-fn a_truncated_entry_differs_from_a_damaged_one() {
+fn a_truncated_recording_entry_is_distinguished_from_a_corrupt_one() {
     let mut bytes = Vec::new();
     Entry::Topic("news/ithaca".into()).encode(&mut bytes);
     assert!(!is_cut_off(&bytes) && !is_cut_off(&[]), "nothing is missing");

@@ -228,7 +228,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn names_match_segment_by_segment() {
+    fn name_patterns_match_spiffe_ids_segment_by_segment() {
         let matches = |pattern: &str, name| {
             let pattern = NamePattern::parse(pattern).unwrap();
             pattern.matches(&SpiffeId::parse(name).unwrap())

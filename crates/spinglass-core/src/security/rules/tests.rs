@@ -103,7 +103,7 @@ proptest! {
     }
 
     #[test]
-    fn a_rule_added_at_the_end_changes_no_decision(
+    fn appending_a_rule_does_not_override_earlier_matching_rules(
         rules in proptest::collection::vec((any::<bool>(), any_action()), 0..6),
         topic in "[a-c]/[a-c]",
     ) {

@@ -261,7 +261,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_overloaded_fetcher_keeps_to_the_base_budget() {
+    fn an_overloaded_agent_limits_object_downloads_to_the_base_byte_budget() {
         let source = Source::new(SocketAddr::from(([127, 0, 0, 1], 1)), Instant::default());
         let allowance = Allowance { round: 0, limit: 1 << 20, spent: BASE_BYTES_PER_ROUND - 9 };
         assert_eq!([false, true].map(|it| allowance.left(&source, it)), [1 << 19, 9]);

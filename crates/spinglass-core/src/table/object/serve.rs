@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn greedy_fetchers_stay_within_the_budget() {
+    fn object_uploads_to_greedy_downloaders_stay_within_the_byte_budget() {
         let mut server = Server::new(LIMIT);
         let first = granted(&mut server, 0, true);
         assert!((LIMIT * 9 / 20..=LIMIT / 2).contains(&first), "{first}");
@@ -187,13 +187,13 @@ mod tests {
     }
 
     #[test]
-    fn without_spare_capacity_only_the_base_budget_is_granted() {
+    fn without_spare_capacity_object_uploads_get_only_the_base_byte_budget() {
         let bytes = granted(&mut Server::new(LIMIT), 0, false);
         assert!((1..=BASE_BYTES_PER_ROUND / 2).contains(&bytes), "{bytes}");
     }
 
     #[test]
-    fn the_queues_are_bounded_and_expire() {
+    fn object_upload_queues_are_bounded_and_their_entries_expire() {
         let mut server = Server::new(1 << 30);
         (0..1100).for_each(|port| flood(&mut server, port));
         server.check_invariants();

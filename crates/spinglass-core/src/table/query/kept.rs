@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_split_into_equal_pieces_except_the_last() {
+    fn query_responses_are_split_into_equal_fragments_with_a_shorter_last_one() {
         let mut kept = Kept::default();
         keep(&mut kept, 1, 2000, Instant::START);
         let (_, pieces) = kept.pieces((ASKER, 1), 0..8, 900).unwrap();

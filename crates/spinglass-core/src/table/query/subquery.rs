@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_contact_to_react_is_kept_however_late_it_is() {
+    fn a_subquery_sticks_to_the_first_contact_that_replies_even_after_a_timeout() {
         let mut subquery = subquery(3);
         (8..11).for_each(|number| assert_eq!(subquery.on_due(number, Instant::START), Next::Ask));
         assert_eq!(subquery.number, 7);

@@ -775,7 +775,7 @@ mod tests {
     const DATAGRAM: u64 = 1200;
 
     #[test]
-    fn a_receiver_that_still_sends_is_silent_only_after_many_requests() {
+    fn a_peer_that_sends_but_never_acks_gets_more_retries_before_an_outage_is_declared() {
         let requests_until_silent = |is_active| {
             let mut now = Instant::START;
             let mut window = Window::new(DATAGRAM, &CommonLoss::default(), now);
@@ -794,7 +794,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_link_keeps_its_old_packets_while_a_few_answers_are_lost() {
+    fn a_saturated_path_keeps_old_queued_packets_until_many_acks_in_a_row_are_lost() {
         let (mut now, mut common) = (Instant::START, CommonLoss::default());
         let mut window = Window::new(DATAGRAM, &common, now);
         let flow = FlowId::new(StreamId::default(), PacketKind::Spread);
@@ -821,7 +821,7 @@ mod tests {
     /// Simulates a receiver whose own traffic congests the return path, so that all acknowledgments
     /// are lost for two seconds.
     #[test]
-    fn requests_for_urgent_data_do_not_back_off_while_the_receiver_sends() {
+    fn ack_requests_for_urgent_data_back_off_less_while_the_receiver_is_sending() {
         let requests = |is_active| {
             let (mut now, mut common) = (Instant::START, CommonLoss::default());
             let mut window = Window::new(DATAGRAM, &common, now);
@@ -849,7 +849,7 @@ mod tests {
     }
 
     #[test]
-    fn an_idle_path_keeps_its_count_of_subscribers() {
+    fn an_idle_path_remembers_the_subscriber_count_that_its_receiver_reported() {
         let (now, mut common, stream) =
             (Instant::START, CommonLoss::default(), StreamId::default());
         let mut window = Window::new(DATAGRAM, &common, now);

@@ -373,7 +373,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn added_frames_encode_to_the_bytes_that_they_were_read_from() {
+    fn newer_frame_types_round_trip_and_are_unknown_to_the_legacy_parser() {
         let (mut rng, mut accepted) = (crate::Prng::new(1), [0; 5]);
         for _ in 0..100_000 {
             let (offset, length) = (rng.index(5), rng.index(100));

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_persistent_sender_is_reported_until_it_is_silent() {
+    fn a_persistent_sender_with_the_wrong_key_is_reported_until_it_stops_sending() {
         let mut strangers = Strangers::default();
         for (counter, round) in [(1, 10), (2, 20), (3, 59)] {
             strangers.note(refused(1, counter), address(1), round);
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn strays_replays_and_floods_are_not_reported_and_mask_no_persistent_sender() {
+    fn replays_and_floods_neither_cause_nor_hide_a_wrong_key_report() {
         let mut strangers = Strangers::default();
         strangers.note(refused(7, 0), address(7), 0);
         for round in 0..100 {

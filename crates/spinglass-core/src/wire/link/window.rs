@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_boot_is_tracked_over_the_whole_window() {
+    fn a_busy_senders_replay_window_grows_to_full_size() {
         let mut window = Window::default();
         for counter in (0..20_000).step_by(2) {
             assert!(!window.contains(counter));

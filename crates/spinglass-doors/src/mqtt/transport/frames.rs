@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fragments_around_a_ping_are_joined_however_they_arrive() {
+    fn fragments_around_a_ping_are_reassembled_at_every_read_size() {
         let bytes = b"\x02\x85\x01\x02\x03\x04`````\x89\x81\0\0\0\0p\x80\x81\0\0\0\0z";
         for size in 1..=bytes.len() {
             let (mut frames, mut data) = (Frames::default(), Vec::new());
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn text_and_invalid_frames_close_with_their_code() {
+    fn text_and_invalid_frames_close_the_websocket_with_the_matching_code() {
         let cases: [(&[u8], u16); 4] = [
             (b"\x81\x80\0\0\0\0", 1003),
             (b"\x82\x00", 1002),

@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn only_rows_of_agents_and_zones_may_have_more_attributes() {
+    fn unknown_columns_count_as_attributes_only_in_tables_of_agents_and_zones() {
         let of = |sql: &str, column: &str| attribute(column, &tokens(sql), &shapes());
         assert_eq!(of("SELECT 1 FROM hosts WHERE \"Rack\" = 1", "Rack").unwrap(), "rack");
         assert_eq!(of("SELECT h.rack FROM hosts AS h", "h.rack").unwrap(), "rack");

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patterns_match_as_in_sql() {
+    fn like_and_ilike_honor_wildcards_escapes_and_nulls() {
         let connection = Connection::open_in_memory().unwrap();
         load(&connection, FunctionFlags::SQLITE_UTF8).unwrap();
         let holds = |condition: &str| -> Result<Option<bool>> {

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn quoted_texts_take_the_type_of_the_other_side() {
+    fn string_literals_take_the_type_of_the_value_they_are_compared_with() {
         for (from, to) in [
             ("own = 'true'", "own = true"),
             ("'f' <> own", "false <> own"),
@@ -189,7 +189,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_statement_is_typed_or_refused(
+        fn type_inference_does_not_panic_on_arbitrary_statements(
             words in prop::collection::vec(prop::sample::select(vec![
                 "select", "own", "cpus", "since", "as", "'1'", "'t'", "$1", "array", "cast", "case",
                 "when", "then", "end", "in", "any", "between", "and", "is", "not", "distinct",

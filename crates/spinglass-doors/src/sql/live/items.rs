@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pattern_covers_all_topics_of_a_condition() {
+    fn equality_and_like_conditions_convert_to_a_covering_topic_pattern() {
         for (text, is_like, expected) in [
             ("a/b_c", false, Some("a/b_c")),
             ("a/#", false, None),

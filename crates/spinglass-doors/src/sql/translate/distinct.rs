@@ -168,14 +168,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nesting_in_a_sort_direction_is_refused() {
+    fn distinct_on_rejects_a_subquery_after_asc_or_desc() {
         let sql = "SELECT DISTINCT ON (a) a ORDER BY a DESC (SELECT DISTINCT ON (a) a)";
         assert_eq!(without_distinct_on(&tokens(sql)).unwrap_err().code, "42601");
     }
 
     proptest! {
         #[test]
-        fn output_is_linear_in_any_input(
+        fn the_distinct_on_rewrite_grows_at_most_linearly_with_its_input(
             sql in "(select distinct on \\(|(from|order by|desc|limit|union|end|[a1,.*()]) ){0,40}"
         ) {
             let input = tokens(&sql);

@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nulls_are_larger_than_all_values() {
+    fn order_by_is_rewritten_to_sort_nulls_as_the_largest_values() {
         for (from, to) in [
             ("ORDER BY a", "ORDER BY a NULLS LAST"),
             (

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn elements_have_the_type_of_the_array() {
+    fn array_literals_parse_by_element_type_and_malformed_ones_are_rejected() {
         for (text, element, json) in [
             ("{1.5,2}", Type::FLOAT8, "[1.5,2.0]"),
             ("{t,f,NULL}", Type::BOOL, "[true,false,null]"),

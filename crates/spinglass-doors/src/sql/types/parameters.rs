@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_are_read_in_every_form() {
+    fn text_and_binary_parameters_decode_and_invalid_ones_are_rejected() {
         assert_eq!(binary(&[0, 7], &Type::INT2), Some(Cell::Integer(7)));
         assert_eq!(binary(&[0, 7], &Type::INT4), None);
         assert_eq!(parameter(b"TRUE", &Type::BOOL, false), Some(Cell::Integer(1)));
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn identifiers_addresses_and_zoned_times_become_texts() {
+    fn binary_uuid_inet_and_timetz_parameters_decode_to_text() {
         let text = |text: &str| Some(Cell::Text(text.into()));
         let id =
             [0x12, 0x3e, 0x45, 0x67, 0xe8, 0x9b, 0x12, 0xd3, 0xa4, 0x56, 0x42, 0x66, 0, 0, 0, 1];
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_without_a_type_is_a_number_only_if_it_is_written_as_one() {
+    fn an_untyped_parameter_is_a_number_or_boolean_only_in_canonical_form() {
         for (text, of) in [
             ("5", Type::INT8),
             ("-0.25", Type::FLOAT8),
@@ -452,7 +452,7 @@ mod tests {
         /// Reads values of every type that has an OID, from valid and invalid bytes. The length of
         /// the result is limited in proportion to the number of bytes.
         #[test]
-        fn any_value_of_any_type_is_read_or_refused(
+        fn decoding_arbitrary_parameter_bytes_never_panics_and_has_bounded_output(
             oid in 0_u32..4600,
             words_of in prop::collection::vec(prop_oneof![
                 Just(i32::MAX), Just(i32::MIN), -2..8_i32, 16..26_i32, Just(1007), any::<i32>(),

@@ -46,7 +46,7 @@ fn run<T: 'static>(
 
 /// At 128 kbit/s, the 1 MB value alone takes 62 s to cross the link.
 #[test]
-fn a_large_read_outlasts_every_timeout_and_small_ones_overtake_it() {
+fn a_large_read_over_a_slow_link_neither_times_out_nor_blocks_small_reads() {
     let client = (1, VotingRole::Client);
     let (took, slowest) = run((1, &link(128, 80, 0.0)), client, async |_, store| {
         sleep(10 * S).await;

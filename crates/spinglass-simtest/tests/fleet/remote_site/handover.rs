@@ -10,7 +10,7 @@ use super::{REMOTE, SEED, simulation, start};
 const S: Duration = Duration::from_secs(1);
 
 #[test]
-fn the_last_keeper_waits_for_a_distant_successor() {
+fn the_last_voter_hands_the_store_over_to_a_distant_successor_before_leaving() {
     for (seed, round_trip_ms) in (0..).zip([10, 300, 600, 1_000, 2_000]) {
         let (simulation, _) = simulation(seed, 2, Duration::from_millis(round_trip_ms));
         let is_kept = simulation.block_on(async {

@@ -48,7 +48,7 @@ fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole
 /// A store's leader with fewer than five voting replicas keeps looking for more, unless the voters
 /// are configured as servers.
 #[test]
-fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
+fn a_voter_vacancy_that_no_member_can_fill_adds_almost_no_idle_traffic() {
     let (_, without_vacancy) = measure(&[CLIENT, SERVER, SERVER, SERVER, PROGRAM], true);
     let (_, with_vacancy) = measure(&[CLIENT, AUTO, AUTO, AUTO, PROGRAM], true);
     assert!(with_vacancy < 1.15 * without_vacancy);
@@ -56,7 +56,7 @@ fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
 
 /// Also prints the monthly idle traffic for each store role, which the manual quotes.
 #[test]
-fn each_role_stays_within_its_budget() {
+fn the_idle_traffic_of_each_store_role_stays_within_its_monthly_budget() {
     let budgets: [(&[_], _, _, _); 5] = [
         (&[AUTO; 4], false, StoreRole::None, 5.8),
         (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 7.1),

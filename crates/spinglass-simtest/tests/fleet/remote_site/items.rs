@@ -36,7 +36,7 @@ async fn list() -> usize {
 /// The link is too narrow to carry the announcements of all 200 topics within the time that the
 /// querying member waits for them.
 #[test]
-fn a_complete_answer_has_the_items_of_all_topics() {
+fn an_item_query_marked_complete_has_the_items_of_all_topics_despite_a_narrow_link() {
     let mut counts = Vec::new();
     for seed in seeds(0..3) {
         for (round_trip, loss) in [(80 * MS, 0.0), (600 * MS, 0.02)] {

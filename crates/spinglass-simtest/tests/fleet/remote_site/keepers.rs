@@ -12,7 +12,7 @@ const S: Duration = Duration::from_secs(1);
 const MACHINES: usize = 8;
 
 #[test]
-fn a_remote_keeper_is_not_replaced_for_a_lost_message() {
+fn a_remote_voting_replica_is_not_replaced_because_of_packet_loss() {
     for seed in spinglass_testbed::seeds(0..2) {
         let link = Link { round_trip: Duration::from_millis(600), loss: 0.05, ..Link::default() };
         let (is_keeper, views) = simulation_with(seed, MACHINES, &link).block_on(async {
@@ -49,7 +49,7 @@ fn a_remote_keeper_is_not_replaced_for_a_lost_message() {
 /// Each site has a candidate for creating the store, whose announcements (beacons) take long to
 /// reach the other site.
 #[test]
-fn two_sites_that_begin_to_write_at_once_found_one_store() {
+fn two_distant_sites_that_begin_to_write_at_once_create_only_one_store() {
     let has_one_store = |seed| {
         let link = Link { round_trip: Duration::from_millis(1_080), loss: 0.1, ..Link::default() };
         simulation_with(seed, 2, &link).block_on(async move {

@@ -90,7 +90,7 @@ fn cut_off_holder(seed: u64, round_trip: Duration, role: VotingRole) -> (Duratio
 }
 
 #[test]
-fn a_holder_with_a_longer_lease_still_gives_up_first() {
+fn a_holder_with_a_longer_lease_loses_its_lock_before_it_is_granted_again() {
     let (replica, client) = (VotingRole::Auto, VotingRole::Client);
     let cases = [(2, replica, 4), (600, replica, 12), (1080, replica, 20), (600, client, 12)];
     for (seed, (round_trip_ms, role, held_seconds)) in (0..).zip(cases) {

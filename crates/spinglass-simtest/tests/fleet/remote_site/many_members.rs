@@ -47,7 +47,7 @@ async fn receive(node: &Node, count: u32, interval: Duration) -> Duration {
 /// Each subscriber is alone in its region, so eight copies of each message are sent at once. They
 /// use an eighth of the link's capacity, but its queue holds only one copy.
 #[test]
-fn a_short_queue_does_not_drop_the_copies_of_a_light_stream() {
+fn a_low_rate_stream_to_many_regions_stays_fast_despite_a_short_link_queue() {
     const MESSAGES: u32 = 60;
     let slowest = simulation_with(1, 9, &link(256, 10 * MS)).block_on(async {
         drop(spawn(REMOTE, async {

@@ -91,7 +91,7 @@ impl Overload {
 }
 
 #[test]
-fn many_topics_that_overload_a_link_lose_nothing() {
+fn no_message_is_lost_when_many_topics_together_overload_a_link() {
     let links = [(256, 600), (256, 20), (1_000, 300), (4_000, 80)];
     let queues = [(10, 0.0), (100, 0.02), (1_000, 0.0)];
     let mut failed = Vec::new();

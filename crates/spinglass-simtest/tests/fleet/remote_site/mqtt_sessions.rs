@@ -72,7 +72,7 @@ async fn count_sessions(machine: usize) -> usize {
 }
 
 #[test]
-fn thousands_of_sessions_are_handed_over_across_a_long_path() {
+fn thousands_of_mqtt_sessions_are_handed_over_across_a_high_latency_link() {
     let taken = simulation_with(1, 2, &link(700, 20_000)).block_on(async {
         drop(spawn(SEED, fill_and_stop(2_000, 20, 20 * S)));
         spawn(REMOTE, count_sessions(REMOTE)).await.unwrap()
@@ -81,7 +81,7 @@ fn thousands_of_sessions_are_handed_over_across_a_long_path() {
 }
 
 #[test]
-fn a_successor_behind_a_narrow_link_does_not_delay_the_handover_to_a_near_one() {
+fn a_broker_behind_a_narrow_link_does_not_delay_session_handover_to_a_near_one() {
     let taken = simulation_with(1, 3, &link(200, 256)).block_on(async {
         drop(spawn(SEED, fill_and_stop(100, 9_000, S)));
         let [far, near] = [REMOTE, 2].map(|machine| spawn(machine, count_sessions(machine)));
@@ -157,7 +157,7 @@ fn the_agents_of_a_region_fetch_missed_messages_across_their_link_once() {
 }
 
 #[test]
-fn a_shared_subscription_gets_the_messages_of_an_agent_that_did_not_know_it_once() {
+fn a_shared_subscription_gets_each_message_once_even_from_a_broker_unaware_of_it() {
     let received = simulation_with(1, 2, &link(50, 4_000)).block_on(async {
         let first_run = spawn(REMOTE, async {
             let (node, broker) = start_broker(REMOTE).await;

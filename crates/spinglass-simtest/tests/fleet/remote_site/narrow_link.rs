@@ -102,7 +102,7 @@ fn write_and_read(link: Link, role: VotingRole, count: usize, bytes: usize) -> O
 }
 
 #[test]
-fn a_remote_keeper_catches_up_after_large_writes_and_delays_no_local_one() {
+fn a_remote_voter_catches_up_after_large_writes_without_delaying_local_writes() {
     let cases = [(1, MEGABYTE), (20, 100_000), (200, 10_000)];
     let is_well =
         |(count, bytes)| write_and_read(narrow_link(), VotingRole::Auto, count, bytes).is_well();
@@ -112,7 +112,7 @@ fn a_remote_keeper_catches_up_after_large_writes_and_delays_no_local_one() {
 /// The last packets of the writes are queued for the link for longer than any member buffers them
 /// for repair.
 #[test]
-fn a_remote_keeper_catches_up_over_a_lossy_link() {
+fn a_remote_voting_replica_catches_up_over_a_lossy_link() {
     let link = || Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
     let cases = [(1, MEGABYTE), (20, 100_000), (200, 10_000)];
     let times =
@@ -123,7 +123,7 @@ fn a_remote_keeper_catches_up_over_a_lossy_link() {
 /// On this link, transmitting one datagram takes longer than the idle time after which a stream's
 /// last packet is announced.
 #[test]
-fn a_remote_keeper_catches_up_over_the_narrowest_link() {
+fn a_remote_voting_replica_catches_up_over_a_250_kbit_link() {
     let link = Link { is_duplex: true, queue: Some(100 * MS), loss: 0.01, ..narrow_link() };
     let outcomes = [(10, 100_000), (1, MEGABYTE), (100, 10_000)].map(|(count, bytes)| {
         let link = Link { byte_time: 4 * BYTE_TIME, ..link.clone() };
@@ -138,7 +138,7 @@ fn a_remote_client_reads_a_large_value_and_delays_no_local_write() {
 }
 
 #[test]
-fn a_topic_that_waits_for_the_link_delays_no_write() {
+fn a_topic_backlogged_on_a_narrow_link_does_not_delay_local_store_writes() {
     let publish = async |node: &Node, _: &Store| {
         let topic = node.topic("bulk");
         for number in 0..3 {
@@ -152,7 +152,7 @@ fn a_topic_that_waits_for_the_link_delays_no_write() {
 /// The publisher's rate limit keeps its send queue, which both topics share, from ever becoming
 /// empty.
 #[test]
-fn large_messages_for_the_link_get_their_turn_beside_a_busy_local_topic() {
+fn a_busy_local_topic_does_not_starve_large_messages_for_a_remote_subscriber() {
     let link = narrow_link();
     let has_arrived = simulation_with(1, 3, &link).block_on(async {
         drop(spawn(2, async {
@@ -207,12 +207,12 @@ fn close_within(deadline: Duration, is_cut_off: bool) -> [bool; 3] {
 }
 
 #[test]
-fn a_closing_publisher_stays_while_the_link_takes_its_last_message() {
+fn closing_a_publisher_waits_until_its_last_message_has_crossed_a_slow_link() {
     assert_eq!(close_within(30 * S, false), [true; 3]);
 }
 
 #[test]
-fn a_close_fails_if_packets_still_wait_for_the_link() {
+fn closing_a_publisher_fails_if_packets_are_still_queued_at_the_deadline() {
     assert_eq!(close_within(3 * S, false)[..2], [false, true]);
 }
 
@@ -224,7 +224,7 @@ fn a_close_succeeds_although_packets_wait_for_a_dead_subscriber() {
 /// Serving each of the 100 backlogged topics once takes the link a second, which a store write must
 /// not wait for.
 #[test]
-fn the_store_overtakes_many_topics_that_wait_for_the_link() {
+fn store_writes_overtake_many_topics_that_are_backlogged_on_a_narrow_link() {
     let link = Link { is_duplex: true, queue: Some(100 * MS), ..narrow_link() };
     let mut times = simulation_with(1, 2, &link).block_on(async {
         drop(start_node(REMOTE, Some(VotingRole::Auto), async |node, store| {
@@ -297,7 +297,7 @@ async fn receive(mut subscription: Subscription, count: u8) {
 }
 
 #[test]
-fn all_keepers_keep_their_locks_while_a_large_write_crosses_a_lossy_link() {
+fn all_voters_keep_their_locks_while_a_large_write_crosses_a_lossy_link() {
     for (seed, writer) in (0..).zip([SEED, REMOTE]) {
         let link = Link {
             round_trip: 80 * MS,

@@ -55,7 +55,7 @@ fn a_dropped_member_rejoins_before_its_group_counts_as_abandoned() {
 }
 
 #[test]
-fn a_slow_join_does_not_found_a_second_group() {
+fn a_slow_join_of_an_ordered_topic_does_not_create_a_second_group() {
     for seed in spinglass_testbed::seeds(0..4) {
         let (simulation, link) = simulation(seed, 3, Duration::from_millis(20));
         let (members, revisions) = simulation.block_on(async move {
@@ -83,7 +83,7 @@ fn a_slow_join_does_not_found_a_second_group() {
 /// Each leader that leaves causes an election, which pauses the ordered group at this round trip of
 /// 700 ms.
 #[test]
-fn keepers_that_leave_together_let_the_last_member_keep_its_group() {
+fn the_last_member_can_still_publish_in_order_after_the_other_voters_leave_together() {
     for seed in spinglass_testbed::seeds(0..8) {
         let (simulation, _) = simulation(seed, 4, Duration::from_millis(700));
         let positions = simulation.block_on(async move {

@@ -73,7 +73,7 @@ fn a_large_request_crosses_slow_lossy_and_long_links() {
 }
 
 #[test]
-fn requests_and_a_bulk_stream_share_a_link() {
+fn requests_and_a_bulk_stream_share_a_link_without_starving_each_other() {
     let round_trip = 80 * MS;
     let byte_time = Duration::from_nanos(800);
     let link = Link { round_trip, byte_time, is_duplex: true, ..Link::default() };

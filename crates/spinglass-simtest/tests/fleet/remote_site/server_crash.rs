@@ -50,7 +50,7 @@ fn with_each_crash<T: 'static>(
 }
 
 #[test]
-fn a_client_keeps_its_lock_if_an_upload_has_just_filled_the_queue() {
+fn a_remote_client_keeps_its_lock_when_a_server_crashes_while_its_uplink_is_congested() {
     let are_kept = with_each_crash((80 * MS, S), async |store| {
         let lock = store.lock("lock", false, None).await.unwrap();
         let Locked::Held(guard) = lock else { panic!("the lock is free") };
@@ -76,7 +76,7 @@ fn a_write_to_a_lost_server_fails_early_and_the_next_one_succeeds() {
 /// The remote voting replica responds to the leader, but needs a minute to fetch the writes that it
 /// has missed.
 #[test]
-fn the_status_shows_an_outage_while_the_only_other_keeper_catches_up() {
+fn the_store_reports_no_quorum_while_its_only_other_voter_catches_up() {
     let link = Link { round_trip: 80 * MS, byte_time: 8 * MS / 1_000, ..Link::default() };
     let states = simulation_with(1, 3, &link).block_on(async move {
         [REMOTE, 2].into_iter().for_each(start_server);

@@ -158,7 +158,7 @@ fn crc(bytes: &[u8]) -> u16 {
 }
 
 #[tokio::test]
-async fn frames_are_read_back_and_mutated_ones_refused() {
+async fn c37_frames_round_trip_and_truncated_or_corrupted_ones_are_rejected() {
     assert_eq!(crc(b"123456789"), 0x29B1);
     let reading = Reading { volts: 2e5, radians: -0.5, hz: 59.9, hz_per_second: 0.1 };
     let data = Frame::data(7, Duration::from_secs(1), reading);

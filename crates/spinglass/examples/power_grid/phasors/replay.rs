@@ -163,7 +163,7 @@ async fn start_nodes(buses: &BTreeSet<u16>, relay_limit: u64, loss: f64) -> Resu
 }
 
 #[tokio::test]
-async fn frames_and_alarms_arrive_and_the_relay_serves_its_share() {
+async fn sensor_frames_and_alarms_arrive_and_the_relay_serves_frames_at_a_reduced_rate() {
     // Without loss: on an overloaded machine, repairs may come too late and leave gaps.
     let replay = Replay::start(2, 0.0).await.unwrap();
     let output = replay.tally.lock().await.roles[RELAY].output.unwrap();

@@ -293,13 +293,13 @@ mod tests {
     }
 
     #[test]
-    fn a_good_path_costs_one_probe_and_a_dead_member_a_few() {
+    fn an_mtu_test_sends_one_probe_on_a_good_path_and_a_few_to_a_dead_member() {
         assert_eq!(test(1200, |_| true), (None, 1200));
         assert_eq!(test(1200, |_| false), (None, 1200 + 5 * BYTES_MIN));
     }
 
     #[test]
-    fn random_loss_and_full_queues_are_no_black_holes() {
+    fn random_loss_and_full_queues_are_not_reported_as_mtu_black_holes() {
         let mut rng = Prng::new(1);
         for percent in (5..100).step_by(10).cycle().take(10_000) {
             assert_eq!(test(1200, |_| rng.index(100) >= percent).0, None);

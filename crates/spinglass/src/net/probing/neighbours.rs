@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_to_the_address_of_a_live_member_takes_no_traffic_from_it() {
+    fn a_peer_claiming_a_live_members_address_cannot_divert_its_traffic() {
         let ((mut neighbours, nonce), mut traffic) = (checking(), Ledger::default());
         let (victim, later) = (at("192.0.2.2"), Instant::START + SETTLING_TIME * 2);
         neighbours.on_confirm((PEER, victim), (nonce, at("10.0.0.2")), Instant::START);
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn offers_cause_a_bounded_number_of_checks() {
+    fn a_flood_of_address_offers_causes_a_bounded_number_of_connectivity_checks() {
         let ((mut neighbours, _), mut out) = (checking(), Vec::new());
         for port in 1..1000 {
             neighbours.on_offer(([10, 0, 0, 3], port).into(), Instant::START, &mut out);

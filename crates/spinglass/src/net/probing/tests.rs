@@ -179,7 +179,7 @@ async fn assert_local(site: &Site, one: &Member, other: &Member) {
 }
 
 #[test]
-fn neighbours_behind_any_nat_use_their_own_network() {
+fn members_behind_the_same_nat_of_any_type_communicate_over_their_lan() {
     for seed in spinglass_testbed::seeds(0..48) {
         let plan = Plan {
             hairpins: seed & 1 != 0,
@@ -203,7 +203,7 @@ fn neighbours_behind_any_nat_use_their_own_network() {
 }
 
 #[test]
-fn a_neighbour_that_restarts_is_found_again() {
+fn the_lan_route_to_a_member_behind_the_same_nat_returns_after_it_restarts() {
     for seed in spinglass_testbed::seeds(0..8) {
         let plan = Plan { filters: true, preserves_ports: seed & 1 != 0, ..Plan::default() };
         simulate(seed, plan, async move |site| {
@@ -220,7 +220,7 @@ fn a_neighbour_that_restarts_is_found_again() {
 }
 
 #[test]
-fn two_members_join_a_site_that_has_one_already() {
+fn two_members_joining_behind_a_nat_with_an_existing_member_connect_over_the_lan() {
     for seed in spinglass_testbed::seeds(0..4) {
         simulate(seed, Plan::default(), async |site| {
             let _earlier = [Member::start(0, "/a").await, Member::start(2, "/b").await];
@@ -247,7 +247,7 @@ fn neighbours_use_their_advertised_addresses_while_their_network_is_down() {
 }
 
 #[test]
-fn a_member_learns_its_outer_address_over_a_long_path() {
+fn a_member_behind_a_nat_learns_its_external_address_despite_high_latency() {
     simulate(1, Plan { delay: Duration::from_millis(1500), ..Plan::default() }, async |_| {
         let (_outside, inside) = (Member::start(0, "/a").await, Member::start(2, "/b").await);
         sleep(seconds(60)).await;
@@ -256,7 +256,7 @@ fn a_member_learns_its_outer_address_over_a_long_path() {
 }
 
 #[test]
-fn a_small_mtu_raises_an_alarm_until_it_is_gone() {
+fn a_small_path_mtu_raises_an_alarm_that_clears_when_the_mtu_recovers() {
     simulate(1, Plan::default(), async |site| {
         let (sender, receiver) = (Member::start(0, "/a").await, Member::start(1, "/a").await);
         sleep(seconds(30)).await;
@@ -277,7 +277,7 @@ fn a_small_mtu_raises_an_alarm_until_it_is_gone() {
 }
 
 #[test]
-fn an_idle_member_finds_a_small_mtu_and_forgets_it_with_its_peer() {
+fn an_idle_member_raises_the_mtu_alarm_and_clears_it_when_the_peer_dies() {
     simulate(1, Plan { limit: Some(1000), loss_percent: 5, ..Plan::default() }, async |_| {
         let (member, peer) = (Member::start(0, "/a").await, Member::start(1, "/b").await);
         sleep(seconds(30)).await;

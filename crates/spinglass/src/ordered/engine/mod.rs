@@ -796,7 +796,7 @@ mod tests {
     /// A member's second ordered group must rank below its first, which may still be running
     /// without it.
     #[test]
-    fn a_member_that_founds_again_starts_a_generation_that_yields_to_its_first() {
+    fn a_second_group_created_by_the_same_member_ranks_below_its_first() {
         let (mut engine, now) = (founder(1, None), Duration::ZERO);
         engine.yield_when_paused();
         let [first, second] = [(); 2].map(|()| {
@@ -829,7 +829,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_whose_leave_did_not_commit_returns_by_another_attempt() {
+    fn a_member_whose_leave_did_not_commit_rejoins_with_a_higher_attempt_number() {
         let ([mut leaver, other], now) = cut_pair();
         leaver.input(now, Input::Leave);
         let listed = other.member().protocol().latest().member(leaver.own).unwrap();
@@ -839,7 +839,7 @@ mod tests {
     /// Voters must check the permission to recover, since the requester may be a modified program
     /// that skips its own check.
     #[test]
-    fn a_recall_is_granted_only_to_a_member_that_may_recover() {
+    fn a_quorum_recovery_vote_is_granted_only_to_a_member_with_recovery_permission() {
         let (mut pair, now) = cut_pair();
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
@@ -881,7 +881,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_that_overtakes_its_message_costs_one_sync() {
+    fn a_log_entry_that_arrives_before_its_payload_needs_only_one_disk_sync() {
         let mut pair = [1, 2].map(|seed| founder(seed, read(&Bytes::new()).ok()));
         let mut now = Duration::ZERO;
         for _ in 0..1_000 {
@@ -949,7 +949,7 @@ mod tests {
     }
 
     #[test]
-    fn payloads_that_are_still_arriving_are_not_fetched_with_a_lost_one() {
+    fn a_fetch_requests_only_the_lost_payload_and_not_those_still_arriving() {
         let ([mut asker, holder], now) = cut_pair();
         let sender = holder.own;
         asker.paths.arriving = vec![core_id(sender)];
@@ -963,7 +963,7 @@ mod tests {
     /// A node that has not joined yet must not buffer payloads for its write-ahead log, since its
     /// join may take long to commit.
     #[test]
-    fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
+    fn a_member_that_has_not_joined_buffers_no_payloads_for_its_write_ahead_log() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));
         let (own, file) = ((Life::default(), [0; 8]), read(&Bytes::new()).unwrap());
         let mut engine = Engine::new(own, Settings::lan(), signer, 1, (0, 0), Some(file));

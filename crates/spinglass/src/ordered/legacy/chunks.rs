@@ -195,7 +195,7 @@ mod tests {
     /// Transfers a 5 MB snapshot over a 5 Mbit/s link that queues at most 0.2 s and loses one
     /// chunk.
     #[test]
-    fn a_large_state_crosses_a_slow_link() {
+    fn a_large_snapshot_transfer_completes_over_a_slow_lossy_link() {
         let (mut source, mut receiver) = (ChunkTransfer::default(), ChunkTransfer::default());
         let mut made = Snapshots::default();
         let name = made.keep(EncodedSnapshot::new(Position(0), &vec![7; 5_000_000]).unwrap());

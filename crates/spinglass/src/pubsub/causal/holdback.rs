@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_is_bounded() {
+    fn the_causal_holdback_queue_bounds_its_bytes_and_tracked_senders() {
         let mut waiting = Holdback::default();
         (0..5).for_each(|at| waiting.take(START, cause(at, 0, &[(99, 0)]), BYTES_MAX / 4, at));
         assert_eq!(waiting.next(START).map(|(_, it)| it), Some(0));

@@ -42,7 +42,7 @@ fn chaos(seed: u64) -> (usize, usize) {
 }
 
 #[test]
-fn each_job_is_done_or_fails_and_none_runs_twice_unmarked() {
+fn under_random_faults_every_job_ends_and_any_rerun_is_flagged_as_a_duplicate() {
     let seeds = spinglass_testbed::seeds(0..200);
     let (mut failed, mut repeated) = (0, 0);
     for seed in seeds.clone() {
@@ -62,7 +62,7 @@ fn steady(world: &mut World, count: usize, request: Option<(u64, bool)>) {
 }
 
 #[test]
-fn only_the_jobs_that_a_dead_worker_had_accepted_fail_and_with_retry_none() {
+fn a_dead_worker_fails_only_its_accepted_jobs_and_none_if_retry_is_enabled() {
     for (request, failures) in [(RETRY, 0..=0), (ONCE, 1..=3), (None, 1..=3)] {
         let mut world = World::new(1, &[0, 256, 256, 256, 256]);
         world.members.iter_mut().for_each(|it| it.job_time = ms(12));
@@ -75,7 +75,7 @@ fn only_the_jobs_that_a_dead_worker_had_accepted_fail_and_with_retry_none() {
 }
 
 #[test]
-fn a_worker_that_leaves_costs_no_job_and_repeats_none() {
+fn a_worker_that_leaves_gracefully_causes_no_lost_or_duplicate_jobs() {
     let mut world = World::new(1, &[0, 256, 256]);
     world.members.iter_mut().for_each(|it| it.job_time = ms(20));
     steady(&mut world, 300, None);
@@ -86,7 +86,7 @@ fn a_worker_that_leaves_costs_no_job_and_repeats_none() {
 }
 
 #[test]
-fn equal_workers_get_equal_shares_at_two_packets_a_request() {
+fn requests_spread_evenly_over_equal_workers_and_take_about_two_packets_each() {
     let mut world = World::new(1, &[0, 256, 256, 256]);
     steady(&mut world, 3000, ONCE);
     assert!(world.packets < 6100, "{}", world.packets);
@@ -97,7 +97,7 @@ fn equal_workers_get_equal_shares_at_two_packets_a_request() {
 }
 
 #[test]
-fn another_region_works_only_while_the_own_has_no_worker() {
+fn requests_go_to_another_region_only_while_no_local_worker_is_reachable() {
     let mut world = World::new(1, &[0, 256, 256]);
     world.members[2].is_near = false;
     world.learn(0);
@@ -151,7 +151,7 @@ fn a_request_that_timed_out_in_a_partition_does_not_run_after_it() {
 }
 
 #[test]
-fn a_connection_that_is_replayed_after_a_restart_runs_nothing() {
+fn packets_replayed_after_a_worker_restart_do_not_run_a_request_again() {
     for seed in 0..10 {
         let mut world = World::new(seed, &[0, 1]);
         world.replay_ppm = 1_000_000;
@@ -206,7 +206,7 @@ fn sequential(seed: u64, capacities: &[usize], job_ms: u64, repeats: u32) -> Wor
 }
 
 #[test]
-fn a_lost_worker_costs_only_the_job_that_it_has_begun_and_with_repeats_none() {
+fn a_lost_worker_fails_only_its_running_job_and_none_if_redelivery_is_allowed() {
     let long = Some((60_000, false));
     for (request, repeats, expected) in [(None, 0, (1, 0)), (None, 1, (0, 1)), (long, 0, (1, 0))] {
         for is_killed in [false, true] {
@@ -225,7 +225,7 @@ fn a_lost_worker_costs_only_the_job_that_it_has_begun_and_with_repeats_none() {
 }
 
 #[test]
-fn a_job_that_kills_its_workers_is_given_up_after_its_repeats() {
+fn a_job_that_crashes_its_workers_fails_once_its_redelivery_limit_is_reached() {
     let mut world = sequential(1, &[0, 256], 10_000, 2);
     let id = world.call(0, 1, None);
     for _ in 0..5 {
@@ -284,7 +284,7 @@ fn a_distant_worker_does_not_wait_a_round_trip_for_each_short_job() {
 }
 
 #[test]
-fn the_accepted_jobs_of_a_sender_that_seems_gone_run_once() {
+fn jobs_accepted_from_a_partitioned_sender_presumed_dead_run_exactly_once() {
     let mut world = sequential(1, &[0, 256], 100, 0);
     world.are_others_gone = true;
     (0..20).for_each(|_| _ = world.call(0, 10, None));
@@ -298,7 +298,7 @@ fn the_accepted_jobs_of_a_sender_that_seems_gone_run_once() {
 }
 
 #[test]
-fn with_repeats_all_of_100_000_jobs_are_done_while_workers_die_stop_and_join() {
+fn with_redelivery_all_100_000_jobs_finish_while_workers_crash_pause_and_join() {
     let mut world = sequential(1, &[0, 256, 256, 256, 256], 1, 10);
     for _ in 0..200 {
         (0..500).for_each(|_| _ = world.call(0, 10, None));

@@ -43,7 +43,7 @@ fn check<F: Future<Output = ()> + 'static>(mut seeds: Range<u64>, simulation: fn
 }
 
 #[test]
-fn random_histories_keep_every_guarantee() {
+fn random_fault_histories_keep_the_stores_consistency_and_liveness_guarantees() {
     check(seeds(0..100), || async { _ = history::run().await });
 }
 
@@ -53,7 +53,7 @@ fn random_fleets_tolerate_the_failures_that_they_report() {
 }
 
 #[test]
-fn a_run_is_a_function_of_its_seed() {
+fn store_simulations_with_the_same_seed_are_deterministic() {
     let fingerprints =
         || (0..4).map(|seed| simulated::run(seed, history::run())).collect::<Vec<_>>();
     let first = fingerprints();

@@ -31,7 +31,7 @@ fn logs(cluster: &Cluster) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn concurrent_reads_share_a_round_and_write_nothing() {
+fn concurrent_reads_share_a_read_index_round_and_append_nothing_to_the_log() {
     check(0..12, || async {
         let mut cluster = fleet([1, 2, 3, 5][below(4)], true).await;
         if cluster.up().len() >= 3 && chance(50) {
@@ -56,7 +56,7 @@ fn concurrent_reads_share_a_round_and_write_nothing() {
 }
 
 #[test]
-fn reads_use_the_log_only_while_their_rounds_time_out() {
+fn reads_fall_back_to_the_log_only_while_read_index_rounds_time_out() {
     check(0..5, || async {
         let cluster = fleet(5, true).await;
         let written = set(&cluster, 0, KEY).await;
@@ -77,7 +77,7 @@ fn reads_use_the_log_only_while_their_rounds_time_out() {
 }
 
 #[test]
-fn a_deposed_leader_confirms_no_read() {
+fn a_deposed_leader_serves_no_stale_read() {
     check(0..20, || async {
         let cluster = fleet([3, 5][below(2)], chance(50)).await;
         sleep(S).await;
@@ -123,7 +123,7 @@ fn a_new_leader_confirms_no_read_before_it_knows_what_is_committed() {
 
 /// The response to a first read is delayed until a write is acknowledged and a second read waits.
 #[test]
-fn a_delayed_response_confirms_no_later_read() {
+fn a_delayed_read_index_response_does_not_make_a_later_read_stale() {
     check(0..20, || async {
         let cluster = fleet(3, false).await;
         sleep(S).await;

@@ -62,7 +62,7 @@ pub(super) fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
 }
 
 #[test]
-fn a_lone_agent_serves_at_once_unless_it_has_seeds() {
+fn a_lone_agent_creates_a_store_at_once_unless_it_has_unreachable_seeds() {
     check(0..5, || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         let (lone, seeded) = (cluster.add(chance(50), 0, false), cluster.add(false, 0, false));
@@ -114,7 +114,7 @@ fn a_long_log_is_replayed_after_a_power_failure() {
 }
 
 #[test]
-fn recovery_keeps_the_keys_and_saves_what_the_other_side_wrote() {
+fn recovery_in_a_minority_partition_keeps_its_keys_and_raises_an_alarm_after_healing() {
     check(0..20, || async {
         let mut cluster = fleet(3, chance(50)).await;
         set(&cluster, 0, "key/before").await;
@@ -162,7 +162,7 @@ fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
 }
 
 #[test]
-fn a_store_that_gives_way_ends_its_locks_and_watches() {
+fn a_superseded_store_ends_its_locks_and_watches() {
     check(0..20, || async {
         let mut cluster = fleet(3, chance(50)).await;
         let lone = cluster.add(chance(50), 0, false);
@@ -192,7 +192,7 @@ fn a_store_that_gives_way_ends_its_locks_and_watches() {
 }
 
 #[test]
-fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
+fn any_majority_restores_the_store_after_all_agents_stopped_at_once() {
     check(seeds(0..100), || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
@@ -223,7 +223,7 @@ fn calls_lost_in_a_long_partition_do_not_hang() {
 }
 
 #[test]
-fn the_successor_of_a_crashed_keeper_is_ready_only_once_it_has_taken_its_place() {
+fn a_crashed_voters_replacement_is_ready_only_once_it_has_taken_over_the_vote() {
     check(0..10, || async {
         let mut cluster = fleet(3, false).await;
         set(&cluster, 0, "key/kept").await;
@@ -237,7 +237,7 @@ fn the_successor_of_a_crashed_keeper_is_ready_only_once_it_has_taken_its_place()
 }
 
 #[test]
-fn a_keeper_that_was_away_for_long_makes_a_quorum_with_either_of_the_other_two() {
+fn a_voter_back_from_a_long_absence_forms_a_quorum_with_either_of_the_other_two() {
     check(0..40, || async {
         let mut cluster = fleet(3, true).await;
         let [away, next, stays] = shuffled(vec![0, 1, 2])[..] else { unreachable!() };
@@ -267,7 +267,7 @@ fn a_keeper_that_was_away_for_long_makes_a_quorum_with_either_of_the_other_two()
 }
 
 #[test]
-fn the_keys_of_a_store_that_gave_way_are_saved_though_its_successor_is_gone() {
+fn the_keys_of_a_superseded_store_are_saved_even_if_its_successor_is_unreachable() {
     check(0..10, || async {
         let mut cluster = fleet(3, false).await;
         let lone = cluster.add(false, 0, false);
@@ -289,7 +289,7 @@ fn the_keys_of_a_store_that_gave_way_are_saved_though_its_successor_is_gone() {
 /// If the voter misses more than 16 MiB, the others have dropped the messages, and it needs a
 /// snapshot that takes several heartbeats to send.
 #[test]
-fn a_keeper_that_missed_large_writes_catches_up_and_is_not_counted_meanwhile() {
+fn a_voter_that_missed_large_writes_adds_no_fault_tolerance_until_it_catches_up() {
     check(0..8, || async {
         let mut cluster = fleet(3, false).await;
         let writes = [12, 24][below(2)];
@@ -315,7 +315,7 @@ fn a_keeper_that_missed_large_writes_catches_up_and_is_not_counted_meanwhile() {
 /// A restarted voting replica does not know which entries of its log were committed, but must still
 /// save the writes that the recovery lost.
 #[test]
-fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watches() {
+fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_reset() {
     check(0..20, || async {
         let mut cluster = fleet(3, true).await;
         cluster.network.block(&[1, 2], &[0]);
@@ -374,7 +374,7 @@ fn a_message_that_never_reached_the_leader_does_not_pause_an_idle_store() {
 }
 
 #[test]
-fn a_founder_that_was_dropped_does_not_found_again() {
+fn the_stores_creator_does_not_create_a_second_store_after_its_removal() {
     check(0..5, || async {
         let cluster = fleet(5, chance(50)).await;
         let (founder, others) = leader(&cluster);
@@ -401,7 +401,7 @@ fn a_founder_that_was_dropped_does_not_found_again() {
 }
 
 #[test]
-fn a_keeper_that_leaves_takes_no_other_out_of_the_quorum() {
+fn a_voter_that_leaves_does_not_remove_crashed_voters_from_the_configuration() {
     check(0..20, || async {
         let mut cluster = fleet(5, true).await;
         let (leader, others) = leader(&cluster);
@@ -416,7 +416,7 @@ fn a_keeper_that_leaves_takes_no_other_out_of_the_quorum() {
 /// The log entries that the partitioned voter misses alternate between two writers, one of which
 /// then crashes.
 #[test]
-fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
+fn a_voter_that_missed_many_writes_catches_up_and_restores_the_quorum_quickly() {
     check(0..4, || async {
         let mut cluster = fleet(3, true).await;
         cluster.network.block(&[2], &[0, 1]);
@@ -437,7 +437,7 @@ fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
 /// The removed members can serve each other their stale log and state, and may know none of the
 /// current voters, which have rejoined after a restart.
 #[test]
-fn members_that_were_dropped_together_rejoin() {
+fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
     check(0..20, || async {
         let mut cluster = fleet(5, true).await;
         let all = shuffled(cluster.up());

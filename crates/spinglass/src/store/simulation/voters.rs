@@ -47,7 +47,7 @@ async fn servers(count: usize) -> Cluster {
 }
 
 #[test]
-fn programs_on_one_machine_do_not_outvote_the_others() {
+fn programs_embedding_the_library_get_no_vote_so_losing_their_machine_is_tolerated() {
     check(0..10, || async {
         let mut cluster = fleet(3, chance(50)).await;
         for _ in 0..2 {
@@ -83,7 +83,7 @@ fn agents_on_one_machine_share_a_vote_where_there_are_three_machines() {
 }
 
 #[test]
-fn programs_have_a_store_until_an_agent_takes_it_over() {
+fn embedding_programs_host_the_store_until_an_agent_joins_and_takes_over_the_votes() {
     check(0..10, || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         for _ in 0..3 {
@@ -102,7 +102,7 @@ fn programs_have_a_store_until_an_agent_takes_it_over() {
 }
 
 #[test]
-fn only_servers_vote_also_while_they_restart() {
+fn only_servers_vote_and_they_keep_their_votes_while_restarting() {
     check(0..10, || async {
         let mut cluster = servers(3).await;
         let workers = grow(&mut cluster, 4, VotingRole::Auto, true);
@@ -189,7 +189,7 @@ fn a_keeper_that_restarts_as_a_client_gives_its_vote_up() {
 }
 
 #[test]
-fn a_keeper_that_restarts_makes_a_quorum_after_another_has_failed() {
+fn a_restarted_voter_restores_the_quorum_after_another_failed_in_its_absence() {
     check(0..20, || async {
         let mut cluster = if chance(50) { servers(3).await } else { fleet(3, true).await };
         set(&cluster, 0, "key/kept").await;
@@ -226,7 +226,7 @@ fn a_store_that_has_shrunk_to_one_copy_raises_an_alarm() {
 }
 
 #[test]
-fn a_report_of_the_survivors_changes_nothing() {
+fn listing_the_survivors_does_not_keep_the_store_from_regaining_its_quorum() {
     check(0..10, || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
@@ -239,7 +239,7 @@ fn a_report_of_the_survivors_changes_nothing() {
 }
 
 #[test]
-fn a_keeper_that_confirms_nothing_does_not_count_and_raises_an_alarm() {
+fn a_voter_that_confirms_no_writes_is_reported_as_failing_and_raises_an_alarm() {
     check(0..20, || async {
         let cluster = fleet(3, true).await;
         let (leader, others) = leader(&cluster);
@@ -323,7 +323,7 @@ fn keepers_with_slow_disks_elect_a_leader_and_keep_it() {
 }
 
 #[test]
-fn no_failure_is_promised_while_two_followers_do_not_reach_each_other() {
+fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other() {
     check(0..20, || async {
         let all: Vec<usize> = (0..[3, 5][below(2)]).collect();
         let cluster = fleet(all.len(), true).await;

@@ -238,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unknown_keepers_are_taken_to_be_on_the_most_crowded_machines() {
+    fn voters_on_unknown_machines_are_assumed_to_be_on_those_with_the_most_members() {
         assert_eq!(worst_placement(&[1, 2], 3), [0, 0, 1]);
         assert_eq!(worst_placement(&[1, 1, 1, 1], 3), [0, 1, 2]);
         assert_eq!(worst_placement(&[2], 5), [0, 0, 1, 2, 3]);

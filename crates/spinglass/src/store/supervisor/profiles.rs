@@ -206,7 +206,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn released_agents_count_by_their_address() {
+    fn agents_that_report_no_machine_are_grouped_into_machines_by_ip_address() {
         let mut profiles = Profiles::default();
         let addresses = ["10.0.0.1:1", "10.0.0.1:2", "10.0.0.2:1", "10.0.0.2:2", "10.0.0.3:1"];
         let ids = [0, 1, 2, 3, 4].map(|byte| MemberId([byte; 16]));

@@ -112,7 +112,7 @@ fn random_history(seed: u64) {
 }
 
 #[test]
-fn random_histories_converge_to_the_model() {
+fn random_writes_and_faults_leave_all_agents_with_the_expected_retained_messages() {
     let seeds = spinglass_testbed::seeds(0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
     let failed: Vec<_> = seeds.filter(fails).take(3).collect();
@@ -179,7 +179,7 @@ fn a_takeover_at_another_agent_ends_the_connection_without_its_will() {
 }
 
 #[test]
-fn an_isolated_agent_does_not_mark_devices_offline_for_the_others() {
+fn an_isolated_agent_does_not_mark_devices_offline_for_subscribers_at_other_agents() {
     for seed in 0..10 {
         let mut world = World::new(seed, 3);
         world.device(0, "device", "status");
@@ -193,7 +193,7 @@ fn an_isolated_agent_does_not_mark_devices_offline_for_the_others() {
 }
 
 #[test]
-fn a_retained_message_outlives_its_agent_and_its_items() {
+fn a_retained_message_survives_the_loss_of_its_agent_and_the_ttl_of_its_replicas() {
     let mut world = World::new(1, 3);
     world.publish(0, retained("kept", "1"));
     world.run(3_000);
@@ -209,7 +209,7 @@ fn a_retained_message_outlives_its_agent_and_its_items() {
 }
 
 #[test]
-fn a_deletion_reaches_an_agent_that_was_down_for_days_and_is_then_forgotten() {
+fn a_retained_delete_reaches_an_agent_down_for_days_and_its_tombstone_then_expires() {
     let mut world = World::new(1, 2);
     world.publish(0, retained("gone", "1"));
     world.run(3_000);
@@ -229,7 +229,7 @@ fn a_deletion_reaches_an_agent_that_was_down_for_days_and_is_then_forgotten() {
 }
 
 #[test]
-fn a_gap_is_reported_with_its_size_although_the_sender_stays_quiet() {
+fn the_number_of_lost_messages_is_reported_even_if_the_sender_publishes_no_more() {
     for (count, notices) in [(0, 0), (7, 1)] {
         let mut world = World::with_history(1, 2, 0);
         let link = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
@@ -303,7 +303,7 @@ fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
 }
 
 #[test]
-fn a_will_is_retained_if_its_agent_does_not_return_from_a_crash_of_all() {
+fn a_restarted_agent_retains_a_remote_clients_will_only_if_its_agent_stays_down() {
     for (is_lost, status) in [(true, "offline"), (false, "online")] {
         let mut world = World::new(1, 2);
         world.device(0, "device", "status");

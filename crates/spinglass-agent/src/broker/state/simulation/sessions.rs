@@ -175,7 +175,7 @@ fn a_roaming_client_gets_each_message_after_crashes_and_partitions() {
 }
 
 #[test]
-fn agents_that_start_apart_get_the_history_or_a_gap_notice() {
+fn agents_that_start_partitioned_get_all_missed_messages_or_a_gap_notice_after_healing() {
     for (history_bytes, restarts) in
         [(1 << 20, false), (1 << 20, true), (2_000, false), (2_000, true)]
     {
@@ -203,7 +203,7 @@ fn agents_that_start_apart_get_the_history_or_a_gap_notice() {
 }
 
 #[test]
-fn the_messages_of_a_dead_agent_come_from_another_one() {
+fn messages_missed_from_a_dead_agent_are_fetched_from_another_agent() {
     let mut world = World::new(1, 3);
     world.machines[2].side = 1;
     world.publish(0, message("t", "last"));
@@ -214,7 +214,7 @@ fn the_messages_of_a_dead_agent_come_from_another_one() {
 }
 
 #[test]
-fn a_clean_start_also_ends_the_copy_of_an_agent_that_is_down() {
+fn a_clean_start_also_ends_the_session_copy_at_an_agent_that_is_down() {
     let mut world = World::new(1, 2);
     world.resume(0, "device");
     world.run(3_000);
@@ -245,7 +245,7 @@ fn an_imported_session_drops_unverifiable_messages_that_its_agent_may_not_publis
 }
 
 #[test]
-fn an_older_copy_that_its_client_continues_gets_the_subscriptions_and_queue_of_the_newer_one() {
+fn a_resumed_stale_session_copy_gains_the_subscriptions_and_queue_of_the_newer_copy() {
     for subscribes_again in [false, true] {
         let mut world = World::new(1, 2);
         let publish = |world: &mut World, at, topic, payload| {
@@ -275,7 +275,7 @@ fn an_older_copy_that_its_client_continues_gets_the_subscriptions_and_queue_of_t
 }
 
 #[test]
-fn a_copy_that_was_handed_over_keeps_the_messages_that_are_in_no_history() {
+fn a_handed_over_session_keeps_queued_native_messages_that_cannot_be_replayed() {
     let mut world = World::new(1, 2);
     let link = world.resume(0, "device");
     subscribe(&mut world.process(0).state, &link, "t").unwrap();
@@ -289,7 +289,7 @@ fn a_copy_that_was_handed_over_keeps_the_messages_that_are_in_no_history() {
 }
 
 #[test]
-fn a_restart_with_a_clock_that_is_not_corrected_yet_does_not_age_the_history() {
+fn restarting_with_a_skewed_clock_still_delivers_saved_messages_to_other_agents() {
     let mut world = World::new(1, 2);
     let link = world.resume(0, "device");
     subscribe(&mut world.process(0).state, &link, "t").unwrap();

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_template_lists_servers() {
+    fn a_template_renders_the_instances_of_a_service_and_records_its_calls() {
         let source = "{% for it in service('web') %}{{ it.host }} {{ it.port }}\n{% else %}none\n\
                       {% endfor %}{{ services() }}{{ service('web', all=true)|length }}";
         let (text, calls) = evaluate(source, &Results::new());
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_named() {
+    fn check_reports_syntax_errors_undefined_variables_and_runaway_loops() {
         let error = |source: &str| format!("{:#}", check(source).unwrap_err());
         assert!(error("a\n{% for %}").contains("in <string>:2"), "{}", error("a\n{% for %}"));
         assert!(error("{{ nothing.at_all }}").contains("undefined"));

@@ -33,7 +33,7 @@ fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
 /// subscription by name, a live reader beside a buffered one, and a sole subscriber awaiting
 /// readmission.
 #[test]
-fn rare_outages_are_reported() {
+fn messages_lost_in_rare_outage_scenarios_are_reported_as_gaps() {
     for seed in [162, 717, 1131, 344] {
         outage_history(seed).verify().unwrap();
     }
@@ -137,7 +137,7 @@ fn outage_history(seed: u64) -> Model {
 }
 
 #[test]
-fn messages_from_before_a_subscription_are_no_gap() {
+fn messages_published_before_a_live_subscription_are_not_reported_as_a_gap() {
     let mut model = Model::new(1, 2, 0);
     model.publish(Some(0), Publication { pause_ms: 200, ..retained(Keep::Last(0), 100) });
     model.run(30_000);
@@ -162,7 +162,7 @@ const fn retained(keep: Keep, count: usize) -> Publication {
 }
 
 #[test]
-fn concurrent_readers_get_more_retained_messages_than_packets_are_kept() {
+fn concurrent_readers_get_all_retained_messages_even_beyond_the_packet_limit() {
     let mut model = Model::new(1, 2, 0);
     model.publish(Some(0), retained(Keep::Last(10_000), 10_000));
     for topic in [Some(0), Some(0), None] {
@@ -187,7 +187,7 @@ fn a_later_reader_does_not_get_a_value_that_was_replaced_meanwhile() {
 }
 
 #[test]
-fn a_key_that_is_pushed_out_of_retention_is_a_gap() {
+fn a_key_evicted_from_retention_is_reported_as_a_gap() {
     let (mut model, keep) = (Model::new(1, 2, 0), Keep::Latest(b'='));
     model.allow_gaps();
     model.publish(Some(0), retained(keep, 12));
