@@ -37,7 +37,7 @@ class Pictures(ConsoleTest):
             for name, address in SHOWN.items():
                 picture = f"{name}-{size['width']}.webp"
                 with self.subTest(picture):
-                    self.assertIn(f"(console/{picture})", manual)
+                    self.assertIn(f"(../console/{picture})", manual)
                     page = self.open(address, viewport=size)
                     expect(page.get_by_role("main").get_by_role("heading").first).to_be_visible()
                     page.wait_for_timeout(SETTLED_MS)
