@@ -188,6 +188,11 @@ fn the_store_is_accessible_as_a_sql_table() {
     for (agent, sql, answer) in [
         (0, "INSERT INTO kv VALUES ('a', '1'), ('b', 'two')", ""),
         (1, "SELECT key, value FROM kv WHERE revision > 0 ORDER BY key", "a|1\nb|two"),
+        (
+            1,
+            "SELECT count(*) FROM kv WHERE key = 'a' AND revision > 0 OR key = 'b' AND value > 'a'",
+            "2",
+        ),
         (1, "UPDATE kv SET value = value || '!', ttl = 3600 WHERE key = 'b'", ""),
         (2, "SELECT value, ttl FROM kv WHERE key = 'b'", "two!|3600"),
         (

@@ -217,7 +217,11 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
         }
         // Fetching some topics one by one is cheaper than following all.
         let weight = if is_items { live::items::TOPICS_MAX } else { 1 };
-        info.set_estimated_cost(COST_ELSEWHERE / (1 + weight * plan.conditions.len()) as f64);
+        let share = 1.0 / (1 + weight * plan.conditions.len()) as f64;
+        // SQLite may scan once for each branch of an `OR`, and drop rows whose id it has seen. Only
+        // items have the same id in each scan, so elsewhere two scans must cost more than one.
+        let share = if is_items { share } else { (2.0 + share) / 3.0 };
+        info.set_estimated_cost(COST_ELSEWHERE * share);
         info.set_idx_str(&plan.written());
         Ok(true)
     }
