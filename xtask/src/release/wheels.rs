@@ -47,11 +47,15 @@ fn build(release: &Release, package: &str, profile: &str) -> Result<PathBuf> {
     let (source, output) = (root().join("crates").join(package), release.folder(package)?);
     let licences = source.join("LICENSE-THIRD-PARTY");
     fs::write(&licences, notices::text(package)?)?;
-    let mut maturin = tools.module(&["maturin", "build", "--profile", profile, "--out"]);
+    let mut maturin = tools.module(&["maturin", "build", "--profile", profile]);
+    // Without this, a wheel that fits no manylinux policy gets a tag that PyPI refuses.
+    maturin.args(["--compatibility", "pypi", "--out"]);
     let built = done(maturin.arg(&output).current_dir(source));
     fs::remove_file(licences)?;
     built?;
     let wheel = fs::read_dir(output)?.next().context("maturin has written no wheel")??;
+    let name = wheel.file_name().display().to_string();
+    ensure!(name.contains("-manylinux"), "{name} has no manylinux tag: build it with glibc");
     let folder = root().join("target/wheels");
     fs::create_dir_all(&folder)?;
     let kept = folder.join(wheel.file_name());
