@@ -1,50 +1,50 @@
-// Parts that the pages of the examples share: polling, and a frame with a verdict.
+// Shared by the example pages: a polling hook, and a layout with a status headline.
 
 import "../src/styles/tokens.css";
 import "../src/styles/base.css";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { StateMark } from "../src/components/mark";
+import { StatusIcon } from "../src/components/mark";
 import "./demo.css";
 
 const POLL_MS = 500;
 
-/** The latest JSON at a path, or nothing while the example does not answer. */
-export function usePolled(path: string): unknown {
+/** Polls a path for JSON. Returns undefined while the example is unreachable. */
+export function usePolling(path: string): unknown {
   const [state, setState] = useState<unknown>(undefined);
   useEffect(() => {
-    let isCurrent = true;
+    let isActive = true;
     const poll = async (): Promise<void> => {
-      const answer: unknown = await fetch(path)
+      const body: unknown = await fetch(path)
         .then((response) => response.json())
         .catch(() => undefined);
-      if (!isCurrent) return;
-      setState(answer);
+      if (!isActive) return;
+      setState(body);
       setTimeout(() => void poll(), POLL_MS);
     };
     void poll();
     return () => {
-      isCurrent = false;
+      isActive = false;
     };
   }, [path]);
   return state;
 }
 
 interface Props {
-  verdict: string;
-  isWell: boolean;
+  headline: string;
+  isHealthy: boolean;
   children?: ComponentChildren;
 }
 
-export function Demo({ verdict, isWell, children }: Props): VNode {
+export function Demo({ headline, isHealthy, children }: Props): VNode {
   return (
     <main class="page-demo">
       <h1>
-        <StateMark kind={isWell ? "well" : "doubtful"} size={24} /> {verdict}
+        <StatusIcon kind={isHealthy ? "well" : "doubtful"} size={24} /> {headline}
       </h1>
       {children}
     </main>
   );
 }
 
-export const WAITING = <Demo verdict="Waiting for the example to answer" isWell={false} />;
+export const WAITING = <Demo headline="Waiting for the example to answer" isHealthy={false} />;

@@ -1,14 +1,14 @@
 // The page of the example `power_grid --phasors`: the network, its frequency, each role's bytes.
 
-import { Demo, usePolled, WAITING } from "./demo";
+import { Demo, usePolling, WAITING } from "./demo";
 import { signal } from "@preact/signals";
 import { render, type VNode } from "preact";
 import { Chart, type Line } from "../src/components/chart";
-import { Figure } from "../src/components/figure";
-import { StateMark } from "../src/components/mark";
+import { Stat } from "../src/components/figure";
+import { StatusIcon } from "../src/components/mark";
 import { Panel } from "../src/components/panel";
 import { start } from "../src/theme";
-import { bytes, count, percent } from "../src/units";
+import { formatBytes, formatCount, formatPercent } from "../src/units";
 
 interface Role {
   name: string;
@@ -52,21 +52,21 @@ function Network({ buses, branches, angles, tripped }: State): VNode {
             y2={b?.[3]}
             stroke-width={0.5 + flow}
           >
-            <title>{count(100 * flow)} MW</title>
+            <title>{formatCount(100 * flow)} MW</title>
           </line>
         );
       })}
-      {buses.map(([, generation, x, y], at) => (
-        <g key={at} transform={`translate(${x} ${y})`}>
+      {buses.map(([, generation, x, y], index) => (
+        <g key={index} transform={`translate(${x} ${y})`}>
           <rect
-            class={at + 1 === tripped ? "bus tripped" : "bus"}
+            class={index + 1 === tripped ? "bus tripped" : "bus"}
             x="-10"
             y="-10"
             width="20"
             height="20"
             rx={generation > 0 ? 2 : 10}
           />
-          <text>{at + 1}</text>
+          <text>{index + 1}</text>
         </g>
       ))}
     </svg>
@@ -81,8 +81,8 @@ function Charts({ roles, seconds, limit }: State): VNode {
   });
   const drop = (hz: number | null): number | null =>
     hz && Math.max(0, Math.round(1000 * (60 - hz)));
-  const drops = roles.map((role, at) => line(role.name, role.hz.map(drop), TONES[at]));
-  const traffic = roles.map((role, at) => line(role.name, role.bytes, TONES[at]));
+  const drops = roles.map((role, index) => line(role.name, role.hz.map(drop), TONES[index]));
+  const traffic = roles.map((role, index) => line(role.name, role.bytes, TONES[index]));
   const cap = {
     ...line("relay's limit", Array<number>(seconds).fill(limit), "soft"),
     isDashed: true,
@@ -90,7 +90,7 @@ function Charts({ roles, seconds, limit }: State): VNode {
   const axis = {
     from: new Date(0),
     to: new Date(seconds * 1000),
-    timeSays: (time: Date) => `${Math.round(time.getTime() / 1000)} s`,
+    formatTime: (time: Date) => `${Math.round(time.getTime() / 1000)} s`,
     height: 180,
     cursor,
   };
@@ -111,15 +111,19 @@ function Charts({ roles, seconds, limit }: State): VNode {
 function RolePanel(role: Role): VNode {
   return (
     <Panel
-      title={`${role.name}: ${percent(role.share)}`}
+      title={`${role.name}: ${formatPercent(role.share)}`}
       actions={role.output && <span class="second">C37.118 at {role.output}</span>}
     >
       <div class="inside">
         <dl>
-          <Figure title="Frequency" value={role.hz.at(-1)?.toFixed(3) ?? "–"} of="Hz" />
-          <Figure title="Frames" value={count(role.frames)} of="" />
-          <Figure title="Alarms" value={count(role.alarms)} of="" />
-          <Figure title="Received" value={bytes(role.bytes.reduce((a, b) => a + b, 0))} of="" />
+          <Stat title="Frequency" value={role.hz.at(-1)?.toFixed(3) ?? "–"} caption="Hz" />
+          <Stat title="Frames" value={formatCount(role.frames)} caption="" />
+          <Stat title="Alarms" value={formatCount(role.alarms)} caption="" />
+          <Stat
+            title="Received"
+            value={formatBytes(role.bytes.reduce((a, b) => a + b, 0))}
+            caption=""
+          />
         </dl>
       </div>
     </Panel>
@@ -127,14 +131,14 @@ function RolePanel(role: Role): VNode {
 }
 
 function Grid(): VNode {
-  const state = usePolled("state") as State | undefined;
+  const state = usePolling("state") as State | undefined;
   if (!state) return WAITING;
   const { tripped, isStorm, checks } = state;
-  const verdict = tripped ? `The generator at bus ${tripped} has tripped` : "The grid is steady";
+  const headline = tripped ? `The generator at bus ${tripped} has tripped` : "The grid is steady";
   return (
     <Demo
-      verdict={isStorm ? "A storm floods the network with fault records" : verdict}
-      isWell={!tripped}
+      headline={isStorm ? "A storm floods the network with fault records" : headline}
+      isHealthy={!tripped}
     >
       <p class="soft">
         39 simulated sensors send 30 frames a second, and 5 % of all datagrams are lost. A generator
@@ -164,7 +168,7 @@ function Grid(): VNode {
           {checks.length === 0 && <li class="soft">They appear when the first run ends.</li>}
           {checks.map(({ passed, text }) => (
             <li key={text}>
-              <StateMark kind={passed ? "well" : "down"} label={passed ? "passed" : "failed"} />{" "}
+              <StatusIcon kind={passed ? "well" : "down"} label={passed ? "passed" : "failed"} />{" "}
               {text}
             </li>
           ))}

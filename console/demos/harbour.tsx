@@ -1,12 +1,12 @@
 // The page of the example `harbour`: the vessels that each station knows.
 
-import { Demo, usePolled, WAITING } from "./demo";
+import { Demo, usePolling, WAITING } from "./demo";
 import { render, type VNode } from "preact";
 import { useState } from "preact/hooks";
-import { Figure } from "../src/components/figure";
+import { Stat } from "../src/components/figure";
 import { Filter } from "../src/components/filter";
 import { Panel } from "../src/components/panel";
-import { count } from "../src/units";
+import { formatCount } from "../src/units";
 
 interface Vessel {
   mmsi: string;
@@ -70,19 +70,19 @@ function StationPanel(props: { station: Station; strip: number; area: Area }): V
       <div class="inside">
         <svg class="drawing" viewBox={`0 0 ${SIZE} ${SIZE}`} role="img" aria-label="Map of vessels">
           <rect class="strip" x={(props.strip * SIZE) / 3} width={SIZE / 3} height={SIZE} />
-          {vessels.map((it) => (
-            <Arrow key={`${it.publisher}/${it.mmsi}`} vessel={it} area={props.area} />
+          {vessels.map((vessel) => (
+            <Arrow key={`${vessel.publisher}/${vessel.mmsi}`} vessel={vessel} area={props.area} />
           ))}
         </svg>
         <dl>
-          <Figure title="Matches" value={count(vessels.length)} of="" />
-          <Figure
+          <Stat title="Matches" value={formatCount(vessels.length)} caption="" />
+          <Stat
             title="Oldest"
-            value={count(Math.max(0, ...vessels.map((it) => it.age)))}
-            of="s"
+            value={formatCount(Math.max(0, ...vessels.map((vessel) => vessel.age)))}
+            caption="s"
           />
-          <Figure title="Out of date" value={count(differences)} of="items" />
-          <Figure title="Dropped" value={count(dropped)} of="datagrams" />
+          <Stat title="Out of date" value={formatCount(differences)} caption="items" />
+          <Stat title="Dropped" value={formatCount(dropped)} caption="datagrams" />
         </dl>
       </div>
     </Panel>
@@ -91,15 +91,15 @@ function StationPanel(props: { station: Station; strip: number; area: Area }): V
 
 function Harbour(): VNode {
   const [condition, setCondition] = useState("");
-  const state = usePolled(`state?condition=${encodeURIComponent(condition)}`) as State | undefined;
+  const state = usePolling(`state?condition=${encodeURIComponent(condition)}`) as State | undefined;
   if (!state) return WAITING;
-  const cut = state.stations.filter((it) => it.isCut).map((it) => it.name);
-  const agree = state.stations.every((it) => it.differences === 0);
-  const verdict = agree ? "All stations agree" : "The stations are catching up";
+  const cut = state.stations.filter((station) => station.isCut).map((station) => station.name);
+  const agree = state.stations.every((station) => station.differences === 0);
+  const headline = agree ? "All stations agree" : "The stations are catching up";
   return (
     <Demo
-      verdict={cut.length > 0 ? `Cut off: ${cut.join(", ")}` : verdict}
-      isWell={agree && cut.length === 0}
+      headline={cut.length > 0 ? `Cut off: ${cut.join(", ")}` : headline}
+      isHealthy={agree && cut.length === 0}
     >
       <p class="soft">
         Each station publishes the vessels in its shaded strip, and shows all that it knows. Hollow

@@ -1,28 +1,28 @@
-// A simulated agent: the paths of the API that the page uses, answered for a simulated fleet.
+// A simulated agent: serves the API endpoints that the console uses from a simulated fleet.
 
 import type {
   Agent,
   Attributes,
   Charts,
   Experiment,
-  Explained,
+  ExplainResponse,
   Instance,
-  Knobs,
+  ExperimentSettings,
   Member,
   OrderedGroup,
   Series,
   Service,
   Summary,
-  ZoneAnswer,
+  ZoneResponse,
 } from "../src/answers";
 import { Fleet } from "./fleet";
-import { SqlError, condition, hosts, summary } from "./sql";
+import { SqlError, compileCondition, queryHosts, evaluateSummary } from "./sql";
 import { ITEM_STATUS, listBans, listItems } from "./items";
 import { listMqttClients } from "./mqtt";
 import { SimulatedStore } from "./store";
 import { Topics } from "./topics";
 
-export interface Request {
+export interface MockRequest {
   method: string;
   path: string;
   query: URLSearchParams;
@@ -30,24 +30,26 @@ export interface Request {
   body: string;
 }
 
-/** The services that machines near the agent offer. One instance of the first one fails. */
+/** Services in the local region. The first has one failing instance. */
 const SERVICES = ["api", "web"];
-/** A service that only the list for the whole fleet has. */
+/** A service that appears only in the fleet-wide list. */
 const REMOTE_SERVICE = "ledger";
 
-/** An answer, or a stream of events: `open` sends until the function that it returns is called. */
-export type Answer =
+/**
+ * A response or an event stream. `open` starts the stream and returns a function that closes it.
+ */
+export type MockResponse =
   | { status: number; json?: unknown; text?: string | Buffer }
   | { open: (send: (event: { kind?: string; data: string }) => void) => () => void };
 
 export interface Settings {
   machines: number;
-  /** Changes need this token. */
+  /** The token required for writes. */
   token?: string | undefined;
   experiment?: boolean;
 }
 
-interface Installed {
+interface InstallRequest {
   zone: string;
   name: string;
   sql: string;
@@ -63,13 +65,13 @@ const CORE: Summary = {
     "SELECT SUM(nmembers) AS nmembers, FIRST(3, contacts ORDER BY COALESCE(capped, 0)) AS contacts, "
     + "MAX(depth) + 1 AS depth FROM zone",
 };
-/** Functions whose values the simulated fleet has from the beginning. */
-const GIVEN = new Set(["core", "fleet"]);
-const problem = (status: number, detail: string): Answer => ({
+/** Summary functions whose values the simulated fleet computes itself. */
+const PREINSTALLED = new Set(["core", "fleet"]);
+const problem = (status: number, detail: string): MockResponse => ({
   status,
   json: { status, title: "Problem", detail },
 });
-const EVERY_S = 10;
+const INTERVAL_S = 10;
 
 function addressOf({ contacts }: Attributes): string {
   const [first] = Array.isArray(contacts) ? contacts : [];
@@ -99,47 +101,47 @@ export class SimulatedAgent {
   private readonly listeners = new Set<(event: { kind: string; data: string }) => void>();
   private readonly charts: Record<Series, (number | null)[]>;
   private readonly stats: Record<string, number> = {};
-  private knobs: Knobs = { sleepers: 0.25, asleep: 0.5, loss: 0.05 };
+  private knobs: ExperimentSettings = { sleepers: 0.25, asleep: 0.5, loss: 0.05 };
   private seconds = 0;
 
   constructor(private readonly settings: Settings) {
     this.fleet = new Fleet(settings.machines);
     this.topics = new Topics(this.fleet);
     this.store = new SimulatedStore(this.fleet);
-    const passed = Math.min(
+    const sampleCount = Math.min(
       SAMPLES,
-      Math.floor((Date.now() - this.fleet.begins.getTime()) / 1000 / EVERY_S),
+      Math.floor((Date.now() - this.fleet.startedAt.getTime()) / 1000 / INTERVAL_S),
     );
-    const wave = (middle: number, by: number): number[] => {
-      let value = middle;
-      return Array.from({ length: passed }, () => {
-        value += 0.1 * (middle - value) + by * middle * (Math.random() - 0.5);
+    const randomWalk = (mean: number, volatility: number): number[] => {
+      let value = mean;
+      return Array.from({ length: sampleCount }, () => {
+        value += 0.1 * (mean - value) + volatility * mean * (Math.random() - 0.5);
         return Math.max(0, value);
       });
     };
-    const [load, memory] = this.means();
+    const [load, memory] = this.regionAverages();
     this.charts = {
-      messages_published: wave(this.topics.rate / 20, 0.3),
-      messages_delivered: wave(this.topics.rate, 0.12),
-      received_bytes: wave(42_000, 0.2),
-      sent_bytes: wave(39_000, 0.2),
-      packets_lost: wave(0, 0),
-      repairs_sent: wave(1.5, 0.9),
-      load: wave(load, 0.08),
-      memory_used: wave(memory, 0.01),
+      messages_published: randomWalk(this.topics.rate / 20, 0.3),
+      messages_delivered: randomWalk(this.topics.rate, 0.12),
+      received_bytes: randomWalk(42_000, 0.2),
+      sent_bytes: randomWalk(39_000, 0.2),
+      packets_lost: randomWalk(0, 0),
+      repairs_sent: randomWalk(1.5, 0.9),
+      load: randomWalk(load, 0.08),
+      memory_used: randomWalk(memory, 0.01),
     };
     this.fleet.onChange = (event) => {
-      this.tell("table", "changed");
-      if (event) this.tell("history", JSON.stringify(event));
+      this.emit("table", "changed");
+      if (event) this.emit("history", JSON.stringify(event));
     };
   }
 
-  /** Lets a second pass. */
+  /** Advances the simulation by one second. */
   tick(): void {
     this.fleet.tick();
-    this.topics.pass(1);
-    if (++this.seconds % EVERY_S) return;
-    const [load, memory] = this.means();
+    this.topics.advance(1);
+    if (++this.seconds % INTERVAL_S) return;
+    const [load, memory] = this.regionAverages();
     const now = {
       ...Object.fromEntries(
         Object.entries(this.charts).map(([name, values]) => {
@@ -156,19 +158,22 @@ export class SimulatedAgent {
     }
   }
 
-  /** Load and memory in use of the own region's machines. */
-  private means(): [number, number] {
-    const all = this.fleet.within(this.fleet.own.zone).map((it) => it.attributes);
-    const mean = (of: (it: Attributes) => number): number =>
-      all.reduce((sum, it) => sum + of(it), 0) / all.length;
-    return [mean((it) => Number(it.load) / Number(it.cpus)), mean((it) => Number(it.memory_used))];
+  /** Mean load and memory usage of the local region. */
+  private regionAverages(): [number, number] {
+    const all = this.fleet.hostsIn(this.fleet.own.zone).map((host) => host.attributes);
+    const mean = (select: (attributes: Attributes) => number): number =>
+      all.reduce((sum, attributes) => sum + select(attributes), 0) / all.length;
+    return [
+      mean((attributes) => Number(attributes.load) / Number(attributes.cpus)),
+      mean((attributes) => Number(attributes.memory_used)),
+    ];
   }
 
-  private tell(kind: string, data: string): void {
+  private emit(kind: string, data: string): void {
     this.listeners.forEach((send) => send({ kind, data }));
   }
 
-  answer(request: Request): Answer {
+  handle(request: MockRequest): MockResponse {
     try {
       return this.route(request) ?? problem(404, `there is nothing at ${request.path}`);
     } catch (error) {
@@ -178,17 +183,17 @@ export class SimulatedAgent {
     }
   }
 
-  private route(request: Request): Answer | undefined {
+  private route(request: MockRequest): MockResponse | undefined {
     const { method, path, query, body } = request;
-    const change = method !== "GET" && path !== "/v1/explain";
-    if (change && this.settings.token !== undefined) {
-      const told = request.headers["spinglass-token"];
-      if (told === undefined)
+    const isWrite = method !== "GET" && path !== "/v1/explain";
+    if (isWrite && this.settings.token !== undefined) {
+      const token = request.headers["spinglass-token"];
+      if (token === undefined)
         return problem(401, "this needs the agent's token: Authorization: Bearer TOKEN");
-      if (told !== this.settings.token) return problem(401, "this is not the agent's token");
+      if (token !== this.settings.token) return problem(401, "this is not the agent's token");
     }
     const { fleet } = this;
-    const json = (value: unknown): Answer => ({ status: 200, json: value });
+    const json = (value: unknown): MockResponse => ({ status: 200, json: value });
     const service = /^\/v1\/services\/(.+)$/.exec(path)?.[1];
     if (service !== undefined) return json(this.instances(decodeURIComponent(service)));
     if (path.startsWith("/v1/kv/")) {
@@ -231,7 +236,7 @@ export class SimulatedAgent {
         return json(
           (query.has("zone") ? [...SERVICES, REMOTE_SERVICE] : SERVICES).map((name): Service => {
             const all = this.instances(name);
-            const usable = all.filter((it) => it.used).length;
+            const usable = all.filter((instance) => instance.used).length;
             return { name, instances: all.length, usable, tags: ["v2"] };
           }),
         );
@@ -239,15 +244,15 @@ export class SimulatedAgent {
         return json(fleet.down);
       case "GET /v1/charts":
         return json({
-          every: EVERY_S,
+          every: INTERVAL_S,
           ends: new Date().toISOString(),
           series: this.charts,
         } satisfies Charts);
       case "GET /v1/history": {
         const since = query.get("since") ?? "";
         return json({
-          begins: fleet.begins.toISOString(),
-          events: fleet.history.filter((it) => it.at >= since),
+          begins: fleet.startedAt.toISOString(),
+          events: fleet.history.filter((event) => event.at >= since),
         });
       }
       case "GET /v1/events":
@@ -260,16 +265,16 @@ export class SimulatedAgent {
       case "GET /v1/zones": {
         const parts = fleet.own.zone.split("/").slice(1);
         return json(
-          ["/", ...parts.map((_, at) => `/${parts.slice(0, at + 1).join("/")}`)].map((it) =>
-            this.zone(it),
+          ["/", ...parts.map((_, index) => `/${parts.slice(0, index + 1).join("/")}`)].map((item) =>
+            this.zone(item),
           ),
         );
       }
       case "GET /v1/query": {
-        const all = fleet.within(query.get("zone") ?? "/").map((it) => it.attributes);
-        const asked = new Set(all.map((it) => it.zone)).size - 1;
+        const all = fleet.hostsIn(query.get("zone") ?? "/").map((host) => host.attributes);
+        const asked = new Set(all.map((attributes) => attributes.zone)).size - 1;
         return json({
-          ...hosts(query.get("sql") ?? "", all),
+          ...queryHosts(query.get("sql") ?? "", all),
           whole: true,
           age: 9,
           asked,
@@ -282,13 +287,13 @@ export class SimulatedAgent {
       case "POST /v1/explain":
         return json(this.explain(JSON.parse(body) as { zone: string; sql: string }));
       case "GET /v1/summaries": {
-        return json(this.inForce(query.get("zone") ?? fleet.own.zone));
+        return json(this.activeSummaries(query.get("zone") ?? fleet.own.zone));
       }
       case "PUT /v1/summaries":
-        return this.install(JSON.parse(body) as Installed);
+        return this.install(JSON.parse(body) as InstallRequest);
       case "DELETE /v1/summaries": {
         const at = this.summaries.findIndex(
-          (it) => it.zone === query.get("zone") && it.name === query.get("name"),
+          (summary) => summary.zone === query.get("zone") && summary.name === query.get("name"),
         );
         if (at < 0)
           return problem(
@@ -302,48 +307,51 @@ export class SimulatedAgent {
         const set = JSON.parse(body) as Attributes;
         const own = fleet.own.attributes;
         fleet.own.attributes = Object.fromEntries(
-          Object.entries({ ...own, ...set }).filter(([, it]) => it !== null),
+          Object.entries({ ...own, ...set }).filter(([, item]) => item !== null),
         );
-        this.tell("table", "changed");
+        this.emit("table", "changed");
         return { status: 204 };
       }
       case "GET /v1/topics":
         return json(
-          this.topics.list().filter((it) => query.has("internal") || !it.topic.startsWith("&")),
+          this.topics
+            .list()
+            .filter((candidate) => query.has("internal") || !candidate.topic.startsWith("&")),
         );
       case "GET /v1/experiment":
         return this.settings.experiment
           ? json(this.experiment())
           : problem(404, "an agent has no experiment");
       case "PATCH /v1/experiment":
-        this.knobs = { ...this.knobs, ...(JSON.parse(body) as Partial<Knobs>) };
+        this.knobs = { ...this.knobs, ...(JSON.parse(body) as Partial<ExperimentSettings>) };
         return { status: 204 };
     }
     const zone = /^\/v1\/zones(\/.*)$/.exec(path)?.[1];
     if (method === "GET" && zone !== undefined) {
-      const found = this.zone(decodeURIComponent(zone));
-      return found ? json(found) : problem(404, "there is no such zone");
+      const response = this.zone(decodeURIComponent(zone));
+      return response ? json(response) : problem(404, "there is no such zone");
     }
     const topic = /^\/v1\/topics\/([^/]+)$/.exec(path)?.[1];
     return topic === undefined ? undefined : this.topic(decodeURIComponent(topic), request);
   }
 
   /** The functions that apply in a zone. */
-  private inForce(zone: string): Summary[] {
+  private activeSummaries(zone: string): Summary[] {
     return this.summaries.filter(
-      (it) => it.zone === null || it.zone === "/" || `${zone}/`.startsWith(`${it.zone}/`),
+      (summary) =>
+        summary.zone === null || summary.zone === "/" || `${zone}/`.startsWith(`${summary.zone}/`),
     );
   }
 
   /** A zone with the values of the functions that users installed there. */
-  private zone(path: string): ZoneAnswer | undefined {
-    const found = this.fleet.zone(path);
-    if (!found) return undefined;
-    const rows = found.rows.map((it) => it.attributes);
-    const values = this.inForce(path)
-      .filter((it) => !GIVEN.has(it.name))
-      .map((it) => summary(it.sql, rows).yields);
-    return { ...found, summary: Object.assign({}, found.summary, ...values) as Attributes };
+  private zone(path: string): ZoneResponse | undefined {
+    const response = this.fleet.zone(path);
+    if (!response) return undefined;
+    const rows = response.rows.map((row) => row.attributes);
+    const values = this.activeSummaries(path)
+      .filter((summary) => !PREINSTALLED.has(summary.name))
+      .map((summary) => evaluateSummary(summary.sql, rows).yields);
+    return { ...response, summary: Object.assign({}, response.summary, ...values) as Attributes };
   }
 
   private agent(): Agent {
@@ -374,68 +382,68 @@ export class SimulatedAgent {
       "messages_lagged",
       "send_errors",
     ];
-    const passed = (Date.now() - this.fleet.begins.getTime()) / 1000;
-    names.forEach((name, at) => {
-      const rate = name.endsWith("_bytes") ? 40_000 : at < 8 ? 300 / (at + 1) : 0;
-      this.stats[name] = Math.max(this.stats[name] ?? 0, Math.floor(passed * rate));
+    const uptime = (Date.now() - this.fleet.startedAt.getTime()) / 1000;
+    names.forEach((name, index) => {
+      const rate = name.endsWith("_bytes") ? 40_000 : index < 8 ? 300 / (index + 1) : 0;
+      this.stats[name] = Math.max(this.stats[name] ?? 0, Math.floor(uptime * rate));
     });
     return this.stats;
   }
 
   private members(): Member[] {
     const { own } = this.fleet;
-    const near = this.fleet.within(own.zone).slice(0, 40);
-    const far = [...this.fleet.hosts.values()]
-      .filter((it) => it.zone !== own.zone)
-      .filter((_, at) => at % 60 === 0);
-    const passed = (Date.now() - this.fleet.begins.getTime()) / 1000;
-    return [...near, ...far].map((it, at) => ({
-      id: it.member,
-      address: addressOf(it.attributes),
-      region: it.zone,
-      sent_bytes: it === own ? 0 : Math.floor(passed * (400 + 90 * (at % 7))),
-      received_bytes: it === own ? 0 : Math.floor(passed * (380 + 70 * (at % 9))),
-      heard: it === own ? null : (at % 5) + 0.2,
+    const local = this.fleet.hostsIn(own.zone).slice(0, 40);
+    const remote = [...this.fleet.hosts.values()]
+      .filter((host) => host.zone !== own.zone)
+      .filter((_, index) => index % 60 === 0);
+    const uptime = (Date.now() - this.fleet.startedAt.getTime()) / 1000;
+    return [...local, ...remote].map((host, index) => ({
+      id: host.member,
+      address: addressOf(host.attributes),
+      region: host.zone,
+      sent_bytes: host === own ? 0 : Math.floor(uptime * (400 + 90 * (index % 7))),
+      received_bytes: host === own ? 0 : Math.floor(uptime * (380 + 70 * (index % 9))),
+      heard: host === own ? null : (index % 5) + 0.2,
     }));
   }
 
-  /** The group that holds the fleet's store, in the agent's own region. */
+  /** The instances of a service, all in the local region. */
   private instances(service: string): Instance[] {
-    const near = this.fleet.within(this.fleet.own.zone).slice(0, 4);
-    return near.map((it, at) => {
-      const isFlaky = at === 0 && near.length > 1 && service === SERVICES[0];
-      const isWell = !isFlaky && service !== this.failingService;
+    const local = this.fleet.hostsIn(this.fleet.own.zone).slice(0, 4);
+    return local.map((host, index) => {
+      const isFlaky = index === 0 && local.length > 1 && service === SERVICES[0];
+      const isHealthy = !isFlaky && service !== this.failingService;
       return {
         service,
-        agent: it.name,
-        zone: it.zone,
-        address: `10.0.0.${String(at + 4)}:8080`,
-        state: isWell ? "passing" : "failing",
+        agent: host.name,
+        zone: host.zone,
+        address: `10.0.0.${String(index + 4)}:8080`,
+        state: isHealthy ? "passing" : "failing",
         weight: 100,
         tags: ["v2"],
-        used: isWell,
-        why: isWell ? "it works" : "HTTP 503",
+        used: isHealthy,
+        why: isHealthy ? "it works" : "HTTP 503",
       };
     });
   }
 
   private groups(): OrderedGroup[] {
-    const near = this.fleet.within(this.fleet.own.zone).slice(0, 5);
-    const members = near.map((it) => it.member);
+    const local = this.fleet.hostsIn(this.fleet.own.zone).slice(0, 5);
+    const members = local.map((host) => host.member);
     const [sequencer = ""] = members;
     const keepers = members.slice(0, 3);
     const state = { position: 1204, lag: 0, paused: false };
     return [{ topic: "&store", members, keepers, sequencer, part: "member", ...state }];
   }
 
-  private explain({ zone, sql }: { zone: string; sql: string }): Explained {
-    const rows = this.fleet.zone(zone)?.rows.map((it) => it.attributes) ?? [];
-    const { reads, gives, yields } = summary(sql, rows);
+  private explain({ zone, sql }: { zone: string; sql: string }): ExplainResponse {
+    const rows = this.fleet.zone(zone)?.rows.map((row) => row.attributes) ?? [];
+    const { inputs, outputs, yields } = evaluateSummary(sql, rows);
     return {
       zone,
       sql,
-      inputs: reads,
-      outputs: gives,
+      inputs,
+      outputs,
       steps_per_row: 6,
       rows: rows.length,
       steps: 6 * rows.length,
@@ -447,33 +455,42 @@ export class SimulatedAgent {
     };
   }
 
-  private install({ seconds, ...made }: Installed): Answer {
-    this.explain(made);
-    const at = this.summaries.findIndex((it) => it.zone === made.zone && it.name === made.name);
+  private install({ seconds, ...definition }: InstallRequest): MockResponse {
+    this.explain(definition);
+    const at = this.summaries.findIndex(
+      (summary) => summary.zone === definition.zone && summary.name === definition.name,
+    );
     this.summaries.splice(at < 0 ? this.summaries.length : at, 1, {
-      ...made,
+      ...definition,
       steps_per_row: 6,
       seconds_left: seconds ?? null,
     });
-    this.tell("table", "changed");
+    this.emit("table", "changed");
     return { status: 204 };
   }
 
-  private topic(name: string, { method, query, headers, body }: Request): Answer | undefined {
+  private topic(
+    name: string,
+    { method, query, headers, body }: MockRequest,
+  ): MockResponse | undefined {
     if (method === "POST") {
-      const given = JSON.parse(headers["spinglass-headers"] ?? "{}") as Attributes;
-      this.topics.publish(name, { from: this.fleet.own.member, text: body, headers: given }, true);
+      const messageHeaders = JSON.parse(headers["spinglass-headers"] ?? "{}") as Attributes;
+      this.topics.publish(
+        name,
+        { from: this.fleet.own.member, text: body, headers: messageHeaders },
+        true,
+      );
       return { status: 202 };
     }
     if (method !== "GET") return undefined;
     const where = query.get("where");
-    const isWanted = where === null ? () => true : condition(where);
+    const matches = where === null ? () => true : compileCondition(where);
     return {
       open: (send) =>
-        this.topics.listen(
+        this.topics.subscribe(
           name,
           (message) => {
-            if (!isWanted(message.headers)) return;
+            if (!matches(message.headers)) return;
             send({
               data: query.get("json") === "true" ? JSON.stringify(message) : (message.text ?? ""),
             });
@@ -486,15 +503,15 @@ export class SimulatedAgent {
   private experiment(): Experiment {
     const { sleepers, asleep, loss } = this.knobs;
     const members = 40;
-    const now = (Date.now() - this.fleet.begins.getTime()) / 1000;
-    const moments = Array.from({ length: 120 }, (_, at) => {
-      const healthy = 200 * (1 - loss / 50) + 3 * Math.sin(at);
+    const now = (Date.now() - this.fleet.startedAt.getTime()) / 1000;
+    const moments = Array.from({ length: 120 }, (_, index) => {
+      const healthy = 200 * (1 - loss / 50) + 3 * Math.sin(index);
       return {
-        at: now - 60 + at / 2,
+        at: now - 60 + index / 2,
         offered: 200,
         healthy,
         healthy_least: healthy - 4,
-        sleeping: sleepers ? 200 * (1 - asleep) + 30 * Math.sin(at * 1.7) : null,
+        sleeping: sleepers ? 200 * (1 - asleep) + 30 * Math.sin(index * 1.7) : null,
         repairs: 900 * loss,
         gaps: 0,
       };

@@ -1,18 +1,17 @@
-// A simulated fleet, with the state that an agent knows of it. All times are real, so pages show
-// them as usual.
+// A simulated fleet, as one agent sees it. It uses wall-clock time, so pages display it normally.
 
 import type {
   Alarm,
   Attributes,
-  Down,
+  FailedMachine,
   HistoryEvent,
   HistoryKind,
   Row,
-  ZoneAnswer,
+  ZoneResponse,
 } from "../src/answers";
 
-/** Regions with the beginning of their machines' names, and their machines in a fleet of 1,000. */
-const WORLD: readonly [string, string, number][] = [
+/** Region path, machine name prefix, and machine count in a fleet of 1,000. */
+const REGIONS: readonly [string, string, number][] = [
   ["/eu/frankfurt", "fra", 78],
   ["/eu/paris", "par", 58],
   ["/eu/london", "lon", 53],
@@ -44,13 +43,13 @@ const WORLD: readonly [string, string, number][] = [
   ["/me/bahrain", "bah", 10],
   ["/me/dubai", "dxb", 8],
 ];
-/** Up to this number of machines a fleet is one of a few hand-named ones. */
-const SMALL = 12;
+/** Fleets up to this size use a simple layout of at most two regions. */
+const SMALL_FLEET_MAX = 12;
 const GIB = 1024 ** 3;
 const HOUR_MS = 3_600_000;
 
-/** Numbers that look random and are the same at each start. */
-function dice(seed: number): () => number {
+/** A deterministic pseudorandom number generator. */
+function seededRandom(seed: number): () => number {
   let state = seed;
   return () => {
     // A linear congruential generator; its high bits are good enough here.
@@ -64,84 +63,84 @@ export interface Host {
   zone: string;
   member: string;
   attributes: Attributes;
-  /** The load, as a share of its cores, about which it varies. */
-  usual: number;
+  /** The mean load, as a fraction of the cores. */
+  baseLoad: number;
 }
 
 export class Fleet {
-  readonly begins = new Date(Date.now() - HOUR_MS);
+  readonly startedAt = new Date(Date.now() - HOUR_MS);
   readonly hosts = new Map<string, Host>();
   readonly own: Host;
   readonly history: HistoryEvent[] = [];
-  readonly down: Down[] = [];
+  readonly down: FailedMachine[] = [];
   readonly alarms: Alarm[] = [];
-  /** Failures in other regions, of which agents here know only the number. */
-  private readonly downElsewhere = new Map<string, number>();
-  private readonly dice = dice(7);
-  /** No machine's load changes. */
-  isStill = false;
+  /** Failure counts of remote regions; the agent does not know the machines' names. */
+  private readonly remoteFailures = new Map<string, number>();
+  private readonly random = seededRandom(7);
+  /** Stops loads from changing. */
+  isLoadFrozen = false;
   /** Called when rows have changed, and with each event for the log. */
   onChange: (event?: HistoryEvent) => void = () => undefined;
 
   constructor(machines: number) {
     const regions = layout(machines);
     for (const { path, names } of regions) {
-      const usual = path === "/asia/tokyo" ? 0.78 : 0.15 + 0.35 * this.dice();
-      for (const name of names) this.start(path, name, usual);
+      const baseLoad = path === "/asia/tokyo" ? 0.78 : 0.15 + 0.35 * this.random();
+      for (const name of names) this.addHost(path, name, baseLoad);
     }
     const [own] = this.hosts.values();
     if (!own) throw new Error("a fleet has at least one machine");
     this.own = own;
-    if (machines > SMALL) this.rememberTroubles();
-    else this.rememberBeginning(machines);
+    if (machines > SMALL_FLEET_MAX) this.seedIncidents();
+    else this.seedJoins(machines);
   }
 
-  /** The machines of a region, and all others below a zone. */
-  within(zone: string): Host[] {
+  /** All machines in a zone, recursively. */
+  hostsIn(zone: string): Host[] {
     return [...this.hosts.values()].filter(
-      (it) => zone === "/" || it.zone === zone || it.zone.startsWith(`${zone}/`),
+      (host) => zone === "/" || host.zone === zone || host.zone.startsWith(`${zone}/`),
     );
   }
 
   /** Adds a machine whose agent has no `--name`. */
   joinUnnamed(hostname: string): void {
-    const host = this.start(
+    const host = this.addHost(
       this.own.zone,
       (this.hosts.size + 1).toString(16).padStart(8, "0"),
       0.2,
     );
     host.attributes.hostname = hostname;
-    this.tell("joined", host, new Date(), "");
+    this.recordEvent("joined", host, new Date(), "");
   }
 
-  private start(zone: string, name: string, usual: number): Host {
-    const at = this.hosts.size + 1;
-    const cpus = [8, 16, 16, 32][Math.floor(4 * this.dice())] ?? 16;
+  private addHost(zone: string, name: string, baseLoad: number): Host {
+    const ordinal = this.hosts.size + 1;
+    const cpus = [8, 16, 16, 32][Math.floor(4 * this.random())] ?? 16;
     const host: Host = {
       name,
       zone,
-      usual: Math.min(0.95, Math.max(0.03, usual + 0.25 * (this.dice() - 0.5))),
-      member: at.toString(16).padStart(8, "0") + "d30258d5aec50a2d04da6607",
+      baseLoad: Math.min(0.95, Math.max(0.03, baseLoad + 0.25 * (this.random() - 0.5))),
+      member: ordinal.toString(16).padStart(8, "0") + "d30258d5aec50a2d04da6607",
       attributes: {
         id: name,
         zone,
-        agent: `spinglass ${at % 14 === 5 ? "0.1.0" : "0.2.0"}`,
+        agent: `spinglass ${ordinal % 14 === 5 ? "0.1.0" : "0.2.0"}`,
         arch: "x86_64",
         depth: 0,
         nmembers: 1,
-        booted: Math.floor(Date.now() / 1000) - Math.floor(60 * 86_400 * this.dice()),
+        booted: Math.floor(Date.now() / 1000) - Math.floor(60 * 86_400 * this.random()),
         cpus,
         contacts: [
-          `10.${20 + Math.floor(at / 65_000)}.${Math.floor(at / 250) % 256}.${(at % 250) + 1}:7710`,
+          `10.${20 + Math.floor(ordinal / 65_000)}.${Math.floor(ordinal / 250) % 256}.${(ordinal % 250) + 1}:7710`,
         ],
         hostname: name,
         kernel: "6.1.0-31-amd64",
         load: 0,
         os: "Linux (Debian GNU/Linux 12)",
         memory: (cpus * 4 - 0.5) * GIB,
-        memory_used: Math.round(50 * Math.min(0.95, 0.35 + 0.4 * this.dice())) / 50,
-        role: ["web", "web", "db", "cache"][at % 4] ?? "web",
-        rack: `${"abcdef"[at % 6] ?? "a"}${(at % 9) + 1}`,
+        memory_used: Math.round(50 * Math.min(0.95, 0.35 + 0.4 * this.random())) / 50,
+        role: ["web", "web", "db", "cache"][ordinal % 4] ?? "web",
+        rack: `${"abcdef"[ordinal % 6] ?? "a"}${(ordinal % 9) + 1}`,
       },
     };
     host.attributes.load = this.loadOf(host);
@@ -149,87 +148,103 @@ export class Fleet {
     return host;
   }
 
-  private loadOf({ usual, attributes }: Host): number {
-    const share = Math.max(0.01, usual + 0.12 * (this.dice() - 0.5));
+  private loadOf({ baseLoad, attributes }: Host): number {
+    const share = Math.max(0.01, baseLoad + 0.12 * (this.random() - 0.5));
     return Math.round(10 * share * Number(attributes.cpus)) / 10;
   }
 
-  /** Lets a second pass: some machines have another load. */
+  /** Advances the simulation by one second, changing the load of some machines. */
   tick(): void {
-    if (this.isStill) return;
+    if (this.isLoadFrozen) return;
     for (const host of this.hosts.values()) {
-      if (this.dice() < 0.1) host.attributes.load = this.loadOf(host);
+      if (this.random() < 0.1) host.attributes.load = this.loadOf(host);
     }
     this.onChange();
   }
 
-  /** Lets something happen that the log tells. */
-  happen(): void {
+  /** Triggers a random membership event. */
+  injectRandomEvent(): void {
     const pick = <T>(items: readonly T[]): T | undefined =>
-      items[Math.floor(items.length * this.dice())];
-    const running = this.within(this.own.zone).filter((it) => it !== this.own);
-    const chance = this.dice();
+      items[Math.floor(items.length * this.random())];
+    const running = this.hostsIn(this.own.zone).filter((host) => host !== this.own);
+    const chance = this.random();
     const [first] = this.down;
-    if (first && chance < 0.35) this.comeBack(first.name);
+    if (first && chance < 0.35) this.recover(first.name);
     else if (chance < 0.6) this.fail(pick(running)?.name ?? "");
     else if (chance < 0.85) this.restart(pick(running)?.name ?? "");
     else this.join(this.own.zone);
   }
 
-  /** A machine fails; returns whether there is one of this name. */
+  /** Fails a machine. Returns false if it is unknown or is the agent's own. */
   fail(name: string, at = new Date()): boolean {
-    const host = [...this.hosts.values()].find((it) => it.name === name);
+    const host = [...this.hosts.values()].find((candidate) => candidate.name === name);
     if (!host || host === this.own) return false;
     const { zone, member, attributes } = host;
     this.hosts.delete(`${zone}/${name}`);
     if (zone === this.own.zone) {
       this.down.push({ name, zone, member, since: at.toISOString(), reason: "failed", attributes });
-      this.tell("failed", host, at, "no machine hears it");
+      this.recordEvent("failed", host, at, "no machine hears it");
     } else {
-      this.downElsewhere.set(zone, (this.downElsewhere.get(zone) ?? 0) + 1);
-      this.tell("shrank", { ...host, name: zone }, at, "1");
+      this.remoteFailures.set(zone, (this.remoteFailures.get(zone) ?? 0) + 1);
+      this.recordEvent("shrank", { ...host, name: zone }, at, "1");
     }
     return true;
   }
 
-  comeBack(name: string): boolean {
-    const at = this.down.findIndex((it) => it.name === name);
-    const [found] = at < 0 ? [] : this.down.splice(at, 1);
+  recover(name: string): boolean {
+    const index = this.down.findIndex((machine) => machine.name === name);
+    const [found] = index < 0 ? [] : this.down.splice(index, 1);
     if (!found) return false;
-    this.tell("joined", this.start(found.zone, found.name, 0.3), new Date(), "it was down");
+    this.recordEvent(
+      "joined",
+      this.addHost(found.zone, found.name, 0.3),
+      new Date(),
+      "it was down",
+    );
     return true;
   }
 
   restart(name: string, at = new Date()): boolean {
-    const host = [...this.hosts.values()].find((it) => it.name === name);
+    const host = [...this.hosts.values()].find((candidate) => candidate.name === name);
     if (!host) return false;
     host.attributes.booted = Math.floor(at.getTime() / 1000);
-    this.tell("restarted", host, at, "");
+    this.recordEvent("restarted", host, at, "");
     return true;
   }
 
   join(zone: string, at = new Date()): Host {
-    const prefix = this.within(zone)[0]?.name.replace(/\d+$/, "") ?? "new-";
-    const host = this.start(zone, `${prefix}${900 + this.hosts.size}`, 0.2);
-    this.tell("joined", host, at, "");
+    const prefix = this.hostsIn(zone)[0]?.name.replace(/\d+$/, "") ?? "new-";
+    const host = this.addHost(zone, `${prefix}${900 + this.hosts.size}`, 0.2);
+    this.recordEvent("joined", host, at, "");
     return host;
   }
 
-  /** Raises the alarm about a wrong clock, or ends it. */
-  alarm(isOn: boolean, at = new Date()): void {
-    const [former] = this.alarms.splice(0);
-    const says =
+  /** Raises or clears the clock skew alarm. */
+  setAlarm(isOn: boolean, at = new Date()): void {
+    const [previous] = this.alarms.splice(0);
+    const message =
       "this machine's clock is 14 s behind that of most neighbours, so what this member issues is dated by theirs";
     if (!isOn) {
-      if (former) this.tell("alarm_over", this.own, at, former.says);
+      if (previous) this.recordEvent("alarm_over", this.own, at, previous.says);
       return;
     }
     const advice = "set it, and keep it right by NTP: `timedatectl set-ntp true`";
-    this.alarms.push({ kind: "clock", says, advice, severe: false, since: at.toISOString() });
-    this.tell("alarm", this.own, at, says);
+    this.alarms.push({
+      kind: "clock",
+      says: message,
+      advice,
+      severe: false,
+      since: at.toISOString(),
+    });
+    this.recordEvent("alarm", this.own, at, message);
   }
 
-  private tell(kind: HistoryKind, { name, zone, member }: Host, at: Date, detail: string): void {
+  private recordEvent(
+    kind: HistoryKind,
+    { name, zone, member }: Host,
+    at: Date,
+    detail: string,
+  ): void {
     const event: HistoryEvent = {
       at: at.toISOString(),
       kind,
@@ -243,39 +258,44 @@ export class Fleet {
     this.onChange(event);
   }
 
-  private rememberTroubles(): void {
+  private seedIncidents(): void {
     const ago = (minutes: number): Date => new Date(Date.now() - 60_000 * minutes);
-    const near = this.within(this.own.zone);
-    const name = (at: number): string => near[at]?.name ?? "";
+    const local = this.hostsIn(this.own.zone);
+    const name = (index: number): string => local[index]?.name ?? "";
     this.restart(name(6), ago(57));
-    this.tell("left", { ...this.own, name: "fra-099" }, ago(45), "it said good-bye");
-    this.tell("grew", { ...this.own, name: "/na" }, ago(36), "4");
-    for (const at of [8, 9, 10, 11, 12]) this.restart(name(at), ago(19.5 - at / 100));
-    this.alarm(true, ago(14));
+    this.recordEvent("left", { ...this.own, name: "fra-099" }, ago(45), "it said good-bye");
+    this.recordEvent("grew", { ...this.own, name: "/na" }, ago(36), "4");
+    for (const index of [8, 9, 10, 11, 12]) this.restart(name(index), ago(19.5 - index / 100));
+    this.setAlarm(true, ago(14));
     this.fail(name(16), ago(12.03));
     this.fail(name(30), ago(12));
-    const [witness, other, third, doubtful] = this.within("/na/ohio");
-    for (const it of [witness, other, third])
-      if (it && doubtful) it.attributes.unheard = [doubtful.name];
+    const [first, second, third, doubtful] = this.hostsIn("/na/ohio");
+    for (const host of [first, second, third])
+      if (host && doubtful) host.attributes.unheard = [doubtful.name];
   }
 
-  private rememberBeginning(machines: number): void {
-    this.begins.setTime(Date.now() - 22 * 60_000);
+  private seedJoins(machines: number): void {
+    this.startedAt.setTime(Date.now() - 22 * 60_000);
     const step = 20 / machines;
-    [...this.hosts.values()].forEach((host, at) =>
-      this.tell("joined", host, new Date(this.begins.getTime() + 60_000 * (step * at + 0.01)), ""),
+    [...this.hosts.values()].forEach((host, index) =>
+      this.recordEvent(
+        "joined",
+        host,
+        new Date(this.startedAt.getTime() + 60_000 * (step * index + 0.01)),
+        "",
+      ),
     );
   }
 
-  /** The answer about a zone, as an agent gives it; undefined if there is none. */
-  zone(path: string): ZoneAnswer | undefined {
-    const hosts = this.within(path);
+  /** The API response for a zone; undefined if the zone does not exist. */
+  zone(path: string): ZoneResponse | undefined {
+    const hosts = this.hostsIn(path);
     if (!hosts.length) return undefined;
-    const isRegion = hosts.some((it) => it.zone === path);
+    const isRegion = hosts.some((host) => host.zone === path);
     const start = path === "/" ? 1 : path.length + 1;
-    const names = new Set(hosts.map((it) => it.zone.slice(start).split("/")[0] ?? ""));
+    const names = new Set(hosts.map((host) => host.zone.slice(start).split("/")[0] ?? ""));
     const rows = isRegion
-      ? hosts.map((it) => this.row(it))
+      ? hosts.map((host) => this.row(host))
       : [...names].sort().map((name): Row => {
           const child = `${path === "/" ? "" : path}/${name}`;
           const isOwn = this.own.zone === child || this.own.zone.startsWith(`${child}/`);
@@ -292,57 +312,61 @@ export class Fleet {
 
   /** What the functions `core` and `fleet` yield for a zone. */
   private summary(path: string): Attributes {
-    const hosts = this.within(path);
-    const sum = (of: (it: Attributes) => number): number =>
-      hosts.reduce((all, it) => all + of(it.attributes), 0);
-    const memory = sum((it) => Number(it.memory));
-    const elsewhere = [...this.downElsewhere].filter(
+    const hosts = this.hostsIn(path);
+    const sum = (select: (attributes: Attributes) => number): number =>
+      hosts.reduce((all, host) => all + select(host.attributes), 0);
+    const memory = sum((attributes) => Number(attributes.memory));
+    const remoteFailures = [...this.remoteFailures].filter(
       ([zone]) => path === "/" || `${zone}/`.startsWith(`${path}/`),
     );
     const isOwn = path === "/" || `${this.own.zone}/`.startsWith(`${path}/`);
     const levels =
-      Math.max(...hosts.map((it) => it.zone.split("/").length))
+      Math.max(...hosts.map((host) => host.zone.split("/").length))
       - (path === "/" ? 1 : path.split("/").length);
     return {
       id: path.slice(path.lastIndexOf("/") + 1),
       depth: levels + 1,
       nmembers: hosts.length,
-      contacts: hosts.slice(0, 3).flatMap((it) => it.attributes.contacts ?? []),
+      contacts: hosts.slice(0, 3).flatMap((host) => host.attributes.contacts ?? []),
       fleet_down:
-        elsewhere.reduce((all, [, number]) => all + number, 0) + (isOwn ? this.down.length : 0),
+        remoteFailures.reduce((all, [, count]) => all + count, 0) + (isOwn ? this.down.length : 0),
       fleet_alarms: isOwn && this.alarms.length ? 1 : 0,
-      fleet_cpus: sum((it) => Number(it.cpus)),
-      fleet_load: sum((it) => Number(it.load)),
+      fleet_cpus: sum((attributes) => Number(attributes.cpus)),
+      fleet_load: sum((attributes) => Number(attributes.load)),
       fleet_memory: memory,
-      fleet_memory_used: sum((it) => Number(it.memory) * Number(it.memory_used)) / memory,
+      fleet_memory_used:
+        sum((attributes) => Number(attributes.memory) * Number(attributes.memory_used)) / memory,
     };
   }
 }
 
 /** Spreads machines over regions. */
 function layout(machines: number): { path: string; names: string[] }[] {
-  const several = (prefix: string, number: number): string[] =>
-    Array.from({ length: number }, (_, at) => `${prefix}${at + 1}`);
-  if (machines <= SMALL) {
-    const near = Math.ceil((2 * machines) / 3);
+  const numberedNames = (prefix: string, count: number): string[] =>
+    Array.from({ length: count }, (_, index) => `${prefix}${index + 1}`);
+  if (machines <= SMALL_FLEET_MAX) {
+    const local = Math.ceil((2 * machines) / 3);
     // With five, one region is directly below the root.
     return [
-      { path: machines === 5 ? "/usa" : "/eu/paris", names: several("web-", near) },
-      { path: machines === 5 ? "/eu/paris" : "/na/ohio", names: several("db-", machines - near) },
-    ].filter((it) => it.names.length);
+      { path: machines === 5 ? "/usa" : "/eu/paris", names: numberedNames("web-", local) },
+      {
+        path: machines === 5 ? "/eu/paris" : "/na/ohio",
+        names: numberedNames("db-", machines - local),
+      },
+    ].filter((item) => item.names.length);
   }
-  const exact = WORLD.map(([path, prefix, weight]) => ({
+  const exact = REGIONS.map(([path, prefix, weight]) => ({
     path,
     prefix,
-    number: Math.floor((weight * machines) / 1000),
+    count: Math.floor((weight * machines) / 1000),
   }));
-  const missing = machines - exact.reduce((sum, it) => sum + it.number, 0);
+  const missing = machines - exact.reduce((sum, item) => sum + item.count, 0);
   return exact
-    .map(({ path, prefix, number }, at) => ({
+    .map(({ path, prefix, count }, index) => ({
       path,
-      names: several(`${prefix}-`, number + (at < missing ? 1 : 0)).map((name) =>
+      names: numberedNames(`${prefix}-`, count + (index < missing ? 1 : 0)).map((name) =>
         name.replace(/\d+$/, (digits) => digits.padStart(3, "0")),
       ),
     }))
-    .filter((it) => it.names.length);
+    .filter((item) => item.names.length);
 }

@@ -3,15 +3,15 @@
 import type { BanList, ItemList, ItemStatus } from "../src/answers";
 
 const TOPIC = "harbour/ships";
-const SHIPS = ["<b>Alida</b>", "Borkum", "Castor"].map((name, at) => ({
+const SHIPS = ["<b>Alida</b>", "Borkum", "Castor"].map((name, index) => ({
   topic: TOPIC,
-  key: String(244670316 + at),
+  key: String(244670316 + index),
   publisher: "station-1",
   publisher_id: "5f0c2a91",
   certified: null,
-  age: 4 * at,
-  expires_in: 600 - 4 * at,
-  fields: { name, speed: 12.5 + 3 * at },
+  age: 4 * index,
+  expires_in: 600 - 4 * index,
+  fields: { name, speed: 12.5 + 3 * index },
 }));
 
 export const ITEM_STATUS: ItemStatus = { items: SHIPS.length, bytes: 1200, followed: [TOPIC] };
@@ -26,6 +26,6 @@ export function listBans(prefix: string): BanList {
   const bans = [
     { ...ban, address: "192.0.2.7", enforced: true, manual: false },
     { ...ban, address: "2001:db8::/64", enforced: false, manual: true },
-  ].filter((it) => it.address.startsWith(prefix));
+  ].filter((item) => item.address.startsWith(prefix));
   return { running: true, total: bans.length, bans };
 }

@@ -14,6 +14,6 @@ export function listMqttClients(prefix: string): MqttClientList {
   const clients = [
     { ...client, id: "<b>lamp</b>", address: "192.0.2.7:50112", connected: true, queued: 0 },
     { ...client, id: "thermostat", address: "192.0.2.8:41870", connected: false, queued: 12 },
-  ].filter((it) => it.id.startsWith(prefix));
+  ].filter((item) => item.id.startsWith(prefix));
   return { running: true, total: clients.length, clients };
 }

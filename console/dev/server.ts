@@ -2,14 +2,14 @@
 //
 //   --port N       the port; 0 takes a free one. 8800 by default
 //   --machines N   1 to 20,000; 5 by default. From 13 on they are in up to 30 regions, and some have
-//                  troubles
-//   --calm         nothing happens by itself
-//   --token TEXT   changes need this token
+//                  faults
+//   --calm         no random events
+//   --token TEXT   writes require this token
 //   --experiment   there is an experiment, as in `spinglass demo --console`
 //   --built        the page as it is in the agent's sources, not one built from `src` at each reload
 //
-// Tests let things happen by POST: /dev/fail/NAME, /dev/back/NAME, /dev/restart/NAME, /dev/join,
-// /dev/alarm, /dev/calm, /dev/still (no load changes any more), and /dev/silent/SECONDS, after which
+// Tests inject events by POST: /dev/fail/NAME, /dev/back/NAME, /dev/restart/NAME, /dev/join,
+// /dev/alarm, /dev/calm, /dev/still (freezes loads), and /dev/silent/SECONDS, after which
 // the agent does not answer for that time. /dev/store/AVAILABILITY sets the state of the store,
 // /dev/outage/SERVICE fails all instances of a service, and /dev/unnamed/HOST adds a machine
 // without a name.
@@ -18,8 +18,8 @@ import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { type Answer, SimulatedAgent } from "./agent";
-import { BUILT, buildPage } from "../tools/page.js";
+import { type MockResponse, SimulatedAgent } from "./agent";
+import { OUT_DIR, buildPage } from "../tools/page.js";
 
 const { values: options } = parseArgs({
   options: {
@@ -34,8 +34,8 @@ const { values: options } = parseArgs({
 const machines = Number(options.machines);
 if (!(machines >= 1 && machines <= 20_000)) throw new Error("--machines is between 1 and 20,000");
 
-/** As strict as the agent's policy, and without styles in markup, which the page has none of. */
-const POLICY =
+/** As strict as the agent's policy, and also forbids inline styles, which the page does not use. */
+const CONTENT_SECURITY_POLICY =
   "default-src 'none'; script-src 'self' 'sha256-aeYx85mVCNrXH5e4wvlGrh2WclmPOJlfFHEvtnE/2ls='; "
   + "style-src 'self'; img-src data:; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 const FILES: Readonly<Record<string, [string, string]>> = {
@@ -44,7 +44,7 @@ const FILES: Readonly<Record<string, [string, string]>> = {
   "/console.js": ["console.js", "text/javascript; charset=utf-8"],
 };
 const BODY_MAX = 1 << 20;
-const HAPPENS_EVERY_S = 20;
+const RANDOM_EVENT_INTERVAL_S = 20;
 
 const agent = new SimulatedAgent({
   machines,
@@ -55,30 +55,30 @@ let isCalm = options.calm;
 let silentUntil = 0;
 let page: Promise<Map<string, string>> | undefined;
 
-async function file(name: string): Promise<string> {
-  if (options.built) return readFileSync(join(BUILT, name), "utf8");
-  // A reload asks for the page first, and gets all three files of one build.
+async function readAsset(name: string): Promise<string> {
+  if (options.built) return readFileSync(join(OUT_DIR, name), "utf8");
+  // A reload requests index.html first, so all three files come from the same build.
   if (name === "index.html" || !page) page = buildPage();
   return (await page).get(name) ?? "";
 }
 
-/** Lets something happen, for tests; returns false if it can't. */
-function happen(what: string, name: string): boolean {
-  switch (what) {
+/** Injects an event for a test. Returns false if the action or its target is invalid. */
+function injectEvent(action: string, name: string): boolean {
+  switch (action) {
     case "fail":
       return agent.fleet.fail(name);
     case "back":
-      return agent.fleet.comeBack(name);
+      return agent.fleet.recover(name);
     case "restart":
       return agent.fleet.restart(name);
     case "join":
       agent.fleet.join(agent.fleet.own.zone);
       return true;
     case "alarm":
-      agent.fleet.alarm(agent.fleet.alarms.length === 0);
+      agent.fleet.setAlarm(agent.fleet.alarms.length === 0);
       return true;
     case "store":
-      return agent.store.become(name);
+      return agent.store.setAvailability(name);
     case "outage":
       agent.failingService = name;
       return true;
@@ -89,11 +89,11 @@ function happen(what: string, name: string): boolean {
       isCalm = true;
       return true;
     case "still":
-      agent.fleet.isStill = true;
+      agent.fleet.isLoadFrozen = true;
       return true;
     case "silent":
       silentUntil = Date.now() + 1000 * Number(name);
-      // Its own answer goes out first.
+      // Send the response to this request first.
       setTimeout(() => server.closeAllConnections(), 50);
       return true;
     default:
@@ -101,11 +101,11 @@ function happen(what: string, name: string): boolean {
   }
 }
 
-function send(response: ServerResponse, answer: Answer): void {
-  if ("open" in answer) {
+function send(response: ServerResponse, reply: MockResponse): void {
+  if ("open" in reply) {
     response.writeHead(200, { "Content-Type": "text/event-stream", "Cache-Control": "no-cache" });
     response.write(":\n\n");
-    const stop = answer.open(({ kind, data }) => {
+    const stop = reply.open(({ kind, data }) => {
       const lines = data
         .split("\n")
         .map((line) => `data: ${line}\n`)
@@ -115,7 +115,7 @@ function send(response: ServerResponse, answer: Answer): void {
     response.on("close", stop);
     return;
   }
-  const { status, json, text } = answer;
+  const { status, json, text } = reply;
   const type =
     json === undefined
       ? "text/plain"
@@ -135,10 +135,10 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
   const method = request.method ?? "GET";
   const [name, type] = FILES[path] ?? [];
   if (method === "GET" && name !== undefined) {
-    const text = await file(name);
+    const text = await readAsset(name);
     response.writeHead(200, {
       "Content-Type": type,
-      "Content-Security-Policy": POLICY,
+      "Content-Security-Policy": CONTENT_SECURITY_POLICY,
       "Cache-Control": "no-cache",
     });
     response.end(text);
@@ -152,16 +152,16 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
       return;
     }
   }
-  const [, what, on] = /^\/dev\/([a-z]+)(?:\/(.+))?$/.exec(path) ?? [];
-  if (method === "POST" && what !== undefined) {
-    const isDone = happen(what, on ?? "");
+  const [, action, target] = /^\/dev\/([a-z]+)(?:\/(.+))?$/.exec(path) ?? [];
+  if (method === "POST" && action !== undefined) {
+    const isDone = injectEvent(action, target ?? "");
     send(response, isDone ? { status: 204 } : { status: 404, text: "this can't happen\n" });
     return;
   }
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([header, value]) => [header, value?.toString()]),
   );
-  send(response, agent.answer({ method, path, query, headers, body }));
+  send(response, agent.handle({ method, path, query, headers, body }));
 }
 
 const server = createServer((request, response) => {
@@ -178,5 +178,5 @@ server.listen(Number(options.port), "127.0.0.1", () => {
 let seconds = 0;
 setInterval(() => {
   agent.tick();
-  if (++seconds % HAPPENS_EVERY_S === 0 && !isCalm) agent.fleet.happen();
+  if (++seconds % RANDOM_EVENT_INTERVAL_S === 0 && !isCalm) agent.fleet.injectRandomEvent();
 }, 1000);

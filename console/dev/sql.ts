@@ -16,30 +16,30 @@ interface Token {
   text: string;
 }
 
-function tokens(sql: string): Token[] {
-  const found: Token[] = [];
+function tokenize(sql: string): Token[] {
+  const tokens: Token[] = [];
   TOKEN.lastIndex = 0;
   const end = sql.trimEnd().length;
   while (TOKEN.lastIndex < end) {
-    const at = TOKEN.lastIndex;
+    const offset = TOKEN.lastIndex;
     const match = TOKEN.exec(sql);
     if (!match)
       throw new SqlError(
-        `byte ${at}: this cannot stand here: ${sql.slice(at).trim().slice(0, 12)}`,
+        `byte ${offset}: this cannot stand here: ${sql.slice(offset).trim().slice(0, 12)}`,
       );
-    const [, number, text, name, word, sign] = match;
-    if (number !== undefined) found.push({ kind: "number", text: number });
-    else if (text !== undefined) found.push({ kind: "text", text: text.replaceAll("''", "'") });
-    else if (name !== undefined) found.push({ kind: "name", text: name.toLowerCase() });
-    else if (word !== undefined) found.push({ kind: "word", text: word.toLowerCase() });
-    else found.push({ kind: "sign", text: sign ?? "" });
+    const [, number, text, name, word, operator] = match;
+    if (number !== undefined) tokens.push({ kind: "number", text: number });
+    else if (text !== undefined) tokens.push({ kind: "text", text: text.replaceAll("''", "'") });
+    else if (name !== undefined) tokens.push({ kind: "name", text: name.toLowerCase() });
+    else if (word !== undefined) tokens.push({ kind: "word", text: word.toLowerCase() });
+    else tokens.push({ kind: "sign", text: operator ?? "" });
   }
-  return found;
+  return tokens;
 }
 
 const isTrue = (value: Json): boolean =>
   value === true || (typeof value === "number" && value !== 0);
-const numbers = (values: Json[]): number[] => values.filter((it) => typeof it === "number");
+const numbers = (values: Json[]): number[] => values.filter((item) => typeof item === "number");
 
 function compare(a: Json, b: Json): number | null {
   if (typeof a === "number" && typeof b === "number") return a - b;
@@ -48,7 +48,7 @@ function compare(a: Json, b: Json): number | null {
 }
 
 const FUNCTIONS: Readonly<Record<string, (...values: Json[]) => Json>> = {
-  coalesce: (...values) => values.find((it) => it !== null) ?? null,
+  coalesce: (...values) => values.find((item) => item !== null) ?? null,
   lower: (value) => (typeof value === "string" ? value.toLowerCase() : null),
   upper: (value) => (typeof value === "string" ? value.toUpperCase() : null),
   contains: (value, part) =>
@@ -66,48 +66,48 @@ const FUNCTIONS: Readonly<Record<string, (...values: Json[]) => Json>> = {
 };
 
 const AGGREGATES: Readonly<Record<string, (values: Json[], weights: Json[]) => Json>> = {
-  count: (values) => values.filter((it) => it !== null).length,
+  count: (values) => values.filter((item) => item !== null).length,
   sum: (values) =>
-    numbers(values).length ? numbers(values).reduce((sum, it) => sum + it, 0) : null,
+    numbers(values).length ? numbers(values).reduce((sum, value) => sum + value, 0) : null,
   min: (values) => (numbers(values).length ? Math.min(...numbers(values)) : null),
   max: (values) => (numbers(values).length ? Math.max(...numbers(values)) : null),
   avg: (values, weights) => {
-    const weight = (at: number): number => Number(weights[at] ?? 1);
-    const known = values.flatMap((it, at) =>
-      typeof it === "number" ? [[it, weight(at)] as const] : [],
+    const weight = (index: number): number => Number(weights[index] ?? 1);
+    const known = values.flatMap((item, index) =>
+      typeof item === "number" ? [[item, weight(index)] as const] : [],
     );
-    const all = known.reduce((sum, [, by]) => sum + by, 0);
-    return all ? known.reduce((sum, [it, by]) => sum + it * by, 0) / all : null;
+    const all = known.reduce((sum, [, factor]) => sum + factor, 0);
+    return all ? known.reduce((sum, [value, factor]) => sum + value * factor, 0) / all : null;
   },
 };
 
 class Parser {
-  private at = 0;
+  private position = 0;
   private readonly tokens: Token[];
   /** Names of columns that were read. */
-  readonly reads = new Set<string>();
+  readonly inputs = new Set<string>();
 
   constructor(
     sql: string,
-    private readonly takesAggregates = false,
+    private readonly allowsAggregates = false,
   ) {
-    this.tokens = tokens(sql);
+    this.tokens = tokenize(sql);
   }
 
   private get next(): Token {
-    return this.tokens[this.at] ?? { kind: "end", text: "the end" };
+    return this.tokens[this.position] ?? { kind: "end", text: "the end" };
   }
 
-  /** Takes the next token if it is one of these words or signs. */
-  take(...texts: string[]): string | undefined {
+  /** Consumes the next token if it is one of these keywords or operators. */
+  accept(...texts: string[]): string | undefined {
     const { kind, text } = this.next;
     if ((kind !== "word" && kind !== "sign") || !texts.includes(text)) return undefined;
-    this.at++;
+    this.position++;
     return text;
   }
 
-  need(text: string): void {
-    if (this.take(text) === undefined)
+  expect(text: string): void {
+    if (this.accept(text) === undefined)
       throw new SqlError(`${text.toUpperCase()} is missing before ${this.next.text}`);
   }
 
@@ -118,37 +118,37 @@ class Parser {
   name(): string {
     const { kind, text } = this.next;
     if (kind !== "name" && kind !== "word") throw new SqlError(`a name is missing before ${text}`);
-    this.at++;
+    this.position++;
     return text;
   }
 
   number(): number {
     const { kind, text } = this.next;
     if (kind !== "number") throw new SqlError(`a number is missing before ${text}`);
-    this.at++;
+    this.position++;
     return Number(text);
   }
 
   list<T>(item: () => T): T[] {
     const items = [item()];
-    while (this.take(",") !== undefined) items.push(item());
+    while (this.accept(",") !== undefined) items.push(item());
     return items;
   }
 
   /** An expression with its name: its alias, or its text if it is a column. */
-  output(): { name: string; of: Expression } {
+  output(): { name: string; expression: Expression } {
     const first = this.next;
-    const begin = this.at;
-    const of = this.or();
-    if (this.take("as") !== undefined) return { name: this.name(), of };
-    if (this.at === begin + 1 && (first.kind === "word" || first.kind === "name"))
-      return { name: first.text, of };
+    const begin = this.position;
+    const expression = this.or();
+    if (this.accept("as") !== undefined) return { name: this.name(), expression };
+    if (this.position === begin + 1 && (first.kind === "word" || first.kind === "name"))
+      return { name: first.text, expression };
     throw new SqlError("an expression needs a name: AS name");
   }
 
   or(): Expression {
     let left = this.and();
-    while (this.take("or") !== undefined) {
+    while (this.accept("or") !== undefined) {
       const [a, b] = [left, this.and()];
       left = (row, rows) => isTrue(a(row, rows)) || isTrue(b(row, rows));
     }
@@ -157,7 +157,7 @@ class Parser {
 
   private and(): Expression {
     let left = this.not();
-    while (this.take("and") !== undefined) {
+    while (this.accept("and") !== undefined) {
       const [a, b] = [left, this.not()];
       left = (row, rows) => isTrue(a(row, rows)) && isTrue(b(row, rows));
     }
@@ -165,24 +165,24 @@ class Parser {
   }
 
   private not(): Expression {
-    if (this.take("not") === undefined) return this.comparison();
-    const of = this.not();
+    if (this.accept("not") === undefined) return this.comparison();
+    const expression = this.not();
     return (row, rows) => {
-      const value = of(row, rows);
+      const value = expression(row, rows);
       return value === null ? null : !isTrue(value);
     };
   }
 
   private comparison(): Expression {
     const left = this.sum();
-    if (this.take("is") !== undefined) {
-      const wanted = this.take("not") !== undefined;
-      this.need("null");
-      return (row, rows) => (left(row, rows) !== null) === wanted;
+    if (this.accept("is") !== undefined) {
+      const isNotNull = this.accept("not") !== undefined;
+      this.expect("null");
+      return (row, rows) => (left(row, rows) !== null) === isNotNull;
     }
-    const isNot = this.take("not") !== undefined;
-    const turned = (value: boolean | null): Json => (value === null ? null : value !== isNot);
-    if (this.take("like") !== undefined) {
+    const isNegated = this.accept("not") !== undefined;
+    const applyNot = (value: boolean | null): Json => (value === null ? null : value !== isNegated);
+    if (this.accept("like") !== undefined) {
       const pattern = this.sum();
       return (row, rows) => {
         const [value, like] = [left(row, rows), pattern(row, rows)];
@@ -191,31 +191,31 @@ class Parser {
           .replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
           .replaceAll("%", ".*")
           .replaceAll("_", ".");
-        return turned(new RegExp(`^${escaped}$`, "is").test(value));
+        return applyNot(new RegExp(`^${escaped}$`, "is").test(value));
       };
     }
-    if (this.take("in") !== undefined) {
-      this.need("(");
+    if (this.accept("in") !== undefined) {
+      this.expect("(");
       const items = this.list(() => this.or());
-      this.need(")");
+      this.expect(")");
       return (row, rows) =>
-        turned(items.some((item) => compare(left(row, rows), item(row, rows)) === 0));
+        applyNot(items.some((item) => compare(left(row, rows), item(row, rows)) === 0));
     }
-    const sign = this.take("=", "<>", "!=", "<=", ">=", "<", ">");
-    if (sign === undefined) return left;
+    const operator = this.accept("=", "<>", "!=", "<=", ">=", "<", ">");
+    if (operator === undefined) return left;
     const right = this.sum();
     return (row, rows) => {
       const order = compare(left(row, rows), right(row, rows));
       if (order === null) return null;
-      return sign === "="
+      return operator === "="
         ? order === 0
-        : sign === "<>" || sign === "!="
+        : operator === "<>" || operator === "!="
           ? order !== 0
-          : sign === "<"
+          : operator === "<"
             ? order < 0
-            : sign === "<="
+            : operator === "<="
               ? order <= 0
-              : sign === ">"
+              : operator === ">"
                 ? order > 0
                 : order >= 0;
     };
@@ -229,25 +229,29 @@ class Parser {
     return this.chain(() => this.value(), ["*", "/", "%"]);
   }
 
-  private chain(item: () => Expression, signs: string[]): Expression {
+  private chain(item: () => Expression, operators: string[]): Expression {
     let left = item();
-    for (let sign = this.take(...signs); sign !== undefined; sign = this.take(...signs)) {
-      const [a, b, by] = [left, item(), sign];
+    for (
+      let operator = this.accept(...operators);
+      operator !== undefined;
+      operator = this.accept(...operators)
+    ) {
+      const [a, b, op] = [left, item(), operator];
       left = (row, rows) => {
         const [x, y] = [a(row, rows), b(row, rows)];
         if (
           typeof x !== "number"
           || typeof y !== "number"
-          || ((by === "/" || by === "%") && y === 0)
+          || ((op === "/" || op === "%") && y === 0)
         )
           return null;
-        return by === "+"
+        return op === "+"
           ? x + y
-          : by === "-"
+          : op === "-"
             ? x - y
-            : by === "*"
+            : op === "*"
               ? x * y
-              : by === "/"
+              : op === "/"
                 ? x / y
                 : x % y;
       };
@@ -256,95 +260,101 @@ class Parser {
   }
 
   private value(): Expression {
-    if (this.take("(") !== undefined) {
-      const of = this.or();
-      this.need(")");
-      return of;
+    if (this.accept("(") !== undefined) {
+      const expression = this.or();
+      this.expect(")");
+      return expression;
     }
-    if (this.take("-") !== undefined) {
-      const of = this.value();
-      return (row, rows) => -Number(of(row, rows));
+    if (this.accept("-") !== undefined) {
+      const expression = this.value();
+      return (row, rows) => -Number(expression(row, rows));
     }
     const { kind, text } = this.next;
-    this.at++;
+    this.position++;
     if (kind === "number") return () => Number(text);
     if (kind === "text") return () => text;
     if (kind === "word" && (text === "true" || text === "false")) return () => text === "true";
     if (kind === "word" && text === "null") return () => null;
     if (kind !== "word" && kind !== "name") throw new SqlError(`a value is missing before ${text}`);
-    if (kind === "word" && this.take("(") !== undefined) return this.call(text);
-    this.reads.add(text);
+    if (kind === "word" && this.accept("(") !== undefined) return this.call(text);
+    this.inputs.add(text);
     return (row) => row[text] ?? null;
   }
 
   private call(name: string): Expression {
-    if (name === "first" && this.takesAggregates) return this.first();
+    if (name === "first" && this.allowsAggregates) return this.first();
     const aggregate = AGGREGATES[name];
-    const plain = FUNCTIONS[name];
-    if (!aggregate && !plain) throw new SqlError(`unknown function ${name.toUpperCase()}`);
+    const scalar = FUNCTIONS[name];
+    if (!aggregate && !scalar) throw new SqlError(`unknown function ${name.toUpperCase()}`);
     const values: Expression[] =
-      this.take("*") !== undefined ? [() => 1] : this.list(() => this.or());
-    this.need(")");
-    if (plain) return (row, rows) => plain(...values.map((value) => value(row, rows)));
-    if (!this.takesAggregates)
+      this.accept("*") !== undefined ? [() => 1] : this.list(() => this.or());
+    this.expect(")");
+    if (scalar) return (row, rows) => scalar(...values.map((value) => value(row, rows)));
+    if (!this.allowsAggregates)
       throw new SqlError(`MisplacedAggregate: ${name.toUpperCase()} stands in summaries only`);
     return (_, rows) => {
-      const [of = [], by = []] = values.map((value) => rows.map((row) => value(row, rows)));
-      return aggregate?.(of, by) ?? null;
+      const [operands = [], weights = []] = values.map((value) =>
+        rows.map((row) => value(row, rows)),
+      );
+      return aggregate?.(operands, weights) ?? null;
     };
   }
 
-  /** The rest of `FIRST(3, contacts ORDER BY capped)`. Lists of several rows become one. */
+  /** Parses the rest of `FIRST(3, contacts ORDER BY capped)`. The rows' lists are concatenated. */
   private first(): Expression {
-    const most = this.number();
-    this.need(",");
-    const of = this.or();
-    this.need("order");
-    this.need("by");
-    const by = this.or();
-    this.need(")");
+    const limit = this.number();
+    this.expect(",");
+    const expression = this.or();
+    this.expect("order");
+    this.expect("by");
+    const sortKey = this.or();
+    this.expect(")");
     return (_, rows) =>
       [...rows]
-        .sort((a, b) => compare(by(a, rows), by(b, rows)) ?? 0)
-        .flatMap((row) => of(row, rows) ?? [])
-        .slice(0, most);
+        .sort((a, b) => compare(sortKey(a, rows), sortKey(b, rows)) ?? 0)
+        .flatMap((row) => expression(row, rows) ?? [])
+        .slice(0, limit);
   }
 }
 
 /** Finds hosts: `SELECT id, load FROM hosts WHERE load > 4 ORDER BY load DESC LIMIT 10`. */
-export function hosts(
+export function queryHosts(
   sql: string,
   all: readonly Attributes[],
 ): { columns: string[]; rows: Attributes[] } {
   const parser = new Parser(sql);
-  parser.need("select");
-  const outputs = parser.take("*") === undefined ? parser.list(() => parser.output()) : undefined;
-  parser.need("from");
+  parser.expect("select");
+  const outputs = parser.accept("*") === undefined ? parser.list(() => parser.output()) : undefined;
+  parser.expect("from");
   const table = parser.name();
   if (table !== "hosts") throw new SqlError(`there is no table ${table}: FROM hosts`);
-  const where = parser.take("where") === undefined ? undefined : parser.or();
-  let order: { of: Expression; isDown: boolean }[] = [];
-  if (parser.take("order") !== undefined) {
-    parser.need("by");
-    order = parser.list(() => ({ of: parser.or(), isDown: parser.take("asc", "desc") === "desc" }));
+  const where = parser.accept("where") === undefined ? undefined : parser.or();
+  let order: { expression: Expression; isDescending: boolean }[] = [];
+  if (parser.accept("order") !== undefined) {
+    parser.expect("by");
+    order = parser.list(() => ({
+      expression: parser.or(),
+      isDescending: parser.accept("asc", "desc") === "desc",
+    }));
   }
-  const limit = parser.take("limit") === undefined ? Infinity : parser.number();
+  const limit = parser.accept("limit") === undefined ? Infinity : parser.number();
   parser.end();
-  const found = where ? all.filter((row) => isTrue(where(row, all))) : [...all];
-  found.sort((a, b) => {
-    for (const { of, isDown } of order) {
-      const [x, y] = [of(a, all), of(b, all)];
-      const by =
+  const matches = where ? all.filter((row) => isTrue(where(row, all))) : [...all];
+  matches.sort((a, b) => {
+    for (const { expression, isDescending } of order) {
+      const [x, y] = [expression(a, all), expression(b, all)];
+      const ordering =
         x === null || y === null ? Number(x !== null) - Number(y !== null) : (compare(x, y) ?? 0);
-      if (by !== 0) return isDown ? -by : by;
+      if (ordering !== 0) return isDescending ? -ordering : ordering;
     }
     return 0;
   });
   const columns =
-    outputs?.map((it) => it.name) ?? [...new Set(all.flatMap((row) => Object.keys(row)))].sort();
-  const rows = found.slice(0, limit).map((row) => {
+    outputs?.map((output) => output.name)
+    ?? [...new Set(all.flatMap((row) => Object.keys(row)))].sort();
+  const rows = matches.slice(0, limit).map((row) => {
     const values = outputs
-      ? outputs.map((it) => [it.name, it.of(row, all)] as const)
+      ? outputs.map((output) => [output.name, output.expression(row, all)] as const)
       : Object.entries(row);
     return Object.fromEntries(values.filter(([, value]) => value !== null));
   });
@@ -352,30 +362,30 @@ export function hosts(
 }
 
 /** Evaluates a summary function: `SELECT MAX(load) AS load FROM zone`. */
-export function summary(
+export function evaluateSummary(
   sql: string,
   rows: readonly Attributes[],
-): { reads: string[]; gives: string[]; yields: Attributes } {
+): { inputs: string[]; outputs: string[]; yields: Attributes } {
   const parser = new Parser(sql, true);
-  parser.need("select");
+  parser.expect("select");
   const outputs = parser.list(() => parser.output());
-  parser.need("from");
+  parser.expect("from");
   if (parser.name() !== "zone") throw new SqlError("a summary reads FROM zone");
-  const where = parser.take("where") === undefined ? undefined : parser.or();
+  const where = parser.accept("where") === undefined ? undefined : parser.or();
   parser.end();
   const used = where ? rows.filter((row) => isTrue(where(row, rows))) : rows;
-  const values = outputs.map(({ name, of }) => [name, of({}, used)] as const);
+  const values = outputs.map(({ name, expression }) => [name, expression({}, used)] as const);
   return {
-    reads: [...parser.reads],
-    gives: outputs.map((it) => it.name),
+    inputs: [...parser.inputs],
+    outputs: outputs.map((output) => output.name),
     yields: Object.fromEntries(values.filter(([, value]) => value !== null)),
   };
 }
 
-/** Reads a condition on a message's headers: `price > 10 AND symbol LIKE 'I%'`. */
-export function condition(sql: string): (row: Attributes) => boolean {
+/** Compiles a condition on message headers: `price > 10 AND symbol LIKE 'I%'`. */
+export function compileCondition(sql: string): (row: Attributes) => boolean {
   const parser = new Parser(sql);
-  const of = parser.or();
+  const expression = parser.or();
   parser.end();
-  return (row) => isTrue(of(row, []));
+  return (row) => isTrue(expression(row, []));
 }

@@ -1,4 +1,4 @@
-// A simulated store. As with a real one, reading a key or the locks founds it.
+// A simulated store. Like the real one, it is created by the first read of a key or the locks.
 
 import type { KeyPage, Lock, SqlResult, StoreStatus } from "../src/answers";
 import type { Fleet } from "./fleet";
@@ -16,7 +16,7 @@ const VALUES = new Map<string, string | Buffer>([
   ["config/banner", "<b>Closed on Sunday</b>"],
   ["config/large", "€".repeat(300_000)],
   ["config/seed", Buffer.from([0xff, 0x00, 0x7f])],
-  ...Array.from({ length: 300 }, (_, at): [string, string] => [`jobs/${100 + at}`, "queued"]),
+  ...Array.from({ length: 300 }, (_, index): [string, string] => [`jobs/${100 + index}`, "queued"]),
 ]);
 
 export class SimulatedStore {
@@ -25,7 +25,7 @@ export class SimulatedStore {
   constructor(private readonly fleet: Fleet) {}
 
   /** Returns false if there is no such availability. */
-  become(availability: string): boolean {
+  setAvailability(availability: string): boolean {
     if (!(availability in DETAILS)) return false;
     this.availability = availability as keyof typeof DETAILS;
     return true;
@@ -63,13 +63,13 @@ export class SimulatedStore {
   }
 
   value(key: string): string | Buffer | undefined {
-    this.found();
+    this.ensureCreated();
     return VALUES.get(key);
   }
 
   /** The holder is the last machine, which in a large fleet is in another region. */
   locks(): Lock[] {
-    this.found();
+    this.ensureCreated();
     const holder = [...this.fleet.hosts.values()].at(-1)?.member ?? "";
     return [{ name: "backup", holder, fence: 1180, waiting: 2 }];
   }
@@ -79,16 +79,16 @@ export class SimulatedStore {
     const [, table = ""] = /\bfrom\s+([\w.]+)/i.exec(sql) ?? [];
     const [columns, notes] = [["key", "revision"], { truncated: false, warnings: [] }];
     if (table === "kv")
-      return { columns, rows: [...VALUES.keys()].map((it) => [it, 17]), ...notes };
+      return { columns, rows: [...VALUES.keys()].map((item) => [item, 17]), ...notes };
     if (table !== "information_schema.columns") throw new SqlError(`no such table: ${table}`);
     return {
       columns: ["table_name", "column_name"],
-      rows: columns.map((it) => ["kv", it]),
+      rows: columns.map((column) => ["kv", column]),
       ...notes,
     };
   }
 
-  private found(): void {
+  private ensureCreated(): void {
     if (this.availability === "unused") this.availability = "available";
   }
 }

@@ -5,7 +5,7 @@ import type { Fleet } from "./fleet";
 
 type Listener = (message: Message) => void;
 
-/** Topics that machines publish on, with messages per second and a text. */
+/** Simulated publishers: topic, messages per second, and message generator. */
 const SOURCES: readonly [
   string,
   number,
@@ -31,12 +31,12 @@ const SOURCES: readonly [
   ],
   ["deploy/web", 0.02, (name) => ({ text: `${name} runs 0.2.0`, headers: { version: "0.2.0" } })],
 ];
-const KEPT = 20;
+const RETAINED_MAX = 20;
 
 export class Topics {
-  private readonly known = new Map<string, Topic>();
+  private readonly stats = new Map<string, Topic>();
   private readonly listeners = new Map<string, Set<Listener>>();
-  private readonly last = new Map<string, Message[]>();
+  private readonly retained = new Map<string, Message[]>();
 
   constructor(private readonly fleet: Fleet) {
     for (const [name, rate] of SOURCES) this.topic(name, Math.round(rate * 3600));
@@ -44,70 +44,75 @@ export class Topics {
     this.topic("1b06c8c64c1bdd28");
   }
 
-  private topic(name: string, before = 0): Topic {
-    const found = this.known.get(name);
-    if (found) return found;
-    const made: Topic = {
+  private topic(name: string, initialCount = 0): Topic {
+    const existing = this.stats.get(name);
+    if (existing) return existing;
+    const created: Topic = {
       topic: name,
       subscribed: false,
       rating: 0,
       senders: 0,
       messages_published: 0,
       bytes_published: 0,
-      messages_delivered: before,
-      bytes_delivered: 60 * before,
-      packets_received: before,
-      bytes_received: 140 * before,
+      messages_delivered: initialCount,
+      bytes_delivered: 60 * initialCount,
+      packets_received: initialCount,
+      bytes_received: 140 * initialCount,
       packets_lost: 0,
     };
-    this.known.set(name, made);
-    return made;
+    this.stats.set(name, created);
+    return created;
   }
 
   list(): Topic[] {
-    return [...this.known.values()]
-      .map((it) => {
-        // Programs on its machine take what other machines publish.
-        const isTaken = SOURCES.some(([name]) => name === it.topic);
-        const subscribed = isTaken || (this.listeners.get(it.topic)?.size ?? 0) > 0;
-        return { ...it, subscribed, rating: subscribed ? 1 : 0, senders: isTaken ? 3 : 0 };
+    return [...this.stats.values()]
+      .map((topic) => {
+        // Every simulated source has a local subscriber.
+        const hasLocalSubscriber = SOURCES.some(([name]) => name === topic.topic);
+        const subscribed = hasLocalSubscriber || (this.listeners.get(topic.topic)?.size ?? 0) > 0;
+        return {
+          ...topic,
+          subscribed,
+          rating: subscribed ? 1 : 0,
+          senders: hasLocalSubscriber ? 3 : 0,
+        };
       })
       .sort((a, b) => a.topic.localeCompare(b.topic));
   }
 
-  /** Messages per second that come here. */
+  /** Messages received per second. */
   get rate(): number {
     return (
       SOURCES.reduce((sum, [, rate]) => sum + rate, 0) * Math.max(1, this.fleet.hosts.size / 4)
     );
   }
 
-  listen(topic: string, listener: Listener, isBuffered: boolean): () => void {
-    if (isBuffered) this.last.get(topic)?.forEach(listener);
+  subscribe(topic: string, listener: Listener, isBuffered: boolean): () => void {
+    if (isBuffered) this.retained.get(topic)?.forEach(listener);
     const all = this.listeners.get(topic) ?? new Set();
     this.listeners.set(topic, all.add(listener));
     return () => void all.delete(listener);
   }
 
   publish(topic: string, message: Omit<Message, "topic" | "for_all">, isOwn: boolean): void {
-    const told = this.topic(topic);
+    const stats = this.topic(topic);
     const size = (message.text ?? message.hex ?? "").length;
     if (isOwn) {
-      told.messages_published++;
-      told.bytes_published += size;
+      stats.messages_published++;
+      stats.bytes_published += size;
     } else {
-      told.messages_delivered++;
-      told.bytes_delivered += size;
-      told.packets_received++;
-      told.bytes_received += size + 80;
+      stats.messages_delivered++;
+      stats.bytes_delivered += size;
+      stats.packets_received++;
+      stats.bytes_received += size + 80;
     }
-    const whole: Message = { topic, for_all: false, ...message };
-    this.last.set(topic, [...(this.last.get(topic) ?? []), whole].slice(-KEPT));
-    this.listeners.get(topic)?.forEach((listener) => listener(whole));
+    const envelope: Message = { topic, for_all: false, ...message };
+    this.retained.set(topic, [...(this.retained.get(topic) ?? []), envelope].slice(-RETAINED_MAX));
+    this.listeners.get(topic)?.forEach((listener) => listener(envelope));
   }
 
-  /** Publishes what machines publish in this number of seconds. */
-  pass(seconds: number): void {
+  /** Publishes the messages that are due in this many seconds. */
+  advance(seconds: number): void {
     const hosts = [...this.fleet.hosts.values()];
     for (const [topic, rate, write] of SOURCES) {
       for (let due = rate * seconds + Math.random(); due >= 1; due--) {

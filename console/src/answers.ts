@@ -1,4 +1,4 @@
-// The agent's answers, as its description at /openapi.json has them.
+// Response types of the agent's API, as specified by /openapi.json.
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 export type Attributes = Record<string, Json>;
@@ -10,7 +10,7 @@ export interface Agent {
   address: string;
   members: number;
   version: string;
-  /** Whether changes need no token. */
+  /** Whether writes are allowed without a token. */
   open: boolean;
   /** Whether there is an experiment to show, as in a demo. */
   experiment: boolean;
@@ -31,7 +31,7 @@ export interface Path {
 export interface Alarm {
   kind: string;
   says: string;
-  /** The remedy. Commands in it stand between backticks. */
+  /** The suggested fix, with commands in backticks. */
   advice: string;
   severe: boolean;
   since: string;
@@ -43,12 +43,12 @@ export interface Row {
   member?: string;
   /** Whether it is the agent itself, or contains it. */
   own: boolean;
-  /** Seconds since the last news of it. */
+  /** Seconds since the last update. */
   age: number;
   attributes: Attributes;
 }
 
-export interface ZoneAnswer {
+export interface ZoneResponse {
   path: string;
   region: boolean;
   rows: Row[];
@@ -57,8 +57,8 @@ export interface ZoneAnswer {
   whole: boolean;
 }
 
-/** A machine of the agent's region that failed and has not come back. */
-export interface Down {
+/** A machine in the local region that failed and has not recovered. */
+export interface FailedMachine {
   name: string;
   zone: string;
   member: string;
@@ -67,12 +67,12 @@ export interface Down {
   attributes: Attributes;
 }
 
-/** Machines that a query found, and how far the answer reaches. */
-export interface Hosts {
+/** The result of a host query, with its coverage. */
+export interface HostsResponse {
   columns: string[];
   rows: Attributes[];
   whole: boolean;
-  /** Seconds since the last news of the oldest row. */
+  /** Seconds since the stalest row was updated. */
   age: number;
   asked: number;
   answered: number;
@@ -104,7 +104,7 @@ export interface HistoryEvent {
 }
 
 export interface History {
-  /** The agent knows nothing of what happened before. */
+  /** The start of the retained history. */
   begins: string;
   /** Oldest first. */
   events: HistoryEvent[];
@@ -121,7 +121,7 @@ export type Series =
   | "memory_used";
 
 export interface Charts {
-  /** Seconds from one value to the next. */
+  /** The sampling interval, in seconds. */
   every: number;
   /** The time of the last value. */
   ends: string;
@@ -135,7 +135,7 @@ export interface Member {
   region: string;
   sent_bytes: number;
   received_bytes: number;
-  /** Seconds since the last packet from it; null if none has come directly. */
+  /** Seconds since the last packet was received from it; null if none arrived directly. */
   heard: number | null;
 }
 
@@ -143,16 +143,16 @@ export interface Member {
 export interface OrderedGroup {
   topic: string;
   members: string[];
-  /** The members that keep its log. */
+  /** The voting replicas of its log. */
   keepers: string[];
   /** The member that orders messages. */
   sequencer: string;
-  /** The place of the last message. */
+  /** The position of the last message. */
   position: number;
-  /** Settled entries of the log that this agent has not delivered yet. */
+  /** Committed log entries that this agent has not delivered yet. */
   lag: number;
   part: "member" | "follower" | "lent";
-  /** Too few members hear each other. */
+  /** Whether the group has lost its quorum. */
   paused: boolean;
 }
 
@@ -168,7 +168,7 @@ export interface StoreStatus {
     | "stopped"
     | "denied"
     | "no_server";
-  /** The availability in words. Commands in it stand between backticks. */
+  /** A description of the availability, with commands in backticks. */
   detail: string;
   /** Whether this agent has a replica. */
   replica: boolean;
@@ -213,7 +213,7 @@ export interface SqlResult {
 export interface Service {
   name: string;
   instances: number;
-  /** Those that new clients may use. */
+  /** The number of instances available to new clients. */
   usable: number;
   tags: string[];
 }
@@ -226,7 +226,7 @@ export interface Instance {
   state: "passing" | "warning" | "draining" | "failing";
   weight: number;
   tags: string[];
-  /** Whether clients at this agent are sent there, and why. */
+  /** Whether this agent routes clients to the instance. `why` gives the reason. */
   used: boolean;
   why: string;
 }
@@ -234,7 +234,7 @@ export interface Instance {
 export interface Topic {
   topic: string;
   subscribed: boolean;
-  /** The share of its messages that the agent takes. */
+  /** The fraction of the topic's messages that the agent subscribes to. */
   rating: number;
   senders: number;
   messages_published: number;
@@ -253,7 +253,7 @@ export interface Message {
   for_all: boolean;
   headers: Attributes;
   text?: string;
-  /** The content, if it is no text. */
+  /** The payload, if it is binary. */
   hex?: string;
 }
 
@@ -267,7 +267,7 @@ export interface Summary {
 }
 
 /** The cost of a summary function, and its result on a zone's rows. */
-export interface Explained {
+export interface ExplainResponse {
   zone: string;
   sql: string;
   inputs: string[];
@@ -282,13 +282,13 @@ export interface Explained {
   errors: string[];
 }
 
-export interface Knobs {
+export interface ExperimentSettings {
   sleepers: number;
   asleep: number;
   loss: number;
 }
 
-export interface Moment {
+export interface ExperimentSample {
   at: number;
   offered: number;
   healthy_least: number | null;
@@ -301,9 +301,9 @@ export interface Moment {
 export interface Experiment {
   members: number;
   sleepers: number;
-  knobs: Knobs;
-  most: Knobs;
-  moments: Moment[];
+  knobs: ExperimentSettings;
+  most: ExperimentSettings;
+  moments: ExperimentSample[];
 }
 
 export interface Item {

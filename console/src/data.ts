@@ -1,139 +1,137 @@
-// Data that pages show and that stays fresh. Old data stays while new data loads, and after an
-// error.
+// Data fetching with automatic refresh. Stale data is kept while reloading and after an error.
 
 import { signal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import { Unreachable } from "./api";
-import { type Happening, on } from "./live";
+import { UnreachableError } from "./api";
+import { type EventType, on } from "./live";
 
 export interface Data<T> {
-  /** The last good answer. */
+  /** The last successful response. */
   value?: T;
-  /**
-   * Why the last request failed. Not set if the agent does not answer at all: the whole page tells
-   * that.
-   */
+  /** The last request's error. Unset if the agent is unreachable, which a global banner reports. */
   error?: Error;
-  /** When `value` came. */
-  at?: Date;
+  /** When `value` was received. */
+  updatedAt?: Date;
 }
 
-/** When data is asked for again. It always is when a lost agent is back. */
-export interface Freshness {
-  /** Also without an event, after this time. */
-  everyMs?: number;
-  /** At once at these events, which are rare. */
-  atOnce?: Happening[];
-  /** At these events, which may be frequent. */
-  on?: Happening[];
-  /** But not sooner after the last answer than this. */
-  leastMs?: number;
+/** When to refetch. Data is always refetched after a reconnect. */
+export interface RefreshPolicy {
+  /** The polling interval. */
+  intervalMs?: number;
+  /** Rare events that trigger a refetch almost immediately. */
+  urgentEvents?: EventType[];
+  /** Possibly frequent events that trigger a throttled refetch. */
+  events?: EventType[];
+  /** The minimum delay between a response and a refetch triggered by `events`. */
+  throttleMs?: number;
 }
 
-const LEAST_MS = 1000;
-/** Many machines may fail at a time. */
-const AT_ONCE_MS = 250;
+const DEFAULT_THROTTLE_MS = 1000;
+/** Coalesces bursts, such as many machines failing together. */
+const URGENT_THROTTLE_MS = 250;
 
-/**
- * One kind of data, which all its users share. It is asked for only while a component uses it and
- * is in sight.
- */
+/** A shared data source. It refreshes only while it has subscribers and the page is visible. */
 export class Source<T> {
   readonly data = signal<Data<T>>({});
-  private users = 0;
-  private stops: (() => void)[] = [];
+  private subscribers = 0;
+  private cleanups: (() => void)[] = [];
   private request: AbortController | undefined;
-  /** The number of events that came during requests. */
+  /** The number of events received while a request was in flight. */
   private missed = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
-  /** When the next request is planned. */
+  /** When the next request is scheduled. */
   private due = Infinity;
 
   constructor(
     private readonly load: (signal: AbortSignal) => Promise<T>,
-    private readonly fresh: Freshness = {},
+    private readonly policy: RefreshPolicy = {},
   ) {}
 
   /** Keeps the data fresh until the returned function is called. */
-  use(): () => void {
-    if (this.users++ === 0) this.start();
+  subscribe(): () => void {
+    if (this.subscribers++ === 0) this.start();
     return () => {
-      if (--this.users === 0) this.stop();
+      if (--this.subscribers === 0) this.stop();
     };
   }
 
-  /** Asks for data that a component will soon use, unless it is on its way. */
-  async foresee(): Promise<void> {
+  /** Fetches the data, unless a request is already in flight. */
+  async prefetch(): Promise<void> {
     if (!this.request) await this.reload();
   }
 
-  /** Asks for the data now. */
+  /** Refetches now, aborting any request in flight. */
   async reload(): Promise<void> {
     this.request?.abort();
     const request = (this.request = new AbortController());
-    const isOver = (): boolean => request.signal.aborted;
+    const isAborted = (): boolean => request.signal.aborted;
     const { missed } = this;
-    this.forget();
+    this.cancelTimer();
     try {
       const value = await this.load(request.signal);
-      if (isOver()) return;
-      this.data.value = { value, at: new Date() };
+      if (isAborted()) return;
+      this.data.value = { value, updatedAt: new Date() };
     } catch (error) {
-      if (isOver()) return;
-      const { error: before, ...old } = this.data.value;
-      this.data.value = error instanceof Unreachable ? old : { ...old, error: asError(error) };
+      if (isAborted()) return;
+      const { error: previousError, ...old } = this.data.value;
+      this.data.value = error instanceof UnreachableError ? old : { ...old, error: asError(error) };
     }
     this.request = undefined;
-    if (this.users)
-      this.plan(this.missed > missed ? this.leastMs : (this.fresh.everyMs ?? Infinity));
+    if (this.subscribers)
+      this.schedule(this.missed > missed ? this.throttleMs : (this.policy.intervalMs ?? Infinity));
   }
 
-  private get leastMs(): number {
-    return this.fresh.leastMs ?? LEAST_MS;
+  private get throttleMs(): number {
+    return this.policy.throttleMs ?? DEFAULT_THROTTLE_MS;
   }
 
   private start(): void {
-    const changed = (leastMs: number): void => {
+    const invalidate = (throttleMs: number): void => {
       if (this.request) this.missed++;
-      else this.plan(Math.max(0, (this.data.value.at?.getTime() ?? 0) + leastMs - Date.now()));
+      else
+        this.schedule(
+          Math.max(0, (this.data.value.updatedAt?.getTime() ?? 0) + throttleMs - Date.now()),
+        );
     };
-    const seen = (): void => {
+    const handleVisibilityChange = (): void => {
       if (!document.hidden && this.due <= Date.now()) void this.reload();
     };
-    document.addEventListener("visibilitychange", seen);
-    this.stops = [
-      ...(this.fresh.on ?? []).map((it) => on(it, () => changed(this.leastMs))),
-      ...(this.fresh.atOnce ?? []).map((it) => on(it, () => changed(AT_ONCE_MS))),
+    document.addEventListener("visibilitychange", handleVisibilityChange);
+    this.cleanups = [
+      ...(this.policy.events ?? []).map((type) => on(type, () => invalidate(this.throttleMs))),
+      ...(this.policy.urgentEvents ?? []).map((type) =>
+        on(type, () => invalidate(URGENT_THROTTLE_MS)),
+      ),
       on("back", () => void this.reload()),
-      () => document.removeEventListener("visibilitychange", seen),
+      () => document.removeEventListener("visibilitychange", handleVisibilityChange),
     ];
-    const isNew = Date.now() - (this.data.value.at?.getTime() ?? 0) < LEAST_MS;
-    if (isNew) this.plan(this.fresh.everyMs ?? Infinity);
-    else void this.foresee();
+    const isFresh = Date.now() - (this.data.value.updatedAt?.getTime() ?? 0) < DEFAULT_THROTTLE_MS;
+    if (isFresh) this.schedule(this.policy.intervalMs ?? Infinity);
+    else void this.prefetch();
   }
 
   private stop(): void {
-    this.stops.forEach((stop) => stop());
+    this.cleanups.forEach((cleanup) => cleanup());
     this.request?.abort();
     this.request = undefined;
-    this.forget();
+    this.cancelTimer();
   }
 
-  private forget(): void {
+  private cancelTimer(): void {
     clearTimeout(this.timer);
     this.due = Infinity;
   }
 
-  /** Plans the next request, unless an earlier one is planned. */
-  private plan(inMs: number): void {
-    const due = Date.now() + inMs;
+  /** Schedules the next request, unless an earlier one is scheduled. */
+  private schedule(delayMs: number): void {
+    const due = Date.now() + delayMs;
     if (due >= this.due) return;
     clearTimeout(this.timer);
     this.due = due;
     this.timer = setTimeout(() => {
-      // A page out of sight costs the agent nothing. It asks when it is seen again.
+      // A hidden page sends no requests. It refetches when it becomes visible.
       if (!document.hidden) void this.reload();
-    }, inMs);
+    }, delayMs);
   }
 }
 
@@ -141,19 +139,19 @@ function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }
 
-/** Uses shared data in a component. */
+/** Subscribes a component to a shared source. */
 export function useData<T>(source: Source<T>): Data<T> {
-  useEffect(() => source.use(), [source]);
+  useEffect(() => source.subscribe(), [source]);
   return source.data.value;
 }
 
-/** Uses data of one component, which is asked for again when `inputs` change. */
-export function useAnswer<T>(
+/** Fetches data for one component, and refetches when `deps` change. */
+export function useQuery<T>(
   load: (signal: AbortSignal) => Promise<T>,
-  inputs: unknown[],
-  fresh?: Freshness,
+  deps: unknown[],
+  policy?: RefreshPolicy,
 ): Data<T> {
-  // The inputs are those of `load`.
-  const source = useMemo(() => new Source(load, fresh), inputs);
+  // `deps` are the dependencies of `load`.
+  const source = useMemo(() => new Source(load, policy), deps);
   return useData(source);
 }

@@ -1,8 +1,8 @@
-// Keys: shortcuts of the whole page, and arrows that move the focus between neighbours.
+// Keyboard handling: global shortcuts and arrow-key focus navigation.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 
-/** Whether what is typed belongs to a field. */
+/** Whether the event targets an editable field. */
 export function isTyping({ target }: Event): boolean {
   return (
     target instanceof HTMLElement
@@ -12,12 +12,12 @@ export function isTyping({ target }: Event): boolean {
 }
 
 /** Calls the function when the key is pressed outside of fields and dialogs. */
-export function useKey(key: string, pressed: (event: KeyboardEvent) => void): void {
-  const latest = useRef(pressed);
-  latest.current = pressed;
-  // Keys work as soon as the page is in sight.
+export function useKey(key: string, handler: (event: KeyboardEvent) => void): void {
+  const latest = useRef(handler);
+  latest.current = handler;
+  // A layout effect, so that shortcuts work from the first paint.
   useLayoutEffect(() => {
-    const down = (event: KeyboardEvent): void => {
+    const handleKeyDown = (event: KeyboardEvent): void => {
       if (
         event.key !== key
         || event.defaultPrevented
@@ -29,8 +29,8 @@ export function useKey(key: string, pressed: (event: KeyboardEvent) => void): vo
       if (isTyping(event) || document.querySelector("dialog[open], [popover]:popover-open")) return;
       latest.current(event);
     };
-    addEventListener("keydown", down);
-    return () => removeEventListener("keydown", down);
+    addEventListener("keydown", handleKeyDown);
+    return () => removeEventListener("keydown", handleKeyDown);
   }, [key]);
 }
 
@@ -60,17 +60,15 @@ export function moveFocus(event: KeyboardEvent, selector: string): void {
   const next = nearest(
     from.getBoundingClientRect(),
     direction,
-    [...container.querySelectorAll<HTMLElement>(selector)].filter((it) => it !== from),
+    [...container.querySelectorAll<HTMLElement>(selector)].filter((element) => element !== from),
   );
   if (!next) return;
   event.preventDefault();
   next.focus();
 }
 
-/**
- * Distance across the direction counts more than along it, so that rows and columns are followed.
- */
-const ACROSS = 3;
+/** Weights cross-axis distance, so that focus follows rows and columns. */
+const CROSS_AXIS_WEIGHT = 3;
 
 function nearest(
   from: DOMRect,
@@ -78,7 +76,7 @@ function nearest(
   others: readonly HTMLElement[],
 ): HTMLElement | undefined {
   let best: HTMLElement | undefined;
-  let least = Infinity;
+  let bestDistance = Infinity;
   for (const other of others) {
     const to = other.getBoundingClientRect();
     const along =
@@ -97,8 +95,8 @@ function nearest(
     const middle = x
       ? Math.abs(from.top + from.bottom - to.top - to.bottom)
       : Math.abs(from.left + from.right - to.left - to.right);
-    const distance = Math.max(0, along) + ACROSS * across + middle / 100;
-    if (distance < least) [best, least] = [other, distance];
+    const distance = Math.max(0, along) + CROSS_AXIS_WEIGHT * across + middle / 100;
+    if (distance < bestDistance) [best, bestDistance] = [other, distance];
   }
   return best;
 }

@@ -1,88 +1,86 @@
-// The connection to the agent: its events, and since when it does not answer.
+// The agent's event stream and the connection state.
 
 import { signal } from "@preact/signals";
 import type { HistoryEvent } from "./answers";
-import { addressOf, api, contact } from "./api";
+import { apiUrl, api, reachability } from "./api";
 
-export type Connection = { is: "new" } | { is: "live" } | { is: "lost"; since: Date };
+export type Connection = { status: "new" } | { status: "live" } | { status: "lost"; since: Date };
 
-/** Whether the agent answers. Lost data is shown as it was at `since`. */
-export const connection = signal<Connection>({ is: "new" });
+/** The connection state. While it is lost, pages show the data as of `since`. */
+export const connection = signal<Connection>({ status: "new" });
 
-/**
- * `table`: rows have changed. `history`: an event for the log. `back`: the agent answers again,
- * after a pause.
- */
-export type Happening = "table" | "history" | "back";
+/** `table`: rows changed. `history`: a new log event. `back`: the agent is reachable again. */
+export type EventType = "table" | "history" | "back";
 type Listener = (event?: HistoryEvent) => void;
-const listeners: Record<Happening, Set<Listener>> = {
+const listeners: Record<EventType, Set<Listener>> = {
   table: new Set(),
   history: new Set(),
   back: new Set(),
 };
 
-/** Calls the listener at each such event. Returns a function that ends this. */
-export function on(happening: Happening, listener: Listener): () => void {
-  listeners[happening].add(listener);
-  return () => void listeners[happening].delete(listener);
+/** Subscribes to an event type. Returns a function that unsubscribes. */
+export function on(type: EventType, listener: Listener): () => void {
+  listeners[type].add(listener);
+  return () => void listeners[type].delete(listener);
 }
 
-function tell(happening: Happening, event?: HistoryEvent): void {
-  for (const listener of [...listeners[happening]]) listener(event);
+function emit(type: EventType, event?: HistoryEvent): void {
+  for (const listener of [...listeners[type]]) listener(event);
 }
 
-/** The interval at which a lost agent, or a closed stream, is tried again. */
-const AGAIN_MS = 2000;
+/** The delay before reconnecting. */
+const RETRY_MS = 2000;
 let stream: EventSource | undefined;
-let again: ReturnType<typeof setTimeout> | undefined;
-let answered = new Date();
+let retryTimer: ReturnType<typeof setTimeout> | undefined;
+let lastResponseAt = new Date();
 
 /** Connects to the agent, and stays connected. */
 export function start(): void {
-  contact.told = (isAnswer) => {
-    if (isAnswer) found();
-    else lose();
+  reachability.report = (isReachable) => {
+    if (isReachable) markConnected();
+    else markDisconnected();
   };
-  listen();
+  connect();
 }
 
-function listen(): void {
+function connect(): void {
   stream?.close();
-  stream = new EventSource(addressOf("v1/events"));
-  stream.addEventListener("open", found);
-  stream.addEventListener("table", () => tell("table"));
+  stream = new EventSource(apiUrl("v1/events"));
+  stream.addEventListener("open", markConnected);
+  stream.addEventListener("table", () => emit("table"));
   stream.addEventListener("history", (event: MessageEvent<string>) => {
-    tell("history", JSON.parse(event.data) as HistoryEvent);
+    emit("history", JSON.parse(event.data) as HistoryEvent);
   });
-  // The stream may end while the agent runs, as when a proxy closes it. A request tells.
+  // A proxy may close the stream while the agent is up, so probe the agent with a request.
   stream.addEventListener(
     "error",
     () =>
       void api
         .agent()
         .catch(() => undefined)
-        .then(tryLater),
+        .then(scheduleRetry),
   );
 }
 
-function found(): void {
-  answered = new Date();
-  const before = connection.value.is;
-  if (before === "live") return;
-  connection.value = { is: "live" };
-  if (before === "lost") tell("back");
+function markConnected(): void {
+  lastResponseAt = new Date();
+  const previous = connection.value.status;
+  if (previous === "live") return;
+  connection.value = { status: "live" };
+  if (previous === "lost") emit("back");
 }
 
-function lose(): void {
-  if (connection.value.is !== "lost") connection.value = { is: "lost", since: answered };
-  tryLater();
+function markDisconnected(): void {
+  if (connection.value.status !== "lost")
+    connection.value = { status: "lost", since: lastResponseAt };
+  scheduleRetry();
 }
 
-/** Browsers connect again by themselves, but not after a refusal. */
-function tryLater(): void {
-  again ??= setTimeout(() => {
-    again = undefined;
-    if (stream?.readyState !== EventSource.OPEN) listen();
-    else if (connection.value.is === "lost") void api.agent().catch(() => undefined);
-  }, AGAIN_MS);
+/** Browsers reconnect automatically, but not after an error response. */
+function scheduleRetry(): void {
+  retryTimer ??= setTimeout(() => {
+    retryTimer = undefined;
+    if (stream?.readyState !== EventSource.OPEN) connect();
+    else if (connection.value.status === "lost") void api.agent().catch(() => undefined);
+  }, RETRY_MS);
 }

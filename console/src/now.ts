@@ -2,15 +2,15 @@
 
 import { signal } from "@preact/signals";
 
-const EVERY_MS = 5000;
+const INTERVAL_MS = 5000;
 
 /** The current time, a few seconds old at most. */
 export const now = signal(new Date());
 
 export function start(): void {
-  const pass = (): void => {
+  const tick = (): void => {
     if (!document.hidden) now.value = new Date();
   };
-  setInterval(pass, EVERY_MS);
-  document.addEventListener("visibilitychange", pass);
+  setInterval(tick, INTERVAL_MS);
+  document.addEventListener("visibilitychange", tick);
 }

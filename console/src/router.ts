@@ -1,5 +1,5 @@
-// The address of what is shown: `#/machines/fra-017?state=down` is the page "machines", the path
-// ["fra-017"] and the parameter "state". Addresses hold all that another person should see.
+// Hash router: `#/machines/fra-017?state=down` is the page "machines", the path ["fra-017"] and the
+// parameter "state". All shareable state lives in the URL.
 
 import { signal } from "@preact/signals";
 
@@ -27,14 +27,14 @@ export interface Route {
   parameters: Parameters;
 }
 
-/** Names of pages in older addresses, and where they lead. */
-const FORMER: Readonly<Record<string, [PageName, Parameters]>> = {
+/** Redirects for old page names. */
+const LEGACY_ROUTES: Readonly<Record<string, [PageName, Parameters]>> = {
   zones: ["overview", {}],
   hosts: ["machines", {}],
   members: ["health", { section: "connections" }],
 };
 
-function decoded(part: string): string {
+function safeDecode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
@@ -42,72 +42,78 @@ function decoded(part: string): string {
   }
 }
 
-/** Reads the part of an address that begins with `#`. An unknown page leads to the overview. */
-export function parse(hash: string): Route {
-  const [way = "", rest = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
-  const [name = "", ...path] = way
+/** Parses a URL fragment. Unknown pages fall back to the overview. */
+export function parseRoute(hash: string): Route {
+  const [pathname = "", query = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
+  const [name = "", ...path] = pathname
     .split("/")
     .filter((part) => part !== "")
-    .map(decoded);
-  const parameters = Object.fromEntries(new URLSearchParams(rest));
-  const [page, given] = FORMER[name] ?? [PAGES.find((it) => it === name) ?? "overview", {}];
-  return { page, path, parameters: { ...given, ...parameters } };
+    .map(safeDecode);
+  const parameters = Object.fromEntries(new URLSearchParams(query));
+  const [page, defaults] = LEGACY_ROUTES[name] ?? [
+    PAGES.find((item) => item === name) ?? "overview",
+    {},
+  ];
+  return { page, path, parameters: { ...defaults, ...parameters } };
 }
 
-/** Writes the address of a page. Parameters without a value are left out. */
-export function to(
+/** Builds a page's URL, omitting empty parameters. */
+export function pageUrl(
   page: PageName,
   path: readonly string[] = [],
   parameters: Readonly<Record<string, string | undefined>> = {},
 ): string {
-  const given = Object.entries(parameters).filter(
-    (it): it is [string, string] => it[1] !== undefined && it[1] !== "",
+  const defined = Object.entries(parameters).filter(
+    (item): item is [string, string] => item[1] !== undefined && item[1] !== "",
   );
-  // Slashes and colons read better as they are, and are allowed there.
-  const rest = given
+  // Slashes and colons are valid in a fragment, and more readable unescaped.
+  const query = defined
     .map(
       ([name, value]) =>
         `${name}=${encodeURIComponent(value).replace(/%2F|%3A/g, decodeURIComponent)}`,
     )
     .join("&");
-  return `#/${[page, ...path.map(encodeURIComponent)].join("/")}${rest ? `?${rest}` : ""}`;
+  return `#/${[page, ...path.map(encodeURIComponent)].join("/")}${query ? `?${query}` : ""}`;
 }
 
 /** The map at a zone, such as `/eu/paris`. */
-export function toZone(path: string): string {
-  return to(
+export function zoneUrl(path: string): string {
+  return pageUrl(
     "overview",
     path.split("/").filter((part) => part !== ""),
   );
 }
 
 /** A machine, beside the others of its region. */
-export function toMachine({ name, zone }: { name: string; zone: string }): string {
-  return to("machines", [name], { zone });
+export function machineUrl({ name, zone }: { name: string; zone: string }): string {
+  return pageUrl("machines", [name], { zone });
 }
 
-/** What the page shows now. */
-export const route = signal<Route>(parse(typeof location === "undefined" ? "" : location.hash));
+/** The current route. */
+export const route = signal<Route>(
+  parseRoute(typeof location === "undefined" ? "" : location.hash),
+);
 
-/** Goes to an address. `isChange` replaces the current one, so that "back" skips it. */
-export function go(address: string, { isChange = false } = {}): void {
-  if (isChange) history.replaceState(null, "", address);
-  else history.pushState(null, "", address);
-  follow();
+/** Navigates to a URL. `replace` replaces the current history entry. */
+export function navigate(url: string, { replace = false } = {}): void {
+  if (replace) history.replaceState(null, "", url);
+  else history.pushState(null, "", url);
+  syncRoute();
 }
 
-/** Changes parameters of the current address, as a user does who types into a filter. */
-export function change(parameters: Readonly<Record<string, string | undefined>>): void {
-  const { page, path, parameters: former } = route.value;
-  go(to(page, path, { ...former, ...parameters }), { isChange: true });
+/** Updates parameters of the current URL without adding a history entry. */
+export function setParameters(parameters: Readonly<Record<string, string | undefined>>): void {
+  const { page, path, parameters: previous } = route.value;
+  navigate(pageUrl(page, path, { ...previous, ...parameters }), { replace: true });
 }
 
-function follow(): void {
-  // A link such as `#main` leads to a part of the same page.
-  if (location.hash === "" || location.hash.startsWith("#/")) route.value = parse(location.hash);
+function syncRoute(): void {
+  // Ignore in-page anchors such as `#main`.
+  if (location.hash === "" || location.hash.startsWith("#/"))
+    route.value = parseRoute(location.hash);
 }
 
 export function start(): void {
-  addEventListener("hashchange", follow);
-  addEventListener("popstate", follow);
+  addEventListener("hashchange", syncRoute);
+  addEventListener("popstate", syncRoute);
 }

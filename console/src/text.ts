@@ -1,42 +1,44 @@
-// Sentences with links and commands in them. Pieces are shown as text, never as markup.
+// Rich text with links and inline code. Segments are rendered as text, never as markup.
 
-export type Piece = string | { text: string; href: string } | { code: string };
-export type Text = readonly Piece[];
+export type Segment = string | { text: string; href: string } | { code: string };
+export type Text = readonly Segment[];
 
 /** `a`, `a and b`, `a, b and c`, or `a, b and 7 more`. */
-export function list(items: readonly Piece[], most = 3): Text {
-  const named = items.length > most ? items.slice(0, most - 1) : items;
-  const last = items.length > most ? `${items.length - named.length} more` : undefined;
+export function joinList(items: readonly Segment[], max = 3): Text {
+  const named = items.length > max ? items.slice(0, max - 1) : items;
+  const last = items.length > max ? `${items.length - named.length} more` : undefined;
   const all = last === undefined ? named : [...named, last];
-  return all.flatMap((item, at) =>
-    at === 0 ? [item] : [at === all.length - 1 ? " and " : ", ", item],
+  return all.flatMap((item, index) =>
+    index === 0 ? [item] : [index === all.length - 1 ? " and " : ", ", item],
   );
 }
 
-/** Finds the commands in a text of the agent, which stand between backticks. */
-export function withCode(text: string): Text {
+/** Splits a message from the agent into text and backtick-quoted code. */
+export function parseInlineCode(text: string): Text {
   return text
     .split("`")
-    .map((part, at) => (at % 2 ? { code: part } : part))
+    .map((part, index) => (index % 2 ? { code: part } : part))
     .filter((part) => part !== "");
 }
 
 /** The first command in a text, to copy. */
 export function firstCode(text: Text): string | undefined {
-  return text.flatMap((piece) =>
-    typeof piece === "object" && "code" in piece ? [piece.code] : [],
+  return text.flatMap((segment) =>
+    typeof segment === "object" && "code" in segment ? [segment.code] : [],
   )[0];
 }
 
-/** Begins with a capital letter, and ends with a full stop. */
-export function sentence(text: string): string {
-  const begun = text.charAt(0).toUpperCase() + text.slice(1);
-  return /[.?!]$/.test(begun) ? begun : `${begun}.`;
+/** Capitalises the text, and adds a full stop if needed. */
+export function toSentence(text: string): string {
+  const capitalised = text.charAt(0).toUpperCase() + text.slice(1);
+  return /[.?!]$/.test(capitalised) ? capitalised : `${capitalised}.`;
 }
 
 /** The text without its links. */
-export function plain(text: Text): string {
+export function toPlainText(text: Text): string {
   return text
-    .map((piece) => (typeof piece === "string" ? piece : "code" in piece ? piece.code : piece.text))
+    .map((segment) =>
+      typeof segment === "string" ? segment : "code" in segment ? segment.code : segment.text,
+    )
     .join("");
 }

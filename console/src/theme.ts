@@ -1,33 +1,36 @@
-// The theme: the system's, light or dark. The browser keeps the choice.
+// The theme (system, light or dark), persisted in localStorage.
 
 import { signal } from "@preact/signals";
 
 export type Theme = "system" | "light" | "dark";
-const KEY = "theme";
+const STORAGE_KEY = "theme";
 
 export const theme = signal<Theme>("system");
-/** Changes whenever colours do: drawings on a canvas don't follow by themselves. */
-export const colours = signal(0);
+/** Incremented when the colours change, because canvases must be redrawn explicitly. */
+export const paletteVersion = signal(0);
 
-export function setTheme(chosen: Theme): void {
-  theme.value = chosen;
-  localStorage.setItem(KEY, chosen);
-  if (chosen === "system") delete document.documentElement.dataset.theme;
-  else document.documentElement.dataset.theme = chosen;
-  colours.value++;
+export function setTheme(selected: Theme): void {
+  theme.value = selected;
+  localStorage.setItem(STORAGE_KEY, selected);
+  if (selected === "system") delete document.documentElement.dataset.theme;
+  else document.documentElement.dataset.theme = selected;
+  paletteVersion.value++;
 }
 
 export function start(): void {
-  const kept = localStorage.getItem(KEY);
-  if (kept === "light" || kept === "dark") setTheme(kept);
-  matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => colours.value++);
+  const stored = localStorage.getItem(STORAGE_KEY);
+  if (stored === "light" || stored === "dark") setTheme(stored);
+  matchMedia("(prefers-color-scheme: dark)").addEventListener(
+    "change",
+    () => paletteVersion.value++,
+  );
 }
 
 /** The current value of a colour such as `--accent`, for a canvas. */
-export function colour(name: `--${string}`, within: HTMLElement): string {
-  const former = within.style.color;
-  within.style.color = `var(${name})`;
-  const found = getComputedStyle(within).color;
-  within.style.color = former;
-  return found;
+export function resolveColour(name: `--${string}`, element: HTMLElement): string {
+  const previous = element.style.color;
+  element.style.color = `var(${name})`;
+  const resolved = getComputedStyle(element).color;
+  element.style.color = previous;
+  return resolved;
 }

@@ -20,7 +20,7 @@ PAGES = ("overview", "machines", "topics", "services", "store", "sql", "summarie
 # Machines that run tests may be busy.
 expect.set_options(timeout=15_000)
 
-# Notes when the page first tells something: its heading stands above the data.
+# Records the time of first content: the heading renders with the data.
 FIRST_CONTENT = """new MutationObserver((_, observer) => {
     if (document.querySelector("main h1")) {
         window.firstContent = performance.now();
@@ -28,14 +28,14 @@ FIRST_CONTENT = """new MutationObserver((_, observer) => {
     }
 }).observe(document, { childList: true, subtree: true });"""
 
-# Collects what can be clicked in the content, except where arrows lead, as through the rows of a table.
+# Collects the content's interactive elements, except those reached by arrow keys, such as table rows.
 COLLECT = """() => {
     const all = document.querySelectorAll("main :is(a[href], button, input, select, textarea, [tabindex='0'])");
     window.unreached = new Set([...all].filter((it) =>
         !it.disabled && it.tabIndex >= 0 && it.checkVisibility({ visibilityProperty: true })));
     document.activeElement.blur();
 }"""
-# Notes the focused element. Returns whether the keyboard has left the content behind.
+# Marks the focused element as reached. Returns whether the focus has left the content.
 REACH = """() => {
     const { activeElement: focused } = document;
     window.unreached.delete(focused);
@@ -47,25 +47,26 @@ UNREACHED = """() => [...window.unreached].filter((it) => it.isConnected && it.c
     .map((it) => it.outerHTML.slice(0, 200))"""
 STEPS_MAX = 300
 
-# Computes the milliseconds from when the agent tells of a failure until the page's heading does.
+# Computes the milliseconds from the agent's failure event until the heading shows it.
 WATCH = """() => {
-    const told = new Promise((resolve) => {
+    const reported = new Promise((resolve) => {
         new EventSource("v1/events").addEventListener("history", ({ data }) => {
             if (JSON.parse(data).kind === "failed") resolve(performance.now());
         });
     });
     const { textContent: before } = document.querySelector("main h1");
     const shown = new Promise((resolve) => {
-        const look = () => {
+        const check = () => {
             const now = document.querySelector("main h1")?.textContent ?? "";
             if (now !== before && now.includes("down")) resolve(performance.now());
         };
-        new MutationObserver(look).observe(document.body, { childList: true, subtree: true, characterData: true });
+        new MutationObserver(check).observe(document.body, { childList: true, subtree: true, characterData: true });
     });
-    // Real agents know of a death after some rounds without a sign.
-    const late = new Promise((_, reject) => { setTimeout(reject, 60_000, new Error("no failure is shown")); });
+    // Real agents detect a failure only after several silent rounds.
+    const timeout = new Promise((_, reject) => { setTimeout(reject, 60_000, new Error("no failure is shown")); });
     window.shownAfter =
-        Promise.race([late, Promise.all([told, shown])]).then(([from, to]) => Math.max(0, to - from));
+        Promise.race([timeout, Promise.all([reported, shown])])
+            .then(([from, to]) => Math.max(0, to - from));
     return new Promise((resolve) => { setTimeout(resolve, 500); });
 }"""
 
@@ -73,7 +74,7 @@ WATCH = """() => {
 class BrowserTest(unittest.TestCase):
     """Tests that share a browser."""
 
-    # The console's address, with a slash at its end.
+    # The console's URL, with a trailing slash.
     site: str
     playwright: Playwright
     browser: Browser
@@ -91,11 +92,11 @@ class BrowserTest(unittest.TestCase):
         page = self.browser.new_page(**options)
         self.addCleanup(page.close)
         page.set_default_timeout(20_000)
-        faults: list[str] = []
-        page.on("pageerror", lambda error: faults.append(str(error)))
-        page.on("console", lambda said: said.type == "error" and "ERR_" not in said.text
-                and "status of 4" not in said.text and faults.append(said.text))
-        self.addCleanup(lambda: self.assertEqual(faults, []))
+        errors: list[str] = []
+        page.on("pageerror", lambda error: errors.append(str(error)))
+        page.on("console", lambda message: message.type == "error" and "ERR_" not in message.text
+                and "status of 4" not in message.text and errors.append(message.text))
+        self.addCleanup(lambda: self.assertEqual(errors, []))
         page.add_init_script(FIRST_CONTENT)
         page.goto((site or self.site) + address)
         return page
@@ -112,19 +113,19 @@ class BrowserTest(unittest.TestCase):
             page.emulate_media(color_scheme=theme)
             page.wait_for_timeout(200)
             found = Axe().run(page).response["violations"]
-            told = [f"{it['id']} at {node['target']}: {node['failureSummary']}"
+            failures = [f"{it['id']} at {node['target']}: {node['failureSummary']}"
                     for it in found for node in it["nodes"][:3]]
-            self.assertFalse(told, "\n".join([theme, *told]))
+            self.assertFalse(failures, "\n".join([theme, *failures]))
 
     def assert_fits(self, page: Page) -> None:
         """Fails if the page scrolls sideways."""
         for _ in range(10):
-            inner, wide = page.evaluate("[innerWidth, document.documentElement.scrollWidth]")
-            if wide <= inner:
+            inner, scroll_width = page.evaluate("[innerWidth, document.documentElement.scrollWidth]")
+            if scroll_width <= inner:
                 return
             # The map follows a new size in the next frames.
             page.wait_for_timeout(100)
-        self.fail(f"the page is {wide} pixels wide, the window {inner}")
+        self.fail(f"the page is {scroll_width} pixels wide, the window {inner}")
 
     def assert_fits_everywhere(self, page: Page) -> None:
         """Fails if the page scrolls sideways on a phone, a tablet, a laptop or a wide screen."""
@@ -134,7 +135,7 @@ class BrowserTest(unittest.TestCase):
         page.set_viewport_size({"width": 1280, "height": 900})
 
     def assert_reachable(self, page: Page) -> None:
-        """Fails if the Tab key does not lead to all that can be clicked, and out of the content again."""
+        """Fails if the Tab key does not reach every interactive element and then leave the content."""
         page.evaluate(COLLECT)
         for _ in range(STEPS_MAX):
             page.keyboard.press("Tab")
@@ -149,9 +150,9 @@ class BrowserTest(unittest.TestCase):
         print(f"MEASURED {name} {value:.2f}", flush=True)
 
     def measure_first_content(self) -> None:
-        """Prints the milliseconds from opening the page until it told something: the median of five times.
+        """Prints the milliseconds to first content: the median of five runs.
 
-        Nothing is in the browser's cache. Its own start does not count.
+        The cache is cold. Browser startup is excluded.
         """
         found = []
         for _ in range(5):
@@ -163,7 +164,7 @@ class BrowserTest(unittest.TestCase):
         self.measured("first_content_ms", statistics.median(found))
 
     def measure_failure(self, page: Page, fail: Callable[[], object]) -> None:
-        """Lets a machine fail, and prints the milliseconds until the overview tells what the agent knows."""
+        """Fails a machine, and prints the milliseconds from the agent's event to the overview's update."""
         page.evaluate(WATCH)
         fail()
         self.measured("failure_shown_ms", page.evaluate("window.shownAfter"))

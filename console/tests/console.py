@@ -13,7 +13,7 @@ ROOT = Path(__file__).parent.parent
 
 
 class ConsoleTest(BrowserTest):
-    """Tests that share a simulated agent, which starts anew for each class."""
+    """Tests that share a simulated agent, which restarts for each class."""
 
     # Options of dev/server.ts.
     options: tuple[str, ...] = ("--machines", "1000", "--calm")
@@ -23,19 +23,19 @@ class ConsoleTest(BrowserTest):
     def setUpClass(cls) -> None:
         command = ["node", "tools/run.js", "dev/server.ts", "--port", "0", *cls.options]
         cls.agent = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
-        cls.addClassCleanup(cls.end_agent)
+        cls.addClassCleanup(cls.stop_agent)
         cls.site = cls.agent.stdout.readline().strip()
         super().setUpClass()
 
     @classmethod
-    def end_agent(cls) -> None:
-        """Ends the simulated agent."""
+    def stop_agent(cls) -> None:
+        """Stops the simulated agent."""
         cls.agent.terminate()
         cls.agent.wait()
         cls.agent.stdout.close()
 
-    def happen(self, what: str) -> None:
-        """Lets something happen, such as `fail/fra-002`: see dev/server.ts."""
+    def inject(self, what: str) -> None:
+        """Injects an event, such as `fail/fra-002`: see dev/server.ts."""
         urllib.request.urlopen(urllib.request.Request(f"{self.site}dev/{what}", method="POST")).close()
 
 

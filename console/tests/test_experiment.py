@@ -20,8 +20,8 @@ class Experiment(ConsoleTest):
         page.keyboard.press("End")
         expect(page.get_by_text("of which 40 sleep")).to_be_visible()
         expect(slider).to_have_value("1")
-        with urllib.request.urlopen(f"{self.site}v1/experiment") as answer:
-            self.assertEqual(json.load(answer)["knobs"], {"sleepers": 1, "asleep": 0.5, "loss": 0.05})
+        with urllib.request.urlopen(f"{self.site}v1/experiment") as response:
+            self.assertEqual(json.load(response)["knobs"], {"sleepers": 1, "asleep": 0.5, "loss": 0.05})
         self.assert_accessible(page)
         page.set_viewport_size(PHONE)
         self.assert_fits(page)
@@ -30,7 +30,7 @@ class Experiment(ConsoleTest):
 class NoExperiment(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
-    def test_an_agent_without_one_says_so(self) -> None:
+    def test_an_agent_without_an_experiment_shows_a_hint(self) -> None:
         page = self.open("#/experiment")
         expect(page.get_by_text("This agent has no experiment")).to_be_visible()
         expect(page.get_by_text("spinglass demo --console")).to_be_visible()

@@ -1,4 +1,4 @@
-"""The agent's health: alarms, charts with a shared cursor, connections, and what happened at a time."""
+"""The agent's health: alarms, charts with a shared cursor, connections, and the event log."""
 
 import contextlib
 import json
@@ -12,12 +12,12 @@ from console import PHONE, ConsoleTest, expect
 
 
 def minutes_ago(minutes: float) -> str:
-    """A time as people write it."""
+    """A past local time, as HH:MM."""
     return (datetime.now() - timedelta(minutes=minutes)).strftime("%H:%M")
 
 
 class Health(ConsoleTest):
-    def set_own(self, **attributes: object) -> None:
+    def set_attributes(self, **attributes: object) -> None:
         """Sets attributes of the agent's own row."""
         body = json.dumps(attributes).encode()
         urllib.request.urlopen(urllib.request.Request(f"{self.site}v1/self", body, method="PATCH")).close()
@@ -26,8 +26,8 @@ class Health(ConsoleTest):
         page = self.open("#/health")
         expect(page.get_by_role("heading", level=1)).to_have_text("1 alarm at fra-001")
         expect(page.get_by_role("region", name="Needs attention")).to_contain_text("timedatectl set-ntp true")
-        self.happen("alarm")
-        self.addCleanup(self.happen, "alarm")
+        self.inject("alarm")
+        self.addCleanup(self.inject, "alarm")
         expect(page.get_by_role("heading", level=1)).to_have_text("No alarms at fra-001", timeout=2000)
 
     def test_paths_to_other_regions_show_round_trip_loss_and_rate(self) -> None:
@@ -35,7 +35,7 @@ class Health(ConsoleTest):
         expect(paths).to_contain_text(re.compile(r"/asia.*182\.0 ms.*2.*%.*full at 244"))
         expect(paths).to_contain_text(re.compile(r"/usa.*80\.0 ms.*no data"))
 
-    def test_one_search_tells_what_happened_at_a_time(self) -> None:
+    def test_searching_for_a_time_opens_the_log(self) -> None:
         page = self.open()
         expect(page.get_by_text("Live from fra-001")).to_be_visible()
         failed = minutes_ago(12.01)
@@ -46,9 +46,9 @@ class Health(ConsoleTest):
         log = page.locator("#log")
         expect(log).to_contain_text("fra-017 and fra-031 in /eu/frankfurt failed")
         expect(log).not_to_contain_text("joined")
-        # The address is the same time for every reader.
+        # The URL holds an absolute time.
         expect(page).to_have_url(re.compile(r"#/health\?at=\d{4}-\d\d-\d\dT\d\d:\d\dZ$"))
-        # All charts tell their values at that time.
+        # All charts show their values at that time.
         expect(page.locator("figcaption time")).to_have_text([failed] * 3)
         log.get_by_role("link", name="Earlier").click()
         expect(log).to_contain_text("5 machines in /eu/frankfurt restarted")
@@ -64,7 +64,7 @@ class Health(ConsoleTest):
         expect(group).to_contain_text("The fleet's store")
         expect(group).to_contain_text(re.compile("fra-00[0-9], fra-"))
 
-    def test_a_click_on_a_chart_chooses_its_time(self) -> None:
+    def test_a_click_on_a_chart_selects_its_time(self) -> None:
         page = self.open("#/health")
         chart = page.get_by_role("img", name="Traffic over time")
         chart.hover(position={"x": 400, "y": 60})
@@ -74,9 +74,9 @@ class Health(ConsoleTest):
         chart.click(position={"x": 400, "y": 60})
         expect(page.get_by_label("What happened at")).to_have_value(shown)
 
-    def test_connections_show_traffic_and_silence(self) -> None:
-        self.set_own(unheard=["fra-005"])
-        self.addCleanup(self.set_own, unheard=None)
+    def test_connections_show_traffic_and_unresponsive_peers(self) -> None:
+        self.set_attributes(unheard=["fra-005"])
+        self.addCleanup(self.set_attributes, unheard=None)
         page = self.open("#/members")
         table = page.get_by_role("table", name="Connections")
         expect(table).to_be_in_viewport()

@@ -6,7 +6,7 @@ from console import PAGES, ConsoleTest
 class Keyboard(ConsoleTest):
     options = ("--machines", "1000", "--calm")
 
-    def test_tab_leads_to_everything(self) -> None:
+    def test_tab_reaches_every_control(self) -> None:
         page = self.open()
         for name in PAGES:
             with self.subTest(name):

@@ -25,7 +25,7 @@ class Machines(ConsoleTest):
         page.get_by_role("button", name="Show all machines").click()
         expect(page.get_by_role("row").nth(1)).to_contain_text("fra-017")
 
-    def test_states_are_chosen(self) -> None:
+    def test_filter_by_state(self) -> None:
         page = self.open("#/machines")
         page.get_by_role("button", name="Doubtful 1").click()
         expect(page.get_by_role("row")).to_have_count(2)
@@ -44,7 +44,7 @@ class Machines(ConsoleTest):
         expect(page).to_have_url(re.compile("columns=load%2Cmemory%2Cheard%2Crole&sort=role"))
         expect(page.get_by_role("row").nth(1)).to_contain_text("cache")
 
-    def test_one_machine_tells_all_about_it(self) -> None:
+    def test_the_detail_panel_describes_a_machine(self) -> None:
         page = self.open("#/machines")
         page.get_by_role("link", name="fra-017").click()
         panel = page.get_by_role("region", name="fra-017")
@@ -82,13 +82,13 @@ class Machines(ConsoleTest):
         expect(page.get_by_role("link", name="fra-017")).to_be_focused()
 
 
-class Many(ConsoleTest):
+class LargeFleet(ConsoleTest):
     options = ("--machines", "5000", "--calm")
 
-    def test_pages_follow_one_another(self) -> None:
+    def test_scrolling_loads_further_pages(self) -> None:
         page = self.open("#/machines")
-        asked: list[str] = []
-        page.on("request", lambda it: "ORDER%20BY%20zone" in it.url and asked.append(it.url))
+        requests: list[str] = []
+        page.on("request", lambda it: "ORDER%20BY%20zone" in it.url and requests.append(it.url))
         expect(page.get_by_text(re.compile(r"^Showing [\d,]+ of 5,000 machines\.$"))).to_be_visible()
         # It is in a later page.
         expect(page.get_by_role("row").filter(has_text="ohi-004")).to_contain_text("GiB")
@@ -101,11 +101,11 @@ class Many(ConsoleTest):
                 break
         expect(end).to_be_focused()
         expect(page.get_by_text("Showing")).to_be_hidden()
-        self.assertLess(len(asked), 12)
-        self.assertFalse([it for it in asked if "OFFSET" in it])
+        self.assertLess(len(requests), 12)
+        self.assertFalse([it for it in requests if "OFFSET" in it])
 
     def test_agents_sort_long_lists(self) -> None:
-        self.happen("still")
+        self.inject("still")
         page = self.open("#/machines?sort=-load")
         expect(page.get_by_role("row").nth(1)).to_contain_text("/asia/tokyo")
         page.locator(".table .body a").first.focus()
@@ -119,12 +119,12 @@ class Many(ConsoleTest):
         self.assertEqual(shares, sorted(shares, reverse=True))
 
 
-class Silent(ConsoleTest):
+class Disconnected(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
-    def test_a_lost_agent_leaves_what_is_known(self) -> None:
+    def test_data_stays_visible_after_a_disconnect(self) -> None:
         page = self.open("#/machines/web-1")
         expect(page.get_by_role("region", name="web-1")).to_contain_text("Set at this agent")
-        self.happen("silent/3")
+        self.inject("silent/3")
         expect(page.get_by_role("alert")).to_contain_text("does not answer")
         expect(page.get_by_role("link", name="web-2")).to_be_visible()

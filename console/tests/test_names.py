@@ -9,7 +9,7 @@ class Names(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
     def test_a_machine_without_a_name_is_shown_with_its_host_name(self) -> None:
-        self.happen("unnamed/attic")
+        self.inject("unnamed/attic")
         page = self.open()
         for name in ("overview", "machines?q=attic", "services/web", "store", "health"):
             with self.subTest(name):

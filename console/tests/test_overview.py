@@ -1,4 +1,4 @@
-"""The first page: how the fleet is, the map, and what happened."""
+"""The overview: fleet status, the map, and recent events."""
 
 import re
 
@@ -6,25 +6,25 @@ from console import PHONE, ConsoleTest, expect
 
 
 class Overview(ConsoleTest):
-    def test_it_tells_how_the_fleet_is(self) -> None:
+    def test_it_shows_the_fleet_status(self) -> None:
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_have_text(re.compile(r"2 machines are down since \d\d:\d\d"))
         expect(page.get_by_role("main")).to_contain_text("997 of 1,000 machines are up")
-        concerns = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
-        expect(concerns).to_have_count(3)
-        expect(concerns.first).to_contain_text("fra-017 and fra-031 in /eu/frankfurt are down")
-        concerns.first.get_by_role("link", name="Show both").click()
+        issues = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
+        expect(issues).to_have_count(3)
+        expect(issues.first).to_contain_text("fra-017 and fra-031 in /eu/frankfurt are down")
+        issues.first.get_by_role("link", name="Show both").click()
         expect(page.get_by_role("row")).to_have_count(3)
 
     def test_a_failure_is_shown_at_once(self) -> None:
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines")
-        self.happen("fail/fra-040")
+        self.inject("fail/fra-040")
         expect(page.get_by_role("heading", level=1)).to_contain_text("3 machines are down, the last", timeout=2000)
-        self.happen("back/fra-040")
+        self.inject("back/fra-040")
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines", timeout=2000)
 
-    def test_the_map_leads_inside_by_keyboard(self) -> None:
+    def test_the_map_zooms_by_keyboard(self) -> None:
         page = self.open()
         page.get_by_role("link", name="/eu/frankfurt: 78 machines, 2 down").focus()
         page.keyboard.press("ArrowRight")
@@ -35,7 +35,7 @@ class Overview(ConsoleTest):
         page.keyboard.press("Escape")
         expect(page.get_by_role("heading", name="All regions / eu")).to_be_visible()
 
-    def test_colours_are_in_the_address(self) -> None:
+    def test_colours_are_in_the_url(self) -> None:
         page = self.open()
         page.get_by_role("button", name="Load").click()
         expect(page).to_have_url(re.compile("by=load"))
@@ -51,7 +51,7 @@ class Overview(ConsoleTest):
 class Large(ConsoleTest):
     options = ("--machines", "10000", "--calm")
 
-    def test_only_numbers_of_other_regions_are_loaded(self) -> None:
+    def test_only_counts_of_other_regions_are_loaded(self) -> None:
         page = self.open()
         expect(page.get_by_role("main")).to_contain_text("9,997 of 10,000 machines are up")
         page.get_by_role("link", name="/asia/seoul").click()
@@ -78,15 +78,15 @@ class Small(ConsoleTest):
 
     def test_the_command_for_another_machine_fits_the_agents_address(self) -> None:
         page = self.open()
-        told = page.request.get(f"{self.site}v1/agent").json()
-        page.route("**/v1/agent", lambda route: route.fulfill(json=told))
+        agent_info = page.request.get(f"{self.site}v1/agent").json()
+        page.route("**/v1/agent", lambda route: route.fulfill(json=agent_info))
         for address, ending in [
             ("10.0.0.1:7710", "0.0.0.0 --seeds 10.0.0.1"),
             ("[fd00::1]:7711", "'[::]' --seeds '[fd00::1]:7711'"),
             ("127.0.0.1:7710", "ADDRESS"),
             ("[::1]:7710", "ADDRESS"),
         ]:
-            told["address"] = address
+            agent_info["address"] = address
             page.reload()
             command = f"spinglass agent --group-key group.key --region /eu/paris --bind {ending}"
             expect(page.get_by_text(command, exact=True)).to_be_visible()

@@ -11,7 +11,7 @@ from pathlib import Path
 from console import PHONE, ROOT, ConsoleTest, expect
 
 # The pictures' names, and what they show.
-SHOWN = {
+SCREENSHOTS = {
     "overview": "#/overview",
     "machines": "#/machines/fra-017?zone=/eu/frankfurt",
     "topics": "#/topics/metrics%2Fload",
@@ -22,30 +22,30 @@ SHOWN = {
 }
 SIZES = ({"width": 1280, "height": 800}, PHONE)
 # For charts, and for some messages. Pictures that are thrown away need neither.
-SETTLED_MS = 2500 if "PICTURES" in os.environ else 0
+SETTLE_MS = 2500 if "PICTURES" in os.environ else 0
 BYTES_MAX = 100_000
 
 
 class Pictures(ConsoleTest):
     def test_the_manual_shows_every_page(self) -> None:
         manual = (ROOT.parent / "docs/guides/console.md").read_text(encoding="utf-8")
-        thrown_away = tempfile.TemporaryDirectory()
-        self.addCleanup(thrown_away.cleanup)
-        folder = Path(os.environ.get("PICTURES", thrown_away.name))
+        temporary = tempfile.TemporaryDirectory()
+        self.addCleanup(temporary.cleanup)
+        folder = Path(os.environ.get("PICTURES", temporary.name))
         folder.mkdir(exist_ok=True)
         for size in SIZES:
-            for name, address in SHOWN.items():
+            for name, address in SCREENSHOTS.items():
                 picture = f"{name}-{size['width']}.webp"
                 with self.subTest(picture):
                     self.assertIn(f"(../console/{picture})", manual)
                     page = self.open(address, viewport=size)
                     expect(page.get_by_role("main").get_by_role("heading").first).to_be_visible()
-                    page.wait_for_timeout(SETTLED_MS)
+                    page.wait_for_timeout(SETTLE_MS)
                     expect(page.get_by_role("main").locator(".loading")).to_have_count(0)
                     browser = page.context.new_cdp_session(page)
                     # Playwright itself has no format that is this small.
-                    taken = browser.send("Page.captureScreenshot", {"format": "webp", "quality": 85})
-                    data = base64.b64decode(taken["data"])
+                    screenshot = browser.send("Page.captureScreenshot", {"format": "webp", "quality": 85})
+                    data = base64.b64decode(screenshot["data"])
                     self.assertLess(len(data), BYTES_MAX)
                     (folder / picture).write_bytes(data)
                     page.close()

@@ -18,7 +18,7 @@ class Questions(ConsoleTest):
         return page
 
     def end(self, page: Page, name: str) -> None:
-        """Tells how many clicks the answer took."""
+        """Reports how many clicks the answer took."""
         clicks = page.evaluate("window.clicks ?? 0")
         self.measured(f"clicks.{name}", clicks)
         self.assertLessEqual(clicks, CLICKS_MAX)
@@ -35,8 +35,8 @@ class Questions(ConsoleTest):
         tiles = page.get_by_role("link", name=re.compile(r"^\S+: \d+ machines"))
         expect(tiles.filter(has_text="%").first).to_be_visible()
         loads = [re.fullmatch(r"(\w+)\W+(\d+)\W%.*", text, re.DOTALL) for text in tiles.all_inner_texts()]
-        _, most = max((int(found[2]), found[1]) for found in loads if found)
-        self.assertEqual(most, "tokyo")
+        _, highest = max((int(found[2]), found[1]) for found in loads if found)
+        self.assertEqual(highest, "tokyo")
         self.end(page, "load")
 
     def test_which_version_runs_where(self) -> None:

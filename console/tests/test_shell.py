@@ -1,4 +1,4 @@
-"""What surrounds every page: navigation, search, keys, themes, the token, and an agent that does not answer."""
+"""The app shell: navigation, search, keys, themes, the token, and a lost connection."""
 
 import re
 
@@ -21,7 +21,7 @@ class Shell(ConsoleTest):
                     self.assert_fits(page)
                 page.set_viewport_size({"width": 1280, "height": 900})
 
-    def test_older_addresses_lead_to_the_same_content(self) -> None:
+    def test_legacy_urls_lead_to_the_same_content(self) -> None:
         page = self.open("#/zones/eu")
         expect(page.get_by_role("heading", name="All regions / eu")).to_be_visible()
         for old, new in (("hosts", "machines"), ("members", "health"), ("nothing", "overview")):
@@ -54,7 +54,7 @@ class Shell(ConsoleTest):
             page.keyboard.press(key)
             expect(page.locator(f"main.page-{name}")).to_be_visible()
 
-    def test_the_theme_is_kept(self) -> None:
+    def test_the_theme_persists(self) -> None:
         page = self.open()
         page.get_by_role("button", name="Live from").click()
         page.get_by_role("button", name="Dark").click()
@@ -72,13 +72,13 @@ class Shell(ConsoleTest):
         expect(page.get_by_role("heading", name="fra-017")).to_be_visible()
 
 
-class LostAgent(ConsoleTest):
+class Disconnected(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
-    def test_it_is_told_and_what_is_known_stays(self) -> None:
+    def test_a_banner_appears_and_data_stays_visible(self) -> None:
         page = self.open()
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
-        self.happen("silent/4")
+        self.inject("silent/4")
         expect(page.get_by_role("alert")).to_contain_text("web-1 does not answer since")
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
         expect(page.get_by_role("alert")).to_be_hidden(timeout=10_000)
@@ -87,7 +87,7 @@ class LostAgent(ConsoleTest):
 class Token(ConsoleTest):
     options = ("--machines", "3", "--calm", "--token", "a token of the test")
 
-    def test_changes_ask_for_it(self) -> None:
+    def test_writes_prompt_for_the_token(self) -> None:
         page = self.open("#/topics/news")
         page.get_by_label("Message", exact=True).fill("<b>hello</b>")
         page.get_by_role("button", name="Publish", exact=True).click()

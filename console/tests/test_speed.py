@@ -22,13 +22,13 @@ class Speed(ConsoleTest):
     # The agent's own files, which need not be built first.
     options = ("--machines", "1000", "--calm", "--built")
 
-    def test_the_first_content_comes_soon(self) -> None:
+    def test_time_to_first_content(self) -> None:
         self.measure_first_content()
 
-    def test_a_failure_is_shown_soon(self) -> None:
+    def test_time_to_show_a_failure(self) -> None:
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines are down")
-        self.measure_failure(page, lambda: self.happen("fail/fra-040"))
+        self.measure_failure(page, lambda: self.inject("fail/fra-040"))
 
 
 class LongTable(ConsoleTest):
@@ -42,11 +42,11 @@ class LongTable(ConsoleTest):
         frame, end = page.evaluate(SCROLL)
         self.measured("frame_ms", frame)
         self.assertGreater(end, 30_000)
-        # The highest load comes first, also of rows that were not in sight.
+        # The highest load comes first, also of rows that were not visible.
         page.get_by_role("columnheader", name="load").get_by_role("button").click()
         expect(page.get_by_role("columnheader", name="load")).to_have_attribute("aria-sort", "descending")
         table.evaluate("table => { table.scrollTop = 0; }")
-        answer = page.request.get(f"{self.site}v1/query?sql=SELECT load FROM hosts ORDER BY load DESC LIMIT 1")
-        most = answer.json()["rows"][0]["load"]
+        response = page.request.get(f"{self.site}v1/query?sql=SELECT load FROM hosts ORDER BY load DESC LIMIT 1")
+        highest = response.json()["rows"][0]["load"]
         first = page.locator("[aria-rowindex='2']").get_by_role("cell").nth(1)
-        self.assertAlmostEqual(float(first.inner_text()), most, delta=1)
+        self.assertAlmostEqual(float(first.inner_text()), highest, delta=1)

@@ -46,7 +46,7 @@ class Sql(ConsoleTest):
         queries.first.click()
         expect(page.get_by_role("row")).to_have_count(4)
 
-    def test_a_mistake_is_told_and_the_result_stays(self) -> None:
+    def test_an_error_is_shown_and_the_result_stays(self) -> None:
         page = self.open("#/sql")
         expect(page.get_by_role("row").nth(1)).to_be_visible()
         page.get_by_label("Query").fill("SELECT id FROM host")
@@ -54,7 +54,7 @@ class Sql(ConsoleTest):
         expect(page.get_by_role("alert")).to_contain_text("no such table: host")
         expect(page.get_by_role("row").nth(1)).to_be_visible()
 
-    def test_a_chart_tells_which_region_is_loaded_most(self) -> None:
+    def test_a_chart_shows_which_region_is_loaded_most(self) -> None:
         page = self.open("#/sql")
         page.get_by_role("button", name="Examples").click()
         page.get_by_role("button", name="Load of each region").click()
@@ -64,7 +64,7 @@ class Sql(ConsoleTest):
         page.get_by_label("Mean of").select_option("number of machines")
         expect(bars.first).to_have_text("/na/virginia98")
         self.assert_accessible(page)
-        # A colleague who gets the address sees the same.
+        # A shared URL shows the same chart.
         other = self.open(page.url.removeprefix(self.site), viewport=PHONE)
         expect(other.get_by_role("region", name="Chart").get_by_role("listitem").first).to_contain_text("/na/virginia")
         self.assert_fits(other)

@@ -1,4 +1,4 @@
-"""Functions that summarise zones: their values, trying one while typing, installing and removing."""
+"""Functions that summarise zones: their values, the live preview, installing and removing."""
 
 import re
 
@@ -18,13 +18,13 @@ class Summaries(ConsoleTest):
         page.get_by_role("navigation", name="Zone").get_by_role("link", name="frankfurt").click()
         expect(page.get_by_role("heading", name="machines of /eu/frankfurt")).to_be_visible()
 
-    def test_a_function_is_tried_while_typing(self) -> None:
+    def test_a_function_is_previewed_while_typing(self) -> None:
         page = self.open("#/summaries")
         sql = page.get_by_label("SQL over the zone's rows")
         sql.fill("SELECT COUNT(*) AS continents FROM zone")
         result = page.get_by_role("definition").filter(has_text=re.compile("^7$"))
         expect(result).to_be_visible()
-        # The mistake is told, and the last good result stays.
+        # The error is shown, and the last good result stays.
         sql.fill("SELECT COUNT(*) AS continents FROM machines")
         expect(page.get_by_text("a summary reads FROM zone")).to_be_visible()
         expect(result).to_be_visible()
@@ -42,14 +42,14 @@ class Summaries(ConsoleTest):
         expect(installed).to_contain_text(re.compile(r"from /eu.*largest.*76", re.DOTALL))
         remove = page.get_by_role("button", name="Remove…")
         remove.click()
-        question = page.get_by_role("dialog", name="Remove worst?")
-        expect(question).to_contain_text("/eu and the zones below it lose its values")
+        dialog = page.get_by_role("dialog", name="Remove worst?")
+        expect(dialog).to_contain_text("/eu and the zones below it lose its values")
         self.assert_accessible(page)
         page.keyboard.press("Escape")
-        expect(question).to_be_hidden()
+        expect(dialog).to_be_hidden()
         expect(installed).to_be_visible()
         remove.click()
-        question.get_by_role("button", name="Remove it").click()
+        dialog.get_by_role("button", name="Remove it").click()
         expect(page.get_by_text("worst is removed")).to_be_visible()
         expect(installed).to_be_hidden()
 

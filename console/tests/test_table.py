@@ -6,7 +6,7 @@ from console import ConsoleTest, expect
 
 
 class Table(ConsoleTest):
-    def test_only_rows_in_sight_are_in_the_document(self) -> None:
+    def test_only_visible_rows_are_rendered(self) -> None:
         page = self.open("#/machines")
         rows = page.get_by_role("row")
         expect(rows.nth(1)).to_contain_text("fra-017")
@@ -30,7 +30,7 @@ class Table(ConsoleTest):
         page.keyboard.press("Escape")
         expect(page.get_by_role("heading", name="fra-031")).to_be_hidden()
 
-    def test_the_order_is_in_the_address(self) -> None:
+    def test_the_order_is_in_the_url(self) -> None:
         page = self.open("#/machines")
         page.get_by_role("button", name="Load").click()
         expect(page).to_have_url(re.compile("sort=-load"))
@@ -41,7 +41,7 @@ class Table(ConsoleTest):
 class Empty(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
-    def test_an_empty_table_says_why(self) -> None:
+    def test_an_empty_table_shows_the_reason(self) -> None:
         page = self.open("#/machines?q=nothing-has-this-name")
         expect(page.get_by_role("cell")).to_contain_text("No machine matches")
         self.assert_accessible(page)

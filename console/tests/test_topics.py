@@ -1,4 +1,4 @@
-"""Topics: their rates, messages as they come, and publishing."""
+"""Topics: their rates, live messages, and publishing."""
 
 import json
 import re
@@ -17,7 +17,7 @@ class Topics(ConsoleTest):
         page.get_by_role("link", name="Listen to grid/#").click()
         expect(page).to_have_url(re.compile(r"#/topics/grid%2F%23"))
 
-    def test_messages_are_chosen_by_headers(self) -> None:
+    def test_messages_are_filtered_by_headers(self) -> None:
         page = self.open("#/topics/metrics%2Fload")
         log = page.get_by_role("log")
         expect(log.get_by_role("link", name=re.compile("^(web|db)-")).first).to_be_visible()
@@ -37,13 +37,13 @@ class Topics(ConsoleTest):
         expect(first).to_be_visible()
         page.get_by_role("button", name="Pause").click()
         held = first.inner_text()
-        go_on = page.get_by_role("button", name=re.compile(r"^Go on: \d+ new"))
-        expect(go_on).to_be_visible()
+        resume = page.get_by_role("button", name=re.compile(r"^Go on: \d+ new"))
+        expect(resume).to_be_visible()
         self.assertEqual(first.inner_text(), held)
-        go_on.click()
+        resume.click()
         expect(first).not_to_have_text(held, use_inner_text=True)
 
-    def test_missed_messages_are_told_and_old_ones_forgotten(self) -> None:
+    def test_missed_messages_are_reported_and_old_ones_dropped(self) -> None:
         page = self.open()
         message = {"topic": "busy", "from": "0" * 32, "for_all": False, "headers": {}}
         events = [f"data: {json.dumps({**message, 'text': f'message {at}'})}\n\n" for at in range(700)]
@@ -69,7 +69,7 @@ class Topics(ConsoleTest):
         with page.expect_request(re.compile(r"/v1/topics/news\?keep=2$")) as sent:
             page.get_by_role("button", name="Publish", exact=True).click()
         self.assertEqual(json.loads(sent.value.headers["spinglass-headers"]), {"price": 12.5, "note": "für alle"})
-        # The topic opens, with the message that it keeps.
+        # The topic opens, with its retained message.
         expect(page.get_by_role("heading", name="news")).to_be_visible()
         line = page.get_by_role("log").get_by_role("listitem")
         expect(line).to_contain_text("<i>first</i>")

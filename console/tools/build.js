@@ -4,18 +4,18 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
-import { BUILT, buildDemos, buildPage } from "./page.js";
+import { OUT_DIR, buildDemos, buildPage } from "./page.js";
 
 const isCheck = process.argv.includes("--check");
 for (const [name, text] of [...(await buildPage()), ...(await buildDemos())]) {
-  const path = resolve(BUILT, name);
-  const shown = relative(process.cwd(), path);
+  const path = resolve(OUT_DIR, name);
+  const displayPath = relative(process.cwd(), path);
   if (isCheck) {
     if (readFileSync(path, "utf8") === text) continue;
-    console.error(`${shown} differs from its sources: run \`npm run build\``);
+    console.error(`${displayPath} differs from its sources: run \`npm run build\``);
     process.exitCode = 1;
   } else {
     writeFileSync(path, text);
-    console.log(`${shown}: ${text.length} bytes, ${gzipSync(text).length} compressed`);
+    console.log(`${displayPath}: ${text.length} bytes, ${gzipSync(text).length} compressed`);
   }
 }

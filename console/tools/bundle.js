@@ -1,11 +1,11 @@
-// Turns programs in TypeScript into ones that Node.js runs. Each worktree has its own copies.
+// Bundles TypeScript programs for Node.js. Each worktree has its own output.
 
 import { build } from "esbuild";
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "..");
-const INTO = join(ROOT, "node_modules/.built");
+const OUT_DIR = join(ROOT, "node_modules/.built");
 
 /**
  * Bundles each program, and returns their paths.
@@ -16,7 +16,7 @@ export async function bundle(entries) {
   const { outputFiles } = await build({
     absWorkingDir: ROOT,
     entryPoints: entries,
-    outdir: INTO,
+    outdir: OUT_DIR,
     outbase: ROOT,
     outExtension: { ".js": ".mjs" },
     bundle: true,
@@ -27,14 +27,13 @@ export async function bundle(entries) {
     packages: "external",
     loader: { ".css": "empty" },
     sourcemap: "inline",
-    // Only the modules in this folder use it, and the programs that they become part of lie
-    // elsewhere.
+    // Only modules in this folder use it, and their bundles are written elsewhere.
     define: { "import.meta.dirname": JSON.stringify(import.meta.dirname) },
     jsx: "automatic",
     jsxImportSource: "preact",
   });
   const built = outputFiles.filter(({ path }) => path.endsWith(".mjs"));
-  // Another run may build the same program now: each sees a whole one.
+  // Write atomically, since a concurrent run may build the same program.
   for (const { path, contents } of built) {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(`${path}.${process.pid}`, contents);

@@ -1,4 +1,4 @@
-"""Takes pictures of pages of a running console, in headless Chromium.
+"""Takes screenshots of pages of a running console, in headless Chromium.
 
     python tools/look.py http://127.0.0.1:8800/ OUT_FOLDER '#/machines' '#/topics' [--width 1280 390] [--dark] [--whole]
 
@@ -18,7 +18,7 @@ HEIGHTS = {390: 844}
 
 
 def main() -> None:
-    """Takes a picture of each page at each width, in both themes if asked."""
+    """Takes a screenshot of each page at each width, in both themes if asked."""
     parser = argparse.ArgumentParser()
     parser.add_argument("site")
     parser.add_argument("folder", type=Path)
@@ -26,28 +26,28 @@ def main() -> None:
     parser.add_argument("--width", type=int, nargs="+", default=[1280])
     parser.add_argument("--dark", action="store_true", help="also in the dark theme")
     parser.add_argument("--whole", action="store_true", help="the whole page, not only what fits")
-    parser.add_argument("--wait", type=int, default=900, help="milliseconds until the picture")
-    wanted = parser.parse_args()
-    wanted.folder.mkdir(parents=True, exist_ok=True)
+    parser.add_argument("--wait", type=int, default=900, help="milliseconds before each screenshot")
+    args = parser.parse_args()
+    args.folder.mkdir(parents=True, exist_ok=True)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(
             executable_path=os.environ.get("CHROMIUM", shutil.which("chromium")))
-        for width in wanted.width:
+        for width in args.width:
             size = {"width": width, "height": HEIGHTS.get(width, 900)}
-            for theme in ("light", "dark") if wanted.dark else ("light",):
+            for theme in ("light", "dark") if args.dark else ("light",):
                 page = browser.new_page(viewport=size, color_scheme=theme)
                 page.on("pageerror", lambda error: print(f"the page failed: {error}", file=sys.stderr))
-                page.on("console", lambda said: said.type in ("error", "warning")
-                        and print(f"{said.type}: {said.text}", file=sys.stderr))
-                for address in wanted.pages:
-                    page.goto(wanted.site + address)
-                    page.wait_for_timeout(wanted.wait)
-                    wide = page.evaluate("document.documentElement.scrollWidth")
-                    if wide > width:
-                        print(f"{address} is {wide} pixels wide at {width}", file=sys.stderr)
+                page.on("console", lambda message: message.type in ("error", "warning")
+                        and print(f"{message.type}: {message.text}", file=sys.stderr))
+                for address in args.pages:
+                    page.goto(args.site + address)
+                    page.wait_for_timeout(args.wait)
+                    scroll_width = page.evaluate("document.documentElement.scrollWidth")
+                    if scroll_width > width:
+                        print(f"{address} is {scroll_width} pixels wide at {width}", file=sys.stderr)
                     name = re.sub(r"\W+", "-", address).strip("-") or "overview"
-                    path = wanted.folder / f"{name}-{width}-{theme}.png"
-                    page.screenshot(path=path, full_page=wanted.whole)
+                    path = args.folder / f"{name}-{width}-{theme}.png"
+                    page.screenshot(path=path, full_page=args.whole)
                     print(path)
                 page.close()
         browser.close()

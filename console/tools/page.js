@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
 const ROOT = join(import.meta.dirname, "..");
-/** Where the agent's program takes the page from. */
-export const BUILT = join(ROOT, "../crates/spinglass-doors/src/console");
-/** The page must stay small: this many bytes, compressed, in all. */
+/** The directory from which the agent embeds the page. */
+export const OUT_DIR = join(ROOT, "../crates/spinglass-doors/src/console");
+/** The page's total size budget, gzipped. */
 const BYTES_MAX = 150_000;
 
 /** Pages of one file each, which the laboratory and the examples include. No agent serves them. */
@@ -29,7 +29,7 @@ const NO_ICON = '<link rel="icon" href="data:,">';
  * The script and the style sheet of a page.
  * @param {string} entry
  */
-async function bundled(entry) {
+async function bundlePage(entry) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
     entryPoints: [entry],
@@ -43,7 +43,7 @@ async function bundled(entry) {
     legalComments: "none",
     jsx: "automatic",
     jsxImportSource: "preact",
-    // Each of these knows light-dark(), which the colours need.
+    // These support light-dark(), which the colours need.
     target: ["chrome123", "firefox120", "safari17.5"],
   });
   const [script = "", style = ""] = [".js", ".css"].map(
@@ -57,7 +57,7 @@ export async function buildDemos() {
   /** @type {Map<string, string>} */
   const files = new Map();
   for (const { title, entry, built, head = NO_ICON } of DEMOS) {
-    const { script, style } = await bundled(entry);
+    const { script, style } = await bundlePage(entry);
     const page = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -78,7 +78,7 @@ ${head}
  * @returns {Promise<Map<string, string>>}
  */
 export async function buildPage() {
-  const { script, style } = await bundled("src/main.tsx");
+  const { script, style } = await bundlePage("src/main.tsx");
   const files = new Map([
     ["index.html", readFileSync(join(ROOT, "src/index.html"), "utf8")],
     ["console.js", script],
@@ -100,8 +100,8 @@ function licences(inputs) {
     if (name === undefined) return [];
     const folder = join(ROOT, "node_modules", name);
     const file = ["LICENSE", "LICENSE.md", "LICENSE.txt"]
-      .map((it) => join(folder, it))
-      .find((it) => existsSync(it));
+      .map((item) => join(folder, item))
+      .find((item) => existsSync(item));
     if (file === undefined) throw new Error(`the package ${name} has no file with its licence`);
     return [`${name}\n\n${readFileSync(file, "utf8").trim()}`];
   });

@@ -7,13 +7,14 @@ import { join } from "node:path";
 import { bundle } from "./bundle.js";
 
 const ROOT = join(import.meta.dirname, "..");
-const wanted = process.argv.slice(2);
+const filters = process.argv.slice(2);
 const files = ["src", "dev"].flatMap((folder) =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
     .map((path) => join(folder, path))
     .filter(
       (path) =>
-        path.endsWith(".test.ts") && (!wanted.length || wanted.some((part) => path.includes(part))),
+        path.endsWith(".test.ts")
+        && (!filters.length || filters.some((part) => path.includes(part))),
     ),
 );
 if (!files.length) throw new Error("no test file has such a path");

@@ -1,43 +1,43 @@
-// The page of `spinglass adhoc demo --page`: a film of two simulated networks, in one file.
+// The page of `spinglass adhoc demo --page`: a single-file replay of two simulated networks.
 
 import "../styles/tokens.css";
 import "../styles/base.css";
 import { render, type VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Figure } from "../components/figure";
-import { StateMark } from "../components/mark";
+import { Stat } from "../components/figure";
+import { StatusIcon } from "../components/mark";
 import { Panel } from "../components/panel";
 import "./main.css";
 
-/** One second. Node 0 sends, and the next ones are the members. */
-interface Picture {
+/** One second of the recording. Node 0 is the sender, followed by the members. */
+interface Frame {
   places: [number, number][];
   sent: number;
   /** The messages of each member, without and with gossip. */
   received: [number[], number[]];
 }
 
-interface Film {
+interface Recording {
   side: number;
   range: number;
   speed: number;
-  pictures: Picture[];
+  pictures: Frame[];
 }
 
-interface Shown {
-  film: Film;
-  picture: Picture;
+interface FrameProps {
+  recording: Recording;
+  frame: Frame;
   received: number[];
 }
 
-const SHOWN_MS = 125;
+const FRAME_MS = 125;
 const SIZE = 500;
 
 function Node({ missing }: { missing: number | undefined }): VNode {
   if (missing === undefined) return <circle r="3.5" />;
   return (
     <g transform="translate(-8 -8)">
-      <StateMark kind={missing > 0 ? "doubtful" : "well"} size={16} />
+      <StatusIcon kind={missing > 0 ? "doubtful" : "well"} size={16} />
       {missing > 0 && (
         <text x="8" y="-3">
           −{missing}
@@ -47,16 +47,16 @@ function Node({ missing }: { missing: number | undefined }): VNode {
   );
 }
 
-function Field({ film, picture: { places, sent }, received }: Shown): VNode {
-  const at = (x: number, y: number): string =>
-    `${(x * SIZE) / film.side} ${(y * SIZE) / film.side}`;
+function Topology({ recording, frame: { places, sent }, received }: FrameProps): VNode {
+  const toPoint = (x: number, y: number): string =>
+    `${(x * SIZE) / recording.side} ${(y * SIZE) / recording.side}`;
   const links = places.flatMap(([x, y], node) =>
     places
       .slice(0, node)
-      .filter(([a, b]) => Math.hypot(x - a, y - b) <= film.range)
-      .map(([a, b]) => `M${at(x, y)}L${at(a, b)}`),
+      .filter(([a, b]) => Math.hypot(x - a, y - b) <= recording.range)
+      .map(([a, b]) => `M${toPoint(x, y)}L${toPoint(a, b)}`),
   );
-  const missing = received.map((got) => sent - got);
+  const missing = received.map((count) => sent - count);
   return (
     <svg
       class="air"
@@ -67,7 +67,7 @@ function Field({ film, picture: { places, sent }, received }: Shown): VNode {
       <path class="links" d={links.join("")} />
       {places
         .map(([x, y], node) => (
-          <g key={node} transform={`translate(${at(x, y)})`}>
+          <g key={node} transform={`translate(${toPoint(x, y)})`}>
             {node === 0 ? (
               <>
                 <circle class="sender" r="8" />
@@ -83,65 +83,65 @@ function Field({ film, picture: { places, sent }, received }: Shown): VNode {
   );
 }
 
-function Network({ title, ...shown }: Shown & { title: string }): VNode {
+function Network({ title, ...props }: FrameProps & { title: string }): VNode {
   const {
-    picture: { sent },
+    frame: { sent },
     received,
-  } = shown;
-  const missing = received.reduce((sum, got) => sum + sent - got, 0);
+  } = props;
+  const missing = received.reduce((sum, count) => sum + sent - count, 0);
   return (
     <Panel title={title}>
       <div class="inside">
         <dl>
-          <Figure
+          <Stat
             title="Missing messages"
             value={String(missing)}
-            of={`of ${sent * received.length}`}
+            caption={`of ${sent * received.length}`}
           />
-          <Figure
+          <Stat
             title="Worst member has"
             value={String(Math.min(...received))}
-            of={`of ${sent}`}
+            caption={`of ${sent}`}
           />
         </dl>
-        <Field {...shown} />
+        <Topology {...props} />
       </div>
     </Panel>
   );
 }
 
-function Player({ film }: { film: Film }): VNode | null {
-  const last = film.pictures.length - 1;
+function Player({ recording }: { recording: Recording }): VNode | null {
+  const last = recording.pictures.length - 1;
   const [second, setSecond] = useState(0);
-  const [wanted, setWanted] = useState(!matchMedia("(prefers-reduced-motion)").matches);
-  const plays = wanted && second < last;
+  const [shouldPlay, setShouldPlay] = useState(!matchMedia("(prefers-reduced-motion)").matches);
+  const isPlaying = shouldPlay && second < last;
   useEffect(() => {
     const timer = setTimeout(() => {
-      if (plays) setSecond(second + 1);
-    }, SHOWN_MS);
+      if (isPlaying) setSecond(second + 1);
+    }, FRAME_MS);
     return () => {
       clearTimeout(timer);
     };
-  }, [plays, second]);
-  const picture = film.pictures[second];
-  if (!picture) return null;
+  }, [isPlaying, second]);
+  const frame = recording.pictures[second];
+  if (!frame) return null;
   return (
     <main class="page-adhoc">
       <h1>An ad hoc network, simulated twice</h1>
       <p>
-        {picture.places.length} nodes move at up to {film.speed} m/s, and hear each other within{" "}
-        {film.range} m. <StateMark kind="well" /> A member has all messages.{" "}
-        <StateMark kind="doubtful" /> A member lacks some. Dots only pass messages on.
+        {frame.places.length} nodes move at up to {recording.speed} m/s, and hear each other within{" "}
+        {recording.range} m. <StatusIcon kind="well" /> A member has all messages.{" "}
+        <StatusIcon kind="doubtful" /> A member lacks some. Dots only pass messages on.
       </p>
       <div class="controls">
         <button
           class="button"
           onClick={() => {
-            setWanted(!plays);
+            setShouldPlay(!isPlaying);
             setSecond(second % last);
           }}
         >
-          {plays ? "Pause" : "Play"}
+          {isPlaying ? "Pause" : "Play"}
         </button>
         <input
           type="range"
@@ -149,7 +149,7 @@ function Player({ film }: { film: Film }): VNode | null {
           max={last}
           value={second}
           onInput={({ currentTarget }) => {
-            setWanted(false);
+            setShouldPlay(false);
             setSecond(currentTarget.valueAsNumber);
           }}
         />
@@ -158,15 +158,21 @@ function Player({ film }: { film: Film }): VNode | null {
       <div class="both">
         <Network
           title="Without gossip"
-          film={film}
-          picture={picture}
-          received={picture.received[0]}
+          recording={recording}
+          frame={frame}
+          received={frame.received[0]}
         />
-        <Network title="With gossip" film={film} picture={picture} received={picture.received[1]} />
+        <Network
+          title="With gossip"
+          recording={recording}
+          frame={frame}
+          received={frame.received[1]}
+        />
       </div>
     </main>
   );
 }
 
 const recorded = document.getElementById("film")?.textContent;
-if (recorded !== undefined) render(<Player film={JSON.parse(recorded) as Film} />, document.body);
+if (recorded !== undefined)
+  render(<Player recording={JSON.parse(recorded) as Recording} />, document.body);

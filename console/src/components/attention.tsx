@@ -1,69 +1,69 @@
-// What needs a person: each fault beside its remedy.
+// Issues that need an operator's attention, each with its suggested fix.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Concern } from "../fleet/words";
+import type { Issue } from "../fleet/words";
 import { now } from "../now";
-import { plain } from "../text";
-import { fullTime, several, span } from "../units";
+import { toPlainText } from "../text";
+import { formatDateTime, pluralise, formatDuration } from "../units";
 import { CopyButton } from "./command";
-import { StateMark } from "./mark";
-import { Says } from "./says";
+import { StatusIcon } from "./mark";
+import { RichText } from "./says";
 import "./attention.css";
 
-export function Attention({
-  concerns,
+export function IssueList({
+  issues,
   max = 5,
 }: {
-  concerns: readonly Concern[];
+  issues: readonly Issue[];
   max?: number;
 }): VNode | null {
-  const [isWhole, setWhole] = useState(false);
-  if (!concerns.length) return null;
-  const shown = isWhole ? concerns : concerns.slice(0, max);
+  const [isExpanded, setExpanded] = useState(false);
+  if (!issues.length) return null;
+  const visible = isExpanded ? issues : issues.slice(0, max);
   return (
     <section class="panel attention" aria-label="Needs attention">
       <ul>
-        {shown.map((concern) => (
-          <Item key={JSON.stringify(concern.title)} concern={concern} />
+        {visible.map((issue) => (
+          <Item key={JSON.stringify(issue.title)} issue={issue} />
         ))}
       </ul>
-      {shown.length < concerns.length && (
-        <button type="button" class="more" onClick={() => setWhole(true)}>
-          Show all {several(concerns.length, "concern")}
+      {visible.length < issues.length && (
+        <button type="button" class="more" onClick={() => setExpanded(true)}>
+          Show all {pluralise(issues.length, "concern")}
         </button>
       )}
     </section>
   );
 }
 
-function Item({ concern }: { concern: Concern }): VNode {
-  const { kind, title, remedy, command, since, more } = concern;
+function Item({ issue }: { issue: Issue }): VNode {
+  const { kind, title, remedy, command, since, link } = issue;
   return (
     <li>
-      <StateMark kind={kind} size={16} />
+      <StatusIcon kind={kind} size={16} />
       <div class="grow">
         <strong>
-          <Says text={title} />
+          <RichText text={title} />
         </strong>
         {remedy && (
           <p>
-            <Says text={remedy} />
+            <RichText text={remedy} />
           </p>
         )}
       </div>
       {since && (
-        <time class="second" dateTime={since.toISOString()} title={fullTime(since)}>
-          {span((now.value.getTime() - since.getTime()) / 1000)}
+        <time class="second" dateTime={since.toISOString()} title={formatDateTime(since)}>
+          {formatDuration((now.value.getTime() - since.getTime()) / 1000)}
         </time>
       )}
       {command !== undefined ? (
         <CopyButton text={command} />
       ) : (
-        more && (
-          <a class="button" href={more.href}>
-            {more.says}
-            <span class="unseen">: {plain(title)}</span>
+        link && (
+          <a class="button" href={link.href}>
+            {link.label}
+            <span class="unseen">: {toPlainText(title)}</span>
           </a>
         )
       )}

@@ -1,46 +1,44 @@
-// How uPlot draws a chart.
+// uPlot configuration for charts.
 
 import UPlot from "uplot";
-import { colour } from "../theme";
-import { clock, quantity } from "../units";
+import { resolveColour } from "../theme";
+import { formatClock, formatQuantity } from "../units";
 import type { Line, Props } from "./chart";
 
-/** An axis without values would end here. */
-const LEAST = 1e-6;
-/** Steps of axes with bytes: 1, 2, 4 and so on. */
-const BINARY = Array.from({ length: 50 }, (_, power) => 2 ** power);
-const asClock = (time: Date): string => clock(time, time);
+/** The upper bound of an axis with no data. */
+const MIN_AXIS_RANGE = 1e-6;
+/** Tick increments for byte axes: powers of two. */
+const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
+const defaultFormatTime = (time: Date): string => formatClock(time, time);
 
-/** All lines on one axis of time, in seconds. */
-export function table(lines: readonly Line[]): UPlot.AlignedData {
+/** Aligns all lines on one time axis, in seconds. */
+export function alignData(lines: readonly Line[]): UPlot.AlignedData {
   return UPlot.join(
     lines.map(({ samples: { values, every, ends } }) => {
       const end = Math.round(ends.getTime() / 1000);
-      return [values.map((_, at) => end - every * (values.length - 1 - at)), [...values]];
+      return [values.map((_, index) => end - every * (values.length - 1 - index)), [...values]];
     }),
   );
 }
 
-/**
- * `latest` has the newest properties, since the pointer moves and sizes change between renderings.
- */
-export function options(place: HTMLElement, latest: { current: Props }): UPlot.Options {
-  const { lines, unit, height = 130, cursor, timeSays = asClock } = latest.current;
+/** `latest` holds the current props, because uPlot's callbacks also run between renders. */
+export function plotOptions(container: HTMLElement, latest: { current: Props }): UPlot.Options {
+  const { lines, unit, height = 130, cursor, formatTime = defaultFormatTime } = latest.current;
   const axis = {
-    stroke: colour("--soft", place),
-    font: `11px ${getComputedStyle(place).fontFamily}`,
+    stroke: resolveColour("--soft", container),
+    font: `11px ${getComputedStyle(container).fontFamily}`,
     ticks: { show: false },
-    grid: { stroke: colour("--line", place), width: 1 },
+    grid: { stroke: resolveColour("--line", container), width: 1 },
   };
   const down = {
-    soft: colour("--down-soft", place),
-    line: colour("--down-cell", place),
-    text: colour("--down", place),
+    soft: resolveColour("--down-soft", container),
+    line: resolveColour("--down-cell", container),
+    text: resolveColour("--down", container),
   };
   return {
-    width: place.clientWidth,
+    width: container.clientWidth,
     height,
-    // At the right there is room for half of the last time.
+    // The right padding fits half of the last tick label.
     padding: [8, 22, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 6 } },
@@ -48,7 +46,7 @@ export function options(place: HTMLElement, latest: { current: Props }): UPlot.O
       x: {
         range: () => [latest.current.from.getTime() / 1000, latest.current.to.getTime() / 1000],
       },
-      y: { range: (_, __, most) => [0, latest.current.max ?? Math.max(LEAST, most * 1.1)] },
+      y: { range: (_, __, max) => [0, latest.current.max ?? Math.max(MIN_AXIS_RANGE, max * 1.1)] },
     },
     axes: [
       {
@@ -57,21 +55,21 @@ export function options(place: HTMLElement, latest: { current: Props }): UPlot.O
         gap: 8,
         grid: { show: false },
         space: 70,
-        values: (_, times) => times.map((time) => timeSays(new Date(time * 1000))),
+        values: (_, times) => times.map((time) => formatTime(new Date(time * 1000))),
       },
       {
         ...axis,
         size: 62,
         gap: 6,
         space: 32,
-        ...(unit.startsWith("bytes") && { incrs: BINARY }),
-        values: (_, values) => values.map((value) => quantity(value, unit)),
+        ...(unit.startsWith("bytes") && { incrs: BINARY_STEPS }),
+        values: (_, values) => values.map((value) => formatQuantity(value, unit)),
       },
     ],
     series: [
       {},
       ...lines.map(({ name, tone = "accent", isDashed }) => {
-        const stroke = colour(`--${tone}`, place);
+        const stroke = resolveColour(`--${tone}`, container);
         return {
           label: name,
           stroke,
@@ -87,34 +85,34 @@ export function options(place: HTMLElement, latest: { current: Props }): UPlot.O
     hooks: {
       drawClear: [
         (plot) => {
-          const { cut } = latest.current;
-          if (!cut) return;
-          const { left, top, width, height: high } = plot.bbox;
-          const x = plot.valToPos(cut.at.getTime() / 1000, "x", true);
+          const { cutoff } = latest.current;
+          if (!cutoff) return;
+          const { left, top, width, height: plotHeight } = plot.bbox;
+          const x = plot.valToPos(cutoff.at.getTime() / 1000, "x", true);
           plot.ctx.fillStyle = down.soft;
-          plot.ctx.fillRect(x, top, left + width - x, high);
+          plot.ctx.fillRect(x, top, left + width - x, plotHeight);
         },
       ],
       draw: [
         (plot) => {
-          const { cut } = latest.current;
-          if (!cut) return;
+          const { cutoff } = latest.current;
+          if (!cutoff) return;
           const {
             ctx,
-            bbox: { left, top, height: high },
+            bbox: { left, top, height: plotHeight },
           } = plot;
-          const x = plot.valToPos(cut.at.getTime() / 1000, "x", true);
-          // The axes keep the font and the alignment that uPlot has set.
+          const x = plot.valToPos(cutoff.at.getTime() / 1000, "x", true);
+          // Preserve the font and alignment that uPlot set for the axes.
           ctx.save();
           ctx.fillStyle = down.line;
-          ctx.fillRect(x - devicePixelRatio, top, 1.5 * devicePixelRatio, high);
+          ctx.fillRect(x - devicePixelRatio, top, 1.5 * devicePixelRatio, plotHeight);
           ctx.fillStyle = down.text;
-          ctx.font = `600 ${11 * devicePixelRatio}px ${getComputedStyle(place).fontFamily}`;
+          ctx.font = `600 ${11 * devicePixelRatio}px ${getComputedStyle(container).fontFamily}`;
           ctx.textBaseline = "top";
-          const isLeft = x - left > ctx.measureText(cut.says).width + 12 * devicePixelRatio;
+          const isLeft = x - left > ctx.measureText(cutoff.label).width + 12 * devicePixelRatio;
           ctx.textAlign = isLeft ? "right" : "left";
           ctx.fillText(
-            cut.says,
+            cutoff.label,
             x + (isLeft ? -6 : 6) * devicePixelRatio,
             top + 4 * devicePixelRatio,
           );

@@ -5,9 +5,9 @@ import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import UPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import { colours } from "../theme";
-import { clock, quantity, type Unit } from "../units";
-import { options, table } from "./chart-plot";
+import { paletteVersion } from "../theme";
+import { formatClock, formatQuantity, type Unit } from "../units";
+import { plotOptions, alignData } from "./chart-plot";
 import type { Samples } from "./sparkline";
 import "./chart.css";
 
@@ -25,18 +25,18 @@ export interface Props {
   unit: Unit;
   from: Date;
   to: Date;
-  /** The highest value of the axis; by default what the lines need. */
+  /** The y-axis maximum; fits the data by default. */
   max?: number;
   height?: number;
-  /** From this time on there is no data. */
-  cut?: { at: Date; says: string };
-  /** The time under the pointer, in all charts of the page. */
+  /** Marks the time after which there is no data. */
+  cutoff?: { at: Date; label: string };
+  /** The hovered time, shared by all charts on the page. */
   cursor: Signal<Date | undefined>;
-  /** How times are written; by default as `14:05`. */
-  timeSays?: (time: Date) => string;
+  /** Formats times; the default gives `14:05`. */
+  formatTime?: (time: Date) => string;
 }
 
-const asClock = (time: Date): string => clock(time, time);
+const defaultFormatTime = (time: Date): string => formatClock(time, time);
 
 export function Chart(props: Props): VNode {
   const {
@@ -47,72 +47,74 @@ export function Chart(props: Props): VNode {
     to,
     max,
     height = 130,
-    cut,
+    cutoff,
     cursor,
-    timeSays = asClock,
+    formatTime = defaultFormatTime,
   } = props;
-  const place = useRef<HTMLDivElement>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | undefined>(undefined);
-  // What is drawn later, as when the pointer moves, is drawn with the newest values.
+  // Redraws between renders, such as on pointer moves, need the latest props.
   const latest = useRef(props);
   latest.current = props;
-  const form = JSON.stringify([
+  const layoutKey = JSON.stringify([
     unit,
     height,
-    colours.value,
-    lines.map((it) => [it.name, it.tone, it.isDashed]),
+    paletteVersion.value,
+    lines.map((line) => [line.name, line.tone, line.isDashed]),
   ]);
   useEffect(() => {
-    const { current } = place;
+    const { current } = containerRef;
     if (!current) return;
-    const made = (plot.current = new UPlot(
-      options(current, latest),
-      table(latest.current.lines),
+    const instance = (plot.current = new UPlot(
+      plotOptions(current, latest),
+      alignData(latest.current.lines),
       current,
     ));
-    const observer = new ResizeObserver(() => made.setSize({ width: current.clientWidth, height }));
+    const observer = new ResizeObserver(() =>
+      instance.setSize({ width: current.clientWidth, height }),
+    );
     observer.observe(current);
-    const stop = cursor.subscribe((time) => {
-      if (made.over.matches(":hover")) return;
-      made.setCursor(
-        { left: time ? made.valToPos(time.getTime() / 1000, "x") : -10, top: 0 },
+    const unsubscribe = cursor.subscribe((time) => {
+      if (instance.over.matches(":hover")) return;
+      instance.setCursor(
+        { left: time ? instance.valToPos(time.getTime() / 1000, "x") : -10, top: 0 },
         false,
       );
     });
     return () => {
-      stop();
+      unsubscribe();
       observer.disconnect();
-      made.destroy();
+      instance.destroy();
     };
-  }, [form, cursor]);
+  }, [layoutKey, cursor]);
   useEffect(
-    () => plot.current?.setData(table(lines)),
-    [lines, from.getTime(), to.getTime(), max, cut?.at.getTime()],
+    () => plot.current?.setData(alignData(lines)),
+    [lines, from.getTime(), to.getTime(), max, cutoff?.at.getTime()],
   );
   const readings = lines.flatMap(({ name, tone = "accent", samples: { values, every, ends } }) => {
-    const back = cursor.value ? (ends.getTime() - cursor.value.getTime()) / 1000 / every : 0;
-    const value = values[values.length - 1 - Math.round(back)] ?? undefined;
-    return value === undefined ? [] : [{ name, tone, says: quantity(value, unit) }];
+    const stepsBack = cursor.value ? (ends.getTime() - cursor.value.getTime()) / 1000 / every : 0;
+    const value = values[values.length - 1 - Math.round(stepsBack)] ?? undefined;
+    return value === undefined ? [] : [{ name, tone, label: formatQuantity(value, unit) }];
   });
-  const now = readings.map(({ name, says }) => `${name} ${says}`).join(", ") || "no data";
+  const description = readings.map(({ name, label }) => `${name} ${label}`).join(", ") || "no data";
   return (
     <figure class="chart">
       <figcaption>
         <b>{title}</b>
-        {cursor.value && <time>{timeSays(cursor.value)}</time>}
-        {readings.map(({ name, tone, says }) => (
+        {cursor.value && <time>{formatTime(cursor.value)}</time>}
+        {readings.map(({ name, tone, label }) => (
           <span key={name}>
             {lines.length > 1 && <i class={tone} />}
             {lines.length > 1 && `${name} `}
-            {says}
+            {label}
           </span>
         ))}
         {readings.length === 0 && <span>no data</span>}
       </figcaption>
       <div
-        ref={place}
+        ref={containerRef}
         role="img"
-        aria-label={`${title} over time: ${now}`}
+        aria-label={`${title} over time: ${description}`}
         style={{ height: `${height}px` }}
       />
     </figure>

@@ -1,4 +1,4 @@
-// A choice of one. On phones it is a select.
+// A single-choice segmented control. It becomes a select on phones.
 
 import type { VNode } from "preact";
 import "./choice.css";
@@ -6,68 +6,68 @@ import "./choice.css";
 export interface Option<T extends string> {
   value: T;
   label: string;
-  /** A mark before the label. */
+  /** An icon before the label. */
   mark?: VNode;
 }
 
 interface Props<T extends string> {
-  /** What is chosen, such as "Colour". */
+  /** The control's name, such as "Colour". */
   title: string;
   options: readonly Option<T>[];
   value: T;
   onChange: (value: T) => void;
-  /** More options, in a list that opens at the end. */
+  /** Additional options, in a trailing dropdown. */
   others?: readonly Option<T>[];
 }
 
-export function Choice<T extends string>({
+export function SegmentedControl<T extends string>({
   title,
   options,
   value,
   onChange,
   others = [],
 }: Props<T>): VNode {
-  const select = (event: { currentTarget: HTMLSelectElement }): void =>
+  const handleChange = (event: { currentTarget: HTMLSelectElement }): void =>
     onChange(event.currentTarget.value as T);
-  const items = (of: readonly Option<T>[], prefix = ""): VNode[] =>
-    of.map((it) => (
-      <option key={it.value} value={it.value}>
+  const renderOptions = (list: readonly Option<T>[], prefix = ""): VNode[] =>
+    list.map((item) => (
+      <option key={item.value} value={item.value}>
         {prefix}
-        {it.label}
+        {item.label}
       </option>
     ));
-  const isOther = others.some((it) => it.value === value);
+  const isOther = others.some((option) => option.value === value);
   return (
     <>
       <div class="choice" role="group" aria-label={title}>
-        {options.map((it) => (
+        {options.map((option) => (
           <button
-            key={it.value}
+            key={option.value}
             type="button"
-            aria-pressed={it.value === value}
-            onClick={() => onChange(it.value)}
+            aria-pressed={option.value === value}
+            onClick={() => onChange(option.value)}
           >
-            {it.mark}
-            {it.label}
+            {option.mark}
+            {option.label}
           </button>
         ))}
         {others.length > 0 && (
           <select
             aria-label={`${title}: others`}
             class={isOther ? "chosen" : ""}
-            onChange={select}
+            onChange={handleChange}
             value={isOther ? value : ""}
           >
             <option value="" disabled>
               Other…
             </option>
-            {items(others)}
+            {renderOptions(others)}
           </select>
         )}
       </div>
-      <select class="field choice-narrow" aria-label={title} value={value} onChange={select}>
-        {items(options, `${title}: `)}
-        {items(others, `${title}: `)}
+      <select class="field choice-narrow" aria-label={title} value={value} onChange={handleChange}>
+        {renderOptions(options, `${title}: `)}
+        {renderOptions(others, `${title}: `)}
       </select>
     </>
   );

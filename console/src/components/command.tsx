@@ -2,12 +2,12 @@
 
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { COPY } from "./icons";
+import { COPY_ICON } from "./icons";
 import "./command.css";
 
 const COPIED_MS = 2000;
 
-/** Copies a text, and tells for two seconds that it did. */
+/** Copies text to the clipboard, and sets `isCopied` for two seconds. */
 function useCopy(text: string): { isCopied: boolean; copy: () => void } {
   const [isCopied, setCopied] = useState(false);
   useEffect(() => {
@@ -15,14 +15,13 @@ function useCopy(text: string): { isCopied: boolean; copy: () => void } {
     const timer = setTimeout(() => setCopied(false), COPIED_MS);
     return () => clearTimeout(timer);
   }, [isCopied]);
-  return { isCopied, copy: () => void write(text).then(setCopied) };
+  return { isCopied, copy: () => void writeClipboard(text).then(setCopied) };
 }
 
 /**
- * Returns whether it worked. Browsers have no clipboard for a page that comes by plain HTTP from
- * another machine.
+ * Returns whether it succeeded. The clipboard is unavailable over plain HTTP from a remote host.
  */
-async function write(text: string): Promise<boolean> {
+async function writeClipboard(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
     return true;
@@ -37,7 +36,7 @@ export function Command({ text }: { text: string }): VNode {
     <div class="command">
       <code>{text}</code>
       <button type="button" aria-label={`Copy ${text}`} title="Copy" onClick={copy}>
-        {COPY}
+        {COPY_ICON}
       </button>
       <span class="copied" role="status">
         {isCopied && "Copied"}
@@ -46,18 +45,18 @@ export function Command({ text }: { text: string }): VNode {
   );
 }
 
-/** A button that copies a text which stands elsewhere. */
-export function CopyButton({ text, says = "Copy" }: { text: string; says?: string }): VNode {
+/** A button that copies text without displaying it. */
+export function CopyButton({ text, label = "Copy" }: { text: string; label?: string }): VNode {
   const { isCopied, copy } = useCopy(text);
   return (
     <button type="button" class="button copy" onClick={copy}>
-      {COPY}
-      <span aria-live="polite">{isCopied ? "Copied" : says}</span>
+      {COPY_ICON}
+      <span aria-live="polite">{isCopied ? "Copied" : label}</span>
     </button>
   );
 }
 
-/** Quotes a text for a shell. Other machines choose their names, so these may contain anything. */
-export function shellQuoted(text: string): string {
+/** Quotes a shell argument. Machine names are untrusted and may contain anything. */
+export function shellQuote(text: string): string {
   return /^[\w./][\w./:-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -1,23 +1,23 @@
-// Tells why there is nothing to see, and what to do about it.
+// Placeholder for loading, empty and error states, with a suggested next step.
 
 import type { VNode } from "preact";
 import { Command } from "./command";
-import { StateMark } from "./mark";
+import { StatusIcon } from "./mark";
 import "./empty.css";
 
 interface Props {
   kind: "loading" | "none" | "filtered" | "failed";
-  says: string;
+  message: string;
   command?: string;
   retry?: () => void;
 }
 
-export function Empty({ kind, says, command, retry }: Props): VNode {
-  // Grey lines, which appear only if it takes a while.
+export function EmptyState({ kind, message, command, retry }: Props): VNode {
+  // A skeleton, which appears only if loading is slow.
   if (kind === "loading") {
     return (
       <div class="empty loading" role="status">
-        <span class="unseen">{says}</span>
+        <span class="unseen">{message}</span>
         <i />
         <i />
         <i />
@@ -27,7 +27,7 @@ export function Empty({ kind, says, command, retry }: Props): VNode {
   return (
     <div class="empty">
       <p role={kind === "failed" ? "alert" : "status"}>
-        {kind === "failed" && <StateMark kind="alarm" />} {says}
+        {kind === "failed" && <StatusIcon kind="alarm" />} {message}
       </p>
       {command !== undefined && <Command text={command} />}
       {retry && (

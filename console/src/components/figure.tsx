@@ -1,4 +1,4 @@
-// A number that matters, with its last hour.
+// A key metric with a sparkline of the last hour.
 
 import type { VNode } from "preact";
 import { Sparkline, type Samples } from "./sparkline";
@@ -9,19 +9,19 @@ interface Props {
   /** The number, with its unit if that is short. */
   value: string;
   /** What the number covers, such as "of all cores". */
-  of: string;
+  caption: string;
   history?: Samples | undefined;
 }
 
 const HOUR_S = 3600;
 
-/** Stands in a `dl`. */
-export function Figure({ title, value, of, history }: Props): VNode {
+/** Must be rendered inside a `dl`. */
+export function Stat({ title, value, caption, history }: Props): VNode {
   return (
     <div class="figure">
       <dt>{title}</dt>
       <dd>
-        <b>{value}</b> {of}
+        <b>{value}</b> {caption}
       </dd>
       {history && (
         <dd class="past">

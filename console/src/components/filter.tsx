@@ -1,22 +1,22 @@
-// A field that filters a list as one types, and a choice of states.
+// A filter-as-you-type input with an optional state selector.
 
 import type { ComponentChildren, VNode } from "preact";
 import type { Counts, State } from "../fleet/model";
-import { count } from "../units";
-import { Choice } from "./choice";
-import { GLASS } from "./icons";
-import { StateMark } from "./mark";
-import { useTyped } from "./typed";
+import { formatCount } from "../units";
+import { SegmentedControl } from "./choice";
+import { SEARCH_ICON } from "./icons";
+import { StatusIcon } from "./mark";
+import { useDebouncedInput } from "./typed";
 import "./filter.css";
 
 interface Props {
   value: string;
-  /** What can be typed. */
+  /** A hint about the accepted syntax. */
   placeholder: string;
   onChange: (value: string) => void;
-  /** Why the text is no valid filter. */
+  /** The validation error, if any. */
   error?: string | undefined;
-  /** The numbers in the choice of states; without them there is none. */
+  /** Counts for the state selector, which is hidden without them. */
   counts?: Counts;
   state?: State | undefined;
   onState?: (state: State | undefined) => void;
@@ -24,40 +24,43 @@ interface Props {
   children?: ComponentChildren;
 }
 
-/** A pause in typing, after which the filter applies. */
-const PAUSE_MS = 150;
+/** The delay between the last keystroke and applying the filter. */
+const DEBOUNCE_MS = 150;
 
 export function Filter(props: Props): VNode {
   const { value, placeholder, onChange, error, counts, state, onState, children } = props;
-  const [typed, setTyped] = useTyped(value, onChange, PAUSE_MS);
+  const [input, setInput] = useDebouncedInput(value, onChange, DEBOUNCE_MS);
   const states: State[] = ["down", "doubtful", "up"];
   return (
     <div class="filter">
       <label class="field">
-        {GLASS}
+        {SEARCH_ICON}
         <input
           type="search"
           aria-label="Filter"
           placeholder={placeholder}
-          value={typed}
+          value={input}
           spellcheck={false}
           autocomplete="off"
           aria-invalid={error !== undefined}
           aria-describedby="filter-error"
-          onInput={(event) => setTyped(event.currentTarget.value)}
+          onInput={(event) => setInput(event.currentTarget.value)}
         />
       </label>
       {counts && onState && (
-        <Choice
+        <SegmentedControl
           title="State"
           value={state ?? "all"}
-          onChange={(chosen) => onState(chosen === "all" ? undefined : chosen)}
+          onChange={(selected) => onState(selected === "all" ? undefined : selected)}
           options={[
-            { value: "all", label: `All ${count(counts.up + counts.doubtful + counts.down)}` },
-            ...states.map((it) => ({
-              value: it,
-              label: `${it.charAt(0).toUpperCase()}${it.slice(1)} ${count(counts[it])}`,
-              mark: <StateMark kind={it} size={12} />,
+            {
+              value: "all",
+              label: `All ${formatCount(counts.up + counts.doubtful + counts.down)}`,
+            },
+            ...states.map((item) => ({
+              value: item,
+              label: `${item.charAt(0).toUpperCase()}${item.slice(1)} ${formatCount(counts[item])}`,
+              mark: <StatusIcon kind={item} size={12} />,
             })),
           ]}
         />

@@ -1,7 +1,7 @@
-// The switch for names that begin with `&`. Its state is the address's parameter `internal`.
+// Toggles internal names (those starting with `&`) through the URL parameter `internal`.
 
 import type { VNode } from "preact";
-import { change, route } from "../router";
+import { setParameters, route } from "../router";
 import "./internal.css";
 
 export const showsInternal = (): boolean => route.value.parameters.internal === "true";
@@ -14,7 +14,7 @@ export function InternalSwitch(): VNode {
           type="checkbox"
           checked={showsInternal()}
           onChange={(event) =>
-            change({ internal: event.currentTarget.checked ? "true" : undefined })
+            setParameters({ internal: event.currentTarget.checked ? "true" : undefined })
           }
         />
         Show internal

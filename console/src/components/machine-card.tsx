@@ -1,11 +1,11 @@
 // One machine at a glance, for small fleets.
 
 import type { VNode } from "preact";
-import { loadOf, number, type Machine } from "../fleet/model";
+import { loadOf, asNumber, type Machine } from "../fleet/model";
 import { displayName } from "../fleet/names";
-import { toMachine } from "../router";
-import { clock, part, percent, several } from "../units";
-import { StateMark } from "./mark";
+import { machineUrl } from "../router";
+import { formatClock, formatUsage, formatPercent, pluralise } from "../units";
+import { StatusIcon } from "./mark";
 import { Meter } from "./meter";
 import "./machine-card.css";
 
@@ -13,25 +13,25 @@ export function MachineCard({ machine }: { machine: Machine }): VNode {
   const { zone, state, since, attributes } = machine;
   const load = loadOf(machine);
   const [cpus, memory, used] = [
-    number(attributes.cpus),
-    number(attributes.memory),
-    number(attributes.memory_used),
+    asNumber(attributes.cpus),
+    asNumber(attributes.memory),
+    asNumber(attributes.memory_used),
   ];
   return (
-    <a class={`panel machine-card ${state}`} href={toMachine(machine)}>
+    <a class={`panel machine-card ${state}`} href={machineUrl(machine)}>
       <p>
-        <StateMark kind={state} label={state} /> <b class="cut">{displayName(machine)}</b>
+        <StatusIcon kind={state} label={state} /> <b class="cut">{displayName(machine)}</b>
         <span>{zone}</span>
       </p>
       {state === "down" ? (
-        <p class="since">Down{since && ` since ${clock(since)}`}</p>
+        <p class="since">Down{since && ` since ${formatClock(since)}`}</p>
       ) : (
         <dl>
           {load !== undefined && cpus !== undefined && (
             <div>
               <dt>Load</dt>
               <dd>
-                {percent(load)} of {several(cpus, "core")}
+                {formatPercent(load)} of {pluralise(cpus, "core")}
               </dd>
               <Meter value={load} />
             </div>
@@ -39,7 +39,7 @@ export function MachineCard({ machine }: { machine: Machine }): VNode {
           {memory !== undefined && used !== undefined && (
             <div>
               <dt>Memory</dt>
-              <dd>{part(used * memory, memory)}</dd>
+              <dd>{formatUsage(used * memory, memory)}</dd>
               <Meter value={used} />
             </div>
           )}

@@ -1,10 +1,10 @@
-// Marks of states and events. Each kind has its own shape, so that colour never stands alone.
+// Status and event icons. Each has a distinct shape, so colour is never the only cue.
 
 import type { VNode } from "preact";
-import type { Kind } from "../fleet/words";
+import type { StatusKind } from "../fleet/words";
 import "./mark.css";
 
-const SHAPES: Readonly<Record<Kind, VNode>> = {
+const SHAPES: Readonly<Record<StatusKind, VNode>> = {
   well: (
     <>
       <circle cx="8" cy="8" r="7.2" />
@@ -38,13 +38,13 @@ const SHAPES: Readonly<Record<Kind, VNode>> = {
 };
 
 interface Props {
-  kind: Kind;
+  kind: StatusKind;
   size?: 12 | 14 | 16 | 24;
-  /** For screen readers, if no word about it follows. */
+  /** For screen readers, if there is no adjacent text. */
   label?: string;
 }
 
-export function StateMark({ kind, size = 14, label }: Props): VNode {
+export function StatusIcon({ kind, size = 14, label }: Props): VNode {
   return (
     <svg
       class={`mark ${kind}`}

@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from "preact";
 import "./panel.css";
 
 interface Props {
-  /** The title; it may be a path of links. */
+  /** The title, which may contain breadcrumbs. */
   title?: ComponentChildren;
   actions?: ComponentChildren;
   class?: string;

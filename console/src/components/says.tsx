@@ -1,19 +1,19 @@
-// Shows a text with its links and commands.
+// Renders text with links and inline code.
 
 import { Fragment, type VNode } from "preact";
 import type { Text } from "../text";
 
-export function Says({ text }: { text: Text }): VNode {
+export function RichText({ text }: { text: Text }): VNode {
   return (
     <>
-      {text.map((piece, at) =>
-        typeof piece === "string" ? (
-          <Fragment key={at}>{piece}</Fragment>
-        ) : "code" in piece ? (
-          <code key={at}>{piece.code}</code>
+      {text.map((segment, index) =>
+        typeof segment === "string" ? (
+          <Fragment key={index}>{segment}</Fragment>
+        ) : "code" in segment ? (
+          <code key={index}>{segment.code}</code>
         ) : (
-          <a key={at} href={piece.href}>
-            {piece.text}
+          <a key={index} href={segment.href}>
+            {segment.text}
           </a>
         ),
       )}

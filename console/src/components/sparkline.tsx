@@ -3,10 +3,10 @@
 import type { VNode } from "preact";
 import "./sparkline.css";
 
-/** Values at equal steps, the oldest first; null where there is none. */
+/** Evenly spaced samples, oldest first; null marks a gap. */
 export interface Samples {
   values: readonly (number | null)[];
-  /** Seconds from one value to the next. */
+  /** The sampling interval, in seconds. */
   every: number;
   /** The time of the last value. */
   ends: Date;
@@ -14,31 +14,31 @@ export interface Samples {
 
 const WIDTH = 132;
 const HEIGHT = 38;
-/** Values that are drawn; more of them are averaged. */
+/** The maximum number of points drawn; longer series are downsampled. */
 const POINTS = 60;
 
-/** Joins neighbours, so that at most `most` values remain. */
-export function thin(values: readonly (number | null)[], most: number): (number | null)[] {
-  const step = Math.ceil(values.length / most);
+/** Averages adjacent values, so that at most `maxPoints` remain. */
+export function downsample(
+  values: readonly (number | null)[],
+  maxPoints: number,
+): (number | null)[] {
+  const step = Math.ceil(values.length / maxPoints);
   if (step <= 1) return [...values];
-  // Counted from the end, so that the newest value is always whole.
+  // Buckets are aligned to the end, so that the newest one is always full.
   const first = values.length % step;
   const groups = [
     values.slice(0, first),
-    ...Array.from({ length: Math.floor(values.length / step) }, (_, at) =>
-      values.slice(first + at * step, first + (at + 1) * step),
+    ...Array.from({ length: Math.floor(values.length / step) }, (_, index) =>
+      values.slice(first + index * step, first + (index + 1) * step),
     ),
-  ].filter((it) => it.length);
+  ].filter((item) => item.length);
   return groups.map((group) => {
-    const known = group.filter((it) => it !== null);
-    return known.length ? known.reduce((sum, it) => sum + it, 0) / known.length : null;
+    const present = group.filter((value) => value !== null);
+    return present.length ? present.reduce((sum, value) => sum + value, 0) / present.length : null;
   });
 }
 
-/**
- * `span` is the time from the left to the right edge, in seconds: a short history begins further to
- * the right.
- */
+/** `span` is the width of the time axis, in seconds. A shorter history is right-aligned. */
 export function Sparkline({
   samples,
   span,
@@ -48,18 +48,18 @@ export function Sparkline({
   span: number;
   label: string;
 }): VNode {
-  const values = thin(samples.values, POINTS);
-  const top = Math.max(...values.map((it) => it ?? 0)) * 1.15 || 1;
+  const values = downsample(samples.values, POINTS);
+  const top = Math.max(...values.map((value) => value ?? 0)) * 1.15 || 1;
   const right = WIDTH - 5;
   const covered = Math.min(1, (samples.values.length * samples.every) / span);
-  const x = (at: number): number =>
-    right - (right * covered * (values.length - 1 - at)) / Math.max(1, values.length - 1);
+  const x = (index: number): number =>
+    right - (right * covered * (values.length - 1 - index)) / Math.max(1, values.length - 1);
   const y = (value: number): number => HEIGHT - 2 - ((HEIGHT - 5) * value) / top;
   const line = values
-    .map((value, at) =>
+    .map((value, index) =>
       value === null
         ? ""
-        : `${at === 0 || (values[at - 1] ?? null) === null ? "M" : "L"}${x(at).toFixed(1)} ${y(value).toFixed(1)}`,
+        : `${index === 0 || (values[index - 1] ?? null) === null ? "M" : "L"}${x(index).toFixed(1)} ${y(value).toFixed(1)}`,
     )
     .join("");
   const last = values.at(-1) ?? null;

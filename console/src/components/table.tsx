@@ -1,49 +1,48 @@
-// A table of any length: only the rows in sight are in the document. On phones each row becomes two
-// lines.
+// A virtualised table: only visible rows are in the DOM. On phones each row takes two lines.
 
 import { byName } from "../formats";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { go } from "../router";
+import { navigate } from "../router";
 import "./table.css";
 
 export interface Column<Row> {
   name: string;
   title: string;
   cell: (row: Row) => ComponentChildren;
-  /** What the column is sorted by; without it, it can't be sorted. */
+  /** The sort key. Columns without one are not sortable. */
   value?: (row: Row) => string | number | undefined;
   isNumber?: boolean;
   /** A width for `grid-template-columns`, such as `2fr` or `90px`; `1fr` by default. */
   width?: string;
-  /** Its place on phones; without one it is left out there. */
+  /** The column's slot on phones. Columns without one are hidden there. */
   narrow?: "first" | "end" | "below" | "below-end";
 }
 
 export interface Sort {
   column: string;
-  isDown: boolean;
+  isDescending: boolean;
 }
 
-/** Reads a sort from an address: `load`, or `-load` for the highest first. */
-export function sortOf(parameter: string | undefined): Sort | undefined {
+/** Parses the sort URL parameter: `load` for ascending, `-load` for descending. */
+export function parseSort(parameter: string | undefined): Sort | undefined {
   if (parameter === undefined || parameter === "") return undefined;
-  return { column: parameter.replace(/^-/, ""), isDown: parameter.startsWith("-") };
+  return { column: parameter.replace(/^-/, ""), isDescending: parameter.startsWith("-") };
 }
 
-export function nameOfSort(sort: Sort | undefined): string | undefined {
-  return sort && `${sort.isDown ? "-" : ""}${sort.column}`;
+export function formatSort(sort: Sort | undefined): string | undefined {
+  return sort && `${sort.isDescending ? "-" : ""}${sort.column}`;
 }
 
 /** Sorts rows; those without a value come last. */
-export function sorted<Row>(
+export function sortRows<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   sort: Sort | undefined,
 ): Row[] {
-  const value = columns.find((it) => it.name === sort?.column)?.value;
+  const value = columns.find((column) => column.name === sort?.column)?.value;
   if (!sort || !value) return [...rows];
-  const sign = sort.isDown ? -1 : 1;
+  const sign = sort.isDescending ? -1 : 1;
   return [...rows].sort((a, b) => {
     const [x, y] = [value(a), value(b)];
     if (x === undefined || y === undefined)
@@ -56,55 +55,59 @@ export function sorted<Row>(
 
 /**
  * Sorts rows, but keeps their order while only their values change, so that nothing moves under the
- * pointer. They are sorted again when rows come or go, or when `because` changes, such as the
- * number of rows in each state.
+ * pointer. Re-sorts when rows are added or removed, or when `resetKey` changes.
  */
-export function useSorted<Row>(
+export function useStableSort<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
   sort: Sort | undefined,
   keyOf: (row: Row) => string,
-  because = "",
+  resetKey = "",
 ): Row[] {
-  const before = useRef<{ why: string; places: Map<string, number> } | undefined>(undefined);
+  const cache = useRef<{ cacheKey: string; positions: Map<string, number> } | undefined>(undefined);
   return useMemo(() => {
-    const why = `${nameOfSort(sort) ?? ""}\n${because}`;
-    const places = before.current?.why === why ? before.current.places : undefined;
-    if (places?.size === rows.length && rows.every((row) => places.has(keyOf(row)))) {
-      return [...rows].sort((a, b) => (places.get(keyOf(a)) ?? 0) - (places.get(keyOf(b)) ?? 0));
+    const cacheKey = `${formatSort(sort) ?? ""}\n${resetKey}`;
+    const positions = cache.current?.cacheKey === cacheKey ? cache.current.positions : undefined;
+    if (positions?.size === rows.length && rows.every((row) => positions.has(keyOf(row)))) {
+      return [...rows].sort(
+        (a, b) => (positions.get(keyOf(a)) ?? 0) - (positions.get(keyOf(b)) ?? 0),
+      );
     }
-    const made = sorted(rows, columns, sort);
-    before.current = { why, places: new Map(made.map((row, at) => [keyOf(row), at])) };
-    return made;
-  }, [rows, columns, nameOfSort(sort), because]);
+    const sorted = sortRows(rows, columns, sort);
+    cache.current = {
+      cacheKey,
+      positions: new Map(sorted.map((row, index) => [keyOf(row), index])),
+    };
+    return sorted;
+  }, [rows, columns, formatSort(sort), resetKey]);
 }
 
 interface Props<Row> {
   /** What the table contains, for screen readers. */
   label: string;
   columns: readonly Column<Row>[];
-  /** In the order in which they are shown. */
+  /** In display order. */
   rows: readonly Row[];
   keyOf: (row: Row) => string;
   /** The number of all rows, if not all are loaded. */
   total?: number;
   sort?: Sort | undefined;
   onSort?: (sort: Sort) => void;
-  /** Where a row leads. Its first cell becomes the link. */
+  /** A row's link target. Its first cell becomes the link. */
   hrefOf?: (row: Row) => string;
-  /** The key of the open row. Arrow keys then open the next one. */
+  /** The key of the selected row. If set, arrow keys move the selection. */
   selected?: string | undefined;
-  /** Called when the last rows come into sight. */
-  onEnd?: () => void;
+  /** Called when the last rows scroll into view. */
+  onEndReached?: () => void;
   /** Shown if there is no row. */
   empty?: ComponentChildren;
 }
 
-const NARROW = "(max-width: 700px)";
+const NARROW_QUERY = "(max-width: 700px)";
 /** As in table.css. */
-const HEIGHTS = { wide: 35, narrow: 57 };
-/** Rows beyond the edges that are ready for scrolling. */
-const SPARE = 12;
+const ROW_HEIGHTS = { wide: 35, narrow: 57 };
+/** Extra rows rendered outside the viewport. */
+const OVERSCAN = 12;
 
 export function Table<Row>(props: Props<Row>): VNode {
   const {
@@ -117,24 +120,27 @@ export function Table<Row>(props: Props<Row>): VNode {
     onSort,
     hrefOf,
     selected,
-    onEnd,
+    onEndReached,
     empty,
   } = props;
   const scroller = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ first: 0, number: 40, height: HEIGHTS.wide });
-  /** The row that gets the focus as soon as it is in the document. */
-  const wanted = useRef<number | undefined>(undefined);
+  const [view, setView] = useState({ first: 0, count: 40, height: ROW_HEIGHTS.wide });
+  /** The row to focus once it is rendered. */
+  const pendingFocus = useRef<number | undefined>(undefined);
   const measure = (): void => {
     const { current } = scroller;
     if (!current) return;
-    const height = matchMedia(NARROW).matches ? HEIGHTS.narrow : HEIGHTS.wide;
-    // In steps, so that not every pixel draws the table again.
-    const first = Math.max(0, Math.floor(current.scrollTop / height / SPARE) * SPARE - SPARE);
-    const number = Math.ceil(current.clientHeight / height) + 3 * SPARE;
-    setView((it) =>
-      it.first === first && it.number === number && it.height === height
-        ? it
-        : { first, number, height },
+    const height = matchMedia(NARROW_QUERY).matches ? ROW_HEIGHTS.narrow : ROW_HEIGHTS.wide;
+    // Quantised, to avoid a render for every scrolled pixel.
+    const first = Math.max(
+      0,
+      Math.floor(current.scrollTop / height / OVERSCAN) * OVERSCAN - OVERSCAN,
+    );
+    const count = Math.ceil(current.clientHeight / height) + 3 * OVERSCAN;
+    setView((previous) =>
+      previous.first === first && previous.count === count && previous.height === height
+        ? previous
+        : { first, count, height },
     );
   };
   useLayoutEffect(() => {
@@ -142,23 +148,24 @@ export function Table<Row>(props: Props<Row>): VNode {
     if (scroller.current) observer.observe(scroller.current);
     return () => observer.disconnect();
   }, []);
-  const { first, number, height } = view;
-  const end = Math.min(rows.length, first + number);
+  const { first, count, height } = view;
+  const end = Math.min(rows.length, first + count);
   const [focused, setFocused] = useState(0);
-  // Tab stops at one row, or it would lead through all of them. Arrow keys move on.
-  const inSight = first && first + 2 * SPARE;
-  const stop = focused >= inSight && focused < end ? focused : Math.min(inSight, end - 1);
+  // Roving tabindex: only one row is a tab stop, and arrow keys move between rows.
+  const firstVisible = first && first + 2 * OVERSCAN;
+  const tabStop =
+    focused >= firstVisible && focused < end ? focused : Math.min(firstVisible, end - 1);
   useEffect(() => {
-    if (end >= rows.length && rows.length < total) onEnd?.();
+    if (end >= rows.length && rows.length < total) onEndReached?.();
   }, [end, rows.length, total]);
   useLayoutEffect(() => {
-    if (wanted.current === undefined) return;
+    if (pendingFocus.current === undefined) return;
     scroller.current
-      ?.querySelector<HTMLElement>(`[aria-rowindex="${wanted.current + 2}"] a`)
+      ?.querySelector<HTMLElement>(`[aria-rowindex="${pendingFocus.current + 2}"] a`)
       ?.focus({ preventScroll: true });
-    wanted.current = undefined;
+    pendingFocus.current = undefined;
   });
-  const pressed = (event: KeyboardEvent): void => {
+  const handleKeyDown = (event: KeyboardEvent): void => {
     const { current } = scroller;
     const from =
       Number(
@@ -178,15 +185,15 @@ export function Table<Row>(props: Props<Row>): VNode {
     const to = Math.min(rows.length - 1, Math.max(0, from + step));
     const [above, below] = [to * height, (to + 2) * height - current.clientHeight];
     current.scrollTop = Math.min(above, Math.max(below, current.scrollTop));
-    wanted.current = to;
+    pendingFocus.current = to;
     measure();
     const row = rows[to];
-    if (selected !== undefined && row !== undefined) go(hrefOf(row), { isChange: true });
-    else setView((it) => ({ ...it }));
+    if (selected !== undefined && row !== undefined) navigate(hrefOf(row), { replace: true });
+    else setView((previous) => ({ ...previous }));
   };
-  const template = columns.map((it) => `minmax(0, ${it.width ?? "1fr"})`).join(" ");
-  const place = (it: Column<Row>): string =>
-    `${it.isNumber ? "number" : ""} at-${it.narrow ?? "none"}`;
+  const template = columns.map((column) => `minmax(0, ${column.width ?? "1fr"})`).join(" ");
+  const cellClass = (column: Column<Row>): string =>
+    `${column.isNumber ? "number" : ""} at-${column.narrow ?? "none"}`;
   return (
     <div
       class="table"
@@ -195,37 +202,41 @@ export function Table<Row>(props: Props<Row>): VNode {
       aria-rowcount={total + 1}
       ref={scroller}
       onScroll={measure}
-      onKeyDown={pressed}
+      onKeyDown={handleKeyDown}
       {...(!hrefOf && { tabIndex: 0 })}
       style={{ "--columns": template }}
     >
       <div role="rowgroup" class="head">
         <div role="row" aria-rowindex={1}>
-          {columns.map((it) => {
-            const isBy = sort?.column === it.name;
+          {columns.map((column) => {
+            const isSortColumn = sort?.column === column.name;
             return (
               <div
-                key={it.name}
+                key={column.name}
                 role="columnheader"
-                class={place(it)}
-                {...(isBy && { "aria-sort": sort.isDown ? "descending" : "ascending" })}
+                class={cellClass(column)}
+                {...(isSortColumn && {
+                  "aria-sort": sort.isDescending ? "descending" : "ascending",
+                })}
               >
-                {it.value && onSort ? (
+                {column.value && onSort ? (
                   <button
                     type="button"
                     onClick={() =>
-                      // Numbers begin with the highest.
+                      // Numeric columns sort descending first.
                       onSort({
-                        column: it.name,
-                        isDown: isBy ? !sort.isDown : it.isNumber === true,
+                        column: column.name,
+                        isDescending: isSortColumn ? !sort.isDescending : column.isNumber === true,
                       })
                     }
                   >
-                    {it.title}
-                    {isBy && <span aria-hidden="true">{sort.isDown ? " ↓" : " ↑"}</span>}
+                    {column.title}
+                    {isSortColumn && (
+                      <span aria-hidden="true">{sort.isDescending ? " ↓" : " ↑"}</span>
+                    )}
                   </button>
                 ) : (
-                  it.title
+                  column.title
                 )}
               </div>
             );
@@ -240,30 +251,30 @@ export function Table<Row>(props: Props<Row>): VNode {
         </div>
       ) : (
         <div role="rowgroup" class="body" style={{ height: `${rows.length * height}px` }}>
-          {rows.slice(first, end).map((row, at) => {
+          {rows.slice(first, end).map((row, offset) => {
             const key = keyOf(row);
             const isOpen = key === selected;
             return (
               <div
                 key={key}
                 role="row"
-                aria-rowindex={first + at + 2}
+                aria-rowindex={first + offset + 2}
                 class={isOpen ? "open" : ""}
-                onFocusIn={() => setFocused(first + at)}
-                style={{ top: `${(first + at) * height}px` }}
+                onFocusIn={() => setFocused(first + offset)}
+                style={{ top: `${(first + offset) * height}px` }}
               >
-                {columns.map((it, index) => (
-                  <div key={it.name} role="cell" class={place(it)}>
+                {columns.map((column, index) => (
+                  <div key={column.name} role="cell" class={cellClass(column)}>
                     {index === 0 && hrefOf ? (
                       <a
                         href={hrefOf(row)}
-                        tabIndex={first + at === stop ? 0 : -1}
+                        tabIndex={first + offset === tabStop ? 0 : -1}
                         {...(isOpen && { "aria-current": "true" })}
                       >
-                        {it.cell(row)}
+                        {column.cell(row)}
                       </a>
                     ) : (
-                      it.cell(row)
+                      column.cell(row)
                     )}
                   </div>
                 ))}

@@ -1,34 +1,34 @@
 // Events, the newest first.
 
 import type { VNode } from "preact";
-import type { Entry } from "../fleet/words";
+import type { TimelineEntry } from "../fleet/words";
 import { now } from "../now";
-import { clock, fullTime } from "../units";
-import { StateMark } from "./mark";
-import { Says } from "./says";
+import { formatClock, formatDateTime } from "../units";
+import { StatusIcon } from "./mark";
+import { RichText } from "./says";
 import "./timeline.css";
 
 interface Props {
-  entries: readonly Entry[];
+  entries: readonly TimelineEntry[];
   /** Called with the event under the pointer. */
-  onPoint?: (entry?: Entry) => void;
+  onHover?: (entry?: TimelineEntry) => void;
 }
 
-export function Timeline({ entries, onPoint }: Props): VNode {
+export function Timeline({ entries, onHover }: Props): VNode {
   return (
-    <ol class="timeline" onPointerLeave={() => onPoint?.()}>
+    <ol class="timeline" onPointerLeave={() => onHover?.()}>
       {entries.map((entry) => (
         <li
           key={`${entry.at.getTime()}${entry.kind}${entry.zone}`}
-          onPointerEnter={() => onPoint?.(entry)}
+          onPointerEnter={() => onHover?.(entry)}
         >
-          <time dateTime={entry.at.toISOString()} title={fullTime(entry.at)}>
-            {clock(entry.at, now.value)}
+          <time dateTime={entry.at.toISOString()} title={formatDateTime(entry.at)}>
+            {formatClock(entry.at, now.value)}
           </time>
-          <StateMark kind={entry.kind} />
+          <StatusIcon kind={entry.kind} />
           <div>
             <p>
-              <Says text={entry.title} />
+              <RichText text={entry.title} />
             </p>
             {entry.detail !== undefined && <p>{entry.detail}</p>}
           </div>

@@ -1,22 +1,22 @@
-// The text of a field that takes effect after a pause in typing.
+// Debounced input state.
 
 import { useEffect, useState } from "preact/hooks";
 
 /**
- * Holds what is typed, and reports it after the pause. The value may also change otherwise, as by a
- * link.
+ * Holds an input's text, and calls `onChange` after `delayMs` without typing. Also follows external
+ * changes to `value`, such as from navigation.
  */
-export function useTyped(
+export function useDebouncedInput(
   value: string,
   onChange: (value: string) => void,
-  pauseMs: number,
-): [typed: string, setTyped: (typed: string) => void] {
-  const [typed, setTyped] = useState(value);
-  useEffect(() => setTyped(value), [value]);
+  delayMs: number,
+): [input: string, setInput: (input: string) => void] {
+  const [input, setInput] = useState(value);
+  useEffect(() => setInput(value), [value]);
   useEffect(() => {
-    if (typed === value) return;
-    const timer = setTimeout(() => onChange(typed), pauseMs);
+    if (input === value) return;
+    const timer = setTimeout(() => onChange(input), delayMs);
     return () => clearTimeout(timer);
-  }, [typed]);
-  return [typed, setTyped];
+  }, [input]);
+  return [input, setInput];
 }

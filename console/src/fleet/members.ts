@@ -15,39 +15,44 @@ export interface KnownMember {
 }
 
 /** Agents of other regions, by id. */
-const others = signal<ReadonlyMap<string, KnownMember>>(new Map());
-/** Regions that were asked for their agents. */
-const asked = new Set<string>();
-/** Each region costs the agent a question to another one. */
+const remoteMembers = signal<ReadonlyMap<string, KnownMember>>(new Map());
+/** Regions whose members have been requested. */
+const requestedRegions = new Set<string>();
+/** Each region costs the agent one remote request. */
 const REGIONS_MAX = 32;
 
 /** Returns a function that finds the agent with an id, if it is known. */
 export function useMembers(ids: readonly string[]): (id: string) => KnownMember | undefined {
   const fleet = useFleet();
-  const near = useMemo(() => {
-    const known = fleet ? machinesOf(fleet) : [];
-    return new Map(known.flatMap((it) => (it.member === undefined ? [] : [[it.member, it]])));
+  const local = useMemo(() => {
+    const machines = fleet ? machinesOf(fleet) : [];
+    return new Map(
+      machines.flatMap((machine) =>
+        machine.member === undefined ? [] : [[machine.member, machine]],
+      ),
+    );
   }, [fleet]);
-  const find = (id: string): KnownMember | undefined => near.get(id) ?? others.value.get(id);
+  const find = (id: string): KnownMember | undefined =>
+    local.get(id) ?? remoteMembers.value.get(id);
   const isMissing = fleet !== undefined && ids.some((id) => !find(id));
-  // One after the other, until all are found.
+  // Fetch one region at a time, until all ids are resolved.
   const next = isMissing
     ? regionsOf(fleet)
         .slice(0, REGIONS_MAX)
-        .find(({ path }) => !asked.has(path))?.path
+        .find(({ path }) => !requestedRegions.has(path))?.path
     : undefined;
   useEffect(() => {
-    if (next !== undefined) void ask(next);
+    if (next !== undefined) void fetchMembers(next);
   }, [next]);
   return find;
 }
 
-async function ask(region: string): Promise<void> {
-  asked.add(region);
-  const answer = await api.zone(region).catch(() => undefined);
-  const found = (answer?.rows ?? []).flatMap(
+async function fetchMembers(region: string): Promise<void> {
+  requestedRegions.add(region);
+  const response = await api.zone(region).catch(() => undefined);
+  const members = (response?.rows ?? []).flatMap(
     ({ member, name, attributes }): [string, KnownMember][] =>
       member === undefined ? [] : [[member, { name, zone: region, member, attributes }]],
   );
-  others.value = new Map([...others.value, ...found]);
+  remoteMembers.value = new Map([...remoteMembers.value, ...members]);
 }

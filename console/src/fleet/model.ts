@@ -1,7 +1,7 @@
-// The fleet as people see it: a tree of zones whose leaves are regions with machines.
+// The fleet model: a tree of zones whose leaves are regions with machines.
 
 import { byName } from "../formats";
-import type { Attributes, Down, Json, Row, ZoneAnswer } from "../answers";
+import type { Attributes, FailedMachine, Json, Row, ZoneResponse } from "../answers";
 import { displayName } from "./names";
 
 export type State = "up" | "doubtful" | "down";
@@ -13,13 +13,13 @@ export interface Machine {
   zone: string;
   member?: string;
   state: State;
-  /** Since when it is down. */
+  /** When it went down. */
   since?: Date;
-  /** Why it is not up, as the agent tells it. */
+  /** Why it is not up, as reported by the agent. */
   reason?: string;
-  /** Other machines of its region that do not hear it. */
-  unheardBy: readonly string[];
-  /** Seconds since the last news of it, if known. */
+  /** Machines in its region that receive nothing from it. */
+  suspectedBy: readonly string[];
+  /** Seconds since the last update, if known. */
   age?: number;
   attributes: Attributes;
 }
@@ -34,32 +34,32 @@ export interface Zone {
   total: number;
   counts: Counts;
   /** Whether failures in it are known. Older agents do not report them. */
-  isTold: boolean;
+  reportsFailures: boolean;
   /** Machines with an alarm. */
   alarms: number;
-  /** Load of all its cores: 1 is busy. */
+  /** Load per core: 1 means fully busy. */
   load?: number;
   cpus?: number;
   /** Bytes. */
   memory?: number;
   /** The share of memory in use. */
   memoryUsed?: number;
-  /** The zones below it, as far as they are loaded. */
+  /** The child zones loaded so far. */
   zones: readonly Zone[];
   /** Its machines, if it is a region and they are loaded. */
   machines: readonly Machine[];
 }
 
-export function number(value: Json | undefined): number | undefined {
+export function asNumber(value: Json | undefined): number | undefined {
   return typeof value === "number" && Number.isFinite(value) ? value : undefined;
 }
 
-export function text(value: Json | undefined): string | undefined {
+export function asText(value: Json | undefined): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
 /** The path of a zone's child. */
-export function below(zone: string, name: string): string {
+export function childPath(zone: string, name: string): string {
   return `${zone === "/" ? "" : zone}/${name}`;
 }
 
@@ -69,32 +69,37 @@ export function isWithin(path: string, zone: string): boolean {
 
 /** A machine's load: 1 if all its cores are busy. */
 export function loadOf({ attributes }: { attributes: Attributes }): number | undefined {
-  const [load, cpus] = [number(attributes.load), number(attributes.cpus)];
+  const [load, cpus] = [asNumber(attributes.load), asNumber(attributes.cpus)];
   return load !== undefined && cpus ? load / cpus : undefined;
 }
 
 /** The version that a machine's agent runs. */
 export function versionOf({ attributes }: { attributes: Attributes }): string | undefined {
-  return text(attributes.agent)?.replace(/^spinglass /, "");
+  return asText(attributes.agent)?.replace(/^spinglass /, "");
 }
 
-/**
- * A running machine, from its row. The names in `unheard` are of machines that it does not hear.
- */
-export function machine(zone: string, attributes: Attributes, row?: Row): Machine {
-  const name = row?.name ?? text(attributes.id) ?? "";
+/** Builds a running machine from its row, whose `unheard` lists the peers that it suspects. */
+export function runningMachine(zone: string, attributes: Attributes, row?: Row): Machine {
+  const name = row?.name ?? asText(attributes.id) ?? "";
   return {
     name,
     zone,
     state: "up",
-    unheardBy: [],
+    suspectedBy: [],
     attributes,
     ...(row?.member !== undefined && { member: row.member }),
     ...(row && { age: row.age }),
   };
 }
 
-export function downMachine({ name, zone, member, since, reason, attributes }: Down): Machine {
+export function downMachine({
+  name,
+  zone,
+  member,
+  since,
+  reason,
+  attributes,
+}: FailedMachine): Machine {
   return {
     name,
     zone,
@@ -102,50 +107,56 @@ export function downMachine({ name, zone, member, since, reason, attributes }: D
     state: "down",
     since: new Date(since),
     reason,
-    unheardBy: [],
+    suspectedBy: [],
     attributes,
   };
 }
 
-/**
- * As many machines must not hear another one for it to be doubtful. One alone may itself be deaf.
- */
-const WITNESSES = 2;
+/** Reports needed to mark a machine doubtful. A lone reporter may itself be at fault. */
+const MIN_REPORTERS = 2;
 
 /**
- * Marks the doubtful among the running machines of one region. If these are only a part of them,
- * doubtful ones that are missing are added, of which only the name is known.
+ * Marks the doubtful machines among a region's running ones. If the list is incomplete, doubtful
+ * machines missing from it are added with only their names.
  */
-export function withDoubts(machines: readonly Machine[], isWhole = true): Machine[] {
-  const witnesses = new Map<string, string[]>();
+export function markDoubtful(machines: readonly Machine[], isComplete = true): Machine[] {
+  const reporters = new Map<string, string[]>();
   for (const { name, attributes } of machines) {
     if (!Array.isArray(attributes.unheard)) continue;
     for (const other of attributes.unheard) {
-      if (typeof other === "string") witnesses.set(other, [...(witnesses.get(other) ?? []), name]);
+      if (typeof other === "string") reporters.set(other, [...(reporters.get(other) ?? []), name]);
     }
   }
-  const needed = isWhole ? Math.min(WITNESSES, Math.max(1, machines.length - 1)) : WITNESSES;
-  const marked = machines.map((it): Machine => {
-    const unheardBy = witnesses.get(it.name) ?? [];
-    return { ...it, unheardBy, state: unheardBy.length >= needed ? "doubtful" : it.state };
+  const threshold = isComplete
+    ? Math.min(MIN_REPORTERS, Math.max(1, machines.length - 1))
+    : MIN_REPORTERS;
+  const marked = machines.map((machine): Machine => {
+    const suspectedBy = reporters.get(machine.name) ?? [];
+    return {
+      ...machine,
+      suspectedBy,
+      state: suspectedBy.length >= threshold ? "doubtful" : machine.state,
+    };
   });
   const zone = machines[0]?.zone;
-  if (isWhole || zone === undefined) return marked;
-  const names = new Set(machines.map((it) => it.name));
-  const missing = [...witnesses].filter(([name, by]) => !names.has(name) && by.length >= needed);
+  if (isComplete || zone === undefined) return marked;
+  const names = new Set(machines.map((machine) => machine.name));
+  const missing = [...reporters].filter(
+    ([name, reportedBy]) => !names.has(name) && reportedBy.length >= threshold,
+  );
   return [
     ...marked,
-    ...missing.map(([name, unheardBy]): Machine => ({
+    ...missing.map(([name, suspectedBy]): Machine => ({
       name,
       zone,
       state: "doubtful",
-      unheardBy,
+      suspectedBy,
       attributes: {},
     })),
   ];
 }
 
-/** Those that need a person first. */
+/** Most severe first. */
 const RANK: Counts = { down: 0, doubtful: 1, up: 2 };
 
 export function byState(a: Machine, b: Machine): number {
@@ -156,12 +167,12 @@ export function byState(a: Machine, b: Machine): number {
   );
 }
 
-/** All answers from which the tree is built. */
-export interface Known {
+/** The responses from which the tree is built. */
+export interface FleetData {
   /** Zones by their path, the root included. */
-  zones: ReadonlyMap<string, ZoneAnswer>;
+  zones: ReadonlyMap<string, ZoneResponse>;
   /** Failed machines of the agent's own region. */
-  down: readonly Down[];
+  down: readonly FailedMachine[];
   /** Rows of running machines anywhere, with at least `id` and `zone`. */
   hosts: readonly Attributes[];
   /** The agent's own region. */
@@ -169,85 +180,87 @@ export interface Known {
 }
 
 /** Builds the tree below the root. */
-export function tree(known: Known): Zone {
+export function buildTree(data: FleetData): Zone {
   const hosts = new Map<string, Machine[]>();
-  for (const attributes of known.hosts) {
-    const zone = text(attributes.zone);
+  for (const attributes of data.hosts) {
+    const zone = asText(attributes.zone);
     if (zone === undefined) continue;
-    const there = hosts.get(zone);
-    if (there) there.push(machine(zone, attributes));
-    else hosts.set(zone, [machine(zone, attributes)]);
+    const inZone = hosts.get(zone);
+    if (inZone) inZone.push(runningMachine(zone, attributes));
+    else hosts.set(zone, [runningMachine(zone, attributes)]);
   }
-  return zoneAt("/", known.zones.get("/")?.summary ?? {}, known, hosts);
+  return buildZone("/", data.zones.get("/")?.summary ?? {}, data, hosts);
 }
 
-function zoneAt(
+function buildZone(
   path: string,
   summary: Attributes,
-  known: Known,
+  data: FleetData,
   hosts: ReadonlyMap<string, Machine[]>,
 ): Zone {
-  const answer = known.zones.get(path);
-  const isRegion = answer?.region ?? (number(summary.depth) ?? 1) <= 1;
+  const response = data.zones.get(path);
+  const isRegion = response?.region ?? (asNumber(summary.depth) ?? 1) <= 1;
   const zones = isRegion
     ? []
-    : (answer?.rows ?? []).map((row) =>
-        zoneAt(below(path, row.name), row.attributes, known, hosts),
+    : (response?.rows ?? []).map((row) =>
+        buildZone(childPath(path, row.name), row.attributes, data, hosts),
       );
-  const failed = path === known.region ? known.down.map(downMachine) : [];
-  // Both lists come from requests of their own: a machine that has just failed may be in both.
-  const isGone = (row: Row): boolean => failed.some((it) => it.member === row.member);
+  const failed = path === data.region ? data.down.map(downMachine) : [];
+  // The lists come from separate requests, so a machine that has just failed may be in both.
+  const hasFailed = (row: Row): boolean => failed.some((machine) => machine.member === row.member);
   const running = !isRegion
     ? []
-    : answer
-      ? answer.rows.filter((row) => !isGone(row)).map((row) => machine(path, row.attributes, row))
+    : response
+      ? response.rows
+          .filter((row) => !hasFailed(row))
+          .map((row) => runningMachine(path, row.attributes, row))
       : (hosts.get(path) ?? []);
-  const told = number(summary.nmembers);
-  const isWhole = answer?.whole ?? running.length >= (told ?? 0);
-  const machines = [...withDoubts(running, isWhole), ...failed].sort(byState);
-  const facts = {
+  const reportedCount = asNumber(summary.nmembers);
+  const isComplete = response?.whole ?? running.length >= (reportedCount ?? 0);
+  const machines = [...markDoubtful(running, isComplete), ...failed].sort(byState);
+  const base = {
     path,
     isRegion,
     zones,
     machines,
     name: path.slice(path.lastIndexOf("/") + 1),
-    ...figures(summary),
+    ...resourceUsage(summary),
   };
-  // Zones below know more than their sum in the table: which machines are doubtful.
+  // Sum over the children: unlike the zone's summary, they know which machines are doubtful.
   if (zones.length) {
-    const sum = (of: (zone: Zone) => number): number =>
-      zones.reduce((all, zone) => all + of(zone), 0);
+    const sum = (select: (zone: Zone) => number): number =>
+      zones.reduce((all, zone) => all + select(zone), 0);
     const counts = {
-      up: sum((it) => it.counts.up),
-      doubtful: sum((it) => it.counts.doubtful),
-      down: sum((it) => it.counts.down),
+      up: sum((zone) => zone.counts.up),
+      doubtful: sum((zone) => zone.counts.doubtful),
+      down: sum((zone) => zone.counts.down),
     };
     return {
-      ...facts,
+      ...base,
       counts,
-      total: sum((it) => it.total),
-      alarms: sum((it) => it.alarms),
-      isTold: zones.every((it) => it.isTold),
+      total: sum((zone) => zone.total),
+      alarms: sum((zone) => zone.alarms),
+      reportsFailures: zones.every((zone) => zone.reportsFailures),
     };
   }
-  const doubtful = machines.filter((it) => it.state === "doubtful").length;
-  const down = path === known.region ? failed.length : (number(summary.fleet_down) ?? 0);
-  const present = answer?.whole ? running.length : (told ?? running.length);
+  const doubtful = machines.filter((machine) => machine.state === "doubtful").length;
+  const down = path === data.region ? failed.length : (asNumber(summary.fleet_down) ?? 0);
+  const present = response?.whole ? running.length : (reportedCount ?? running.length);
   const up = Math.max(0, present - doubtful);
   return {
-    ...facts,
+    ...base,
     counts: { up, doubtful, down },
     total: up + doubtful + down,
-    alarms: number(summary.fleet_alarms) ?? 0,
-    isTold: path === known.region || number(summary.fleet_down) !== undefined,
+    alarms: asNumber(summary.fleet_alarms) ?? 0,
+    reportsFailures: path === data.region || asNumber(summary.fleet_down) !== undefined,
   };
 }
 
 /** Load and memory of a zone, where the summary function `fleet` is installed. */
-function figures(summary: Attributes): Pick<Zone, "load" | "cpus" | "memory" | "memoryUsed"> {
-  const [load, cpus] = [number(summary.fleet_load), number(summary.fleet_cpus)];
-  const memory = number(summary.fleet_memory);
-  const memoryUsed = number(summary.fleet_memory_used);
+function resourceUsage(summary: Attributes): Pick<Zone, "load" | "cpus" | "memory" | "memoryUsed"> {
+  const [load, cpus] = [asNumber(summary.fleet_load), asNumber(summary.fleet_cpus)];
+  const memory = asNumber(summary.fleet_memory);
+  const memoryUsed = asNumber(summary.fleet_memory_used);
   return {
     ...(load !== undefined && cpus && { load: load / cpus }),
     ...(cpus !== undefined && { cpus }),
@@ -257,10 +270,10 @@ function figures(summary: Attributes): Pick<Zone, "load" | "cpus" | "memory" | "
 }
 
 /** The zone at a path, if the tree has it. */
-export function find(zone: Zone, path: string): Zone | undefined {
+export function findZone(zone: Zone, path: string): Zone | undefined {
   if (zone.path === path) return zone;
-  const next = zone.zones.find((it) => isWithin(path, it.path));
-  return next && find(next, path);
+  const next = zone.zones.find((candidate) => isWithin(path, candidate.path));
+  return next && findZone(next, path);
 }
 
 /** All regions below a zone, or itself. */

@@ -1,4 +1,4 @@
-// Names as they are shown. Links, queries and commands keep the agent's own name.
+// Display names. Links, queries and commands use the agent's real name.
 
 import { signal } from "@preact/signals";
 import type { Agent, Attributes } from "../answers";
@@ -26,10 +26,13 @@ function hostNameOf({ attributes }: Named): string | undefined {
 /** Replaces the known host names with those of these machines. */
 export function setHostNames(machines: readonly Named[]): void {
   const next = new Map(
-    machines.filter(isUnnamed).map((it) => [it.name, hostNameOf(it) ?? it.name]),
+    machines
+      .filter(isUnnamed)
+      .map((machine) => [machine.name, hostNameOf(machine) ?? machine.name]),
   );
   const old = hostNames.peek();
-  const isSame = next.size === old.size && [...next].every(([name, it]) => old.get(name) === it);
+  const isSame =
+    next.size === old.size && [...next].every(([name, item]) => old.get(name) === item);
   if (!isSame) hostNames.value = next;
 }
 

@@ -1,13 +1,13 @@
 // Outages that can exist while every machine is up: a paused store, and services that are down.
 
 import type { Alarm, Service, StoreStatus } from "../answers";
-import { to } from "../router";
-import { sentence, withCode } from "../text";
-import { several } from "../units";
-import type { Concern } from "./words";
+import { pageUrl } from "../router";
+import { toSentence, parseInlineCode } from "../text";
+import { pluralise } from "../units";
+import type { Issue } from "./words";
 
 const PAUSED = "The store is paused";
-/** The alarm that an agent raises once a pause has lasted. */
+/** The alarm that an agent raises after a prolonged pause. */
 const PAUSE_ALARM = "store";
 
 export const isPaused = (store: StoreStatus | undefined): boolean =>
@@ -23,7 +23,7 @@ export function outageHeadline(
   if (isPaused(store)) return PAUSED;
   const { length } = services.filter(isDown);
   if (!length) return undefined;
-  return `${several(length, "service has", "services have")} no working instance`;
+  return `${pluralise(length, "service has", "services have")} no working instance`;
 }
 
 /** The outages, except one that an alarm reports already. */
@@ -31,24 +31,24 @@ export function outages(
   store: StoreStatus | undefined,
   services: readonly Service[],
   alarms: readonly Alarm[],
-): Concern[] {
-  const found = services.filter(isDown).map(({ name, instances }): Concern => {
-    const href = to("services", [name], { zone: "/" });
+): Issue[] {
+  const issues = services.filter(isDown).map(({ name, instances }): Issue => {
+    const href = pageUrl("services", [name], { zone: "/" });
     const subject = instances === 1 ? "Its only instance is" : `Its ${instances} instances are`;
     return {
       kind: "down",
       title: ["Service ", { text: name, href }, " has no working instance"],
       remedy: [`${subject} failing or draining.`],
-      more: { href, says: "Show" },
+      link: { href, label: "Show" },
     };
   });
-  if (store && isPaused(store) && !alarms.some((it) => it.kind === PAUSE_ALARM)) {
-    found.unshift({
+  if (store && isPaused(store) && !alarms.some((alarm) => alarm.kind === PAUSE_ALARM)) {
+    issues.unshift({
       kind: "down",
       title: [PAUSED],
-      remedy: withCode(sentence(store.detail)),
-      more: { href: to("store"), says: "Show" },
+      remedy: parseInlineCode(toSentence(store.detail)),
+      link: { href: pageUrl("store"), label: "Show" },
     });
   }
-  return found;
+  return issues;
 }

@@ -1,99 +1,117 @@
-// Data about the fleet that several parts of the page share.
+// Shared data sources for the fleet.
 
 import { computed, effect, signal } from "@preact/signals";
-import type { Attributes, ZoneAnswer } from "../answers";
+import type { Attributes, ZoneResponse } from "../answers";
 import { api } from "../api";
-import { Source, useAnswer, useData } from "../data";
-import { below, machine, machinesOf, number, tree, withDoubts, type Zone } from "./model";
+import { Source, useQuery, useData } from "../data";
+import {
+  childPath,
+  runningMachine,
+  machinesOf,
+  asNumber,
+  buildTree,
+  markDoubtful,
+  type Zone,
+} from "./model";
 import { setHostNames } from "./names";
 
-export const agent = new Source(api.agent, { everyMs: 60_000 });
-export const alarms = new Source(api.alarms, { everyMs: 10_000, atOnce: ["history"] });
-export const topics = new Source(api.topics, { everyMs: 2000 });
-export const allTopics = new Source(api.allTopics, { everyMs: 2000 });
-export const groups = new Source(api.ordered, { everyMs: 5000 });
-export const paths = new Source(api.paths, { everyMs: 3000 });
-export const services = new Source(api.services, { everyMs: 3000 });
+export const agent = new Source(api.agent, { intervalMs: 60_000 });
+export const alarms = new Source(api.alarms, { intervalMs: 10_000, urgentEvents: ["history"] });
+export const topics = new Source(api.topics, { intervalMs: 2000 });
+export const allTopics = new Source(api.allTopics, { intervalMs: 2000 });
+export const groups = new Source(api.ordered, { intervalMs: 5000 });
+export const paths = new Source(api.paths, { intervalMs: 3000 });
+export const services = new Source(api.services, { intervalMs: 3000 });
 /** The agent asks other regions for these, so they refresh less often. */
-export const fleetServices = new Source(api.fleetServices, { everyMs: 10_000 });
-export const storeStatus = new Source(api.store, { everyMs: 3000 });
-export const charts = new Source(api.charts, { everyMs: 10_000 });
+export const fleetServices = new Source(api.fleetServices, { intervalMs: 10_000 });
+export const storeStatus = new Source(api.store, { intervalMs: 3000 });
+export const charts = new Source(api.charts, { intervalMs: 10_000 });
 
 const HOUR_MS = 3_600_000;
 /** Events of the last hour. */
-export const lastHour = new Source((stop) => api.history(new Date(Date.now() - HOUR_MS), stop), {
-  everyMs: 60_000,
-  atOnce: ["history"],
-});
+export const lastHour = new Source(
+  (abortSignal) => api.history(new Date(Date.now() - HOUR_MS), abortSignal),
+  { intervalMs: 60_000, urgentEvents: ["history"] },
+);
 
-const down = new Source(api.down, { everyMs: 60_000, atOnce: ["history"] });
+const down = new Source(api.down, { intervalMs: 60_000, urgentEvents: ["history"] });
 const ownZones = new Source(api.ownZones, {
-  everyMs: 30_000,
-  on: ["table"],
-  atOnce: ["history"],
-  leastMs: 3000,
+  intervalMs: 30_000,
+  events: ["table"],
+  urgentEvents: ["history"],
+  throttleMs: 3000,
 });
-const otherZones = new Source(loadOthers, { everyMs: 15_000, on: ["table"], leastMs: 2000 });
-const hosts = new Source(loadHosts, { everyMs: 30_000, on: ["history"], leastMs: 5000 });
+const remoteZones = new Source(loadRemoteZones, {
+  intervalMs: 15_000,
+  events: ["table"],
+  throttleMs: 2000,
+});
+const hosts = new Source(loadHosts, { intervalMs: 30_000, events: ["history"], throttleMs: 5000 });
 
+/** Maximum number of remote zones that the map loads. The rest are treated as leaves. */
+const REMOTE_ZONES_MAX = 64;
 /**
- * Maximum number of zones off the agent's path that the map loads. The others count as one each.
+ * Each remote zone costs the agent a request, so it is cached this long unless its counts change.
  */
-const OTHERS_MAX = 64;
-/**
- * The agent asks another one for each such zone: no more often than this, unless its numbers
- * change.
- */
-const OTHERS_EVERY_MS = 30_000;
+const REMOTE_ZONE_TTL_MS = 30_000;
 
-interface Held {
-  answer: ZoneAnswer;
-  at: number;
-  /** The numbers in its row when it was loaded. */
-  told: string;
+interface CachedZone {
+  response: ZoneResponse;
+  fetchedAt: number;
+  /** The counts in the zone's row when it was fetched. */
+  fingerprint: string;
 }
-let held = new Map<string, Held>();
+let zoneCache = new Map<string, CachedZone>();
 
-/**
- * Loads the zones off the agent's own path that have zones below them. Their regions stay numbers.
- */
-async function loadOthers(stop: AbortSignal): Promise<ZoneAnswer[]> {
-  const own = ownZones.data.value.value ?? (await api.ownZones(stop));
-  const isOwn = new Set(own.map((zone) => zone.path));
-  const found = new Map<string, Held>();
+/** Loads the non-leaf zones off the agent's own path. Their regions are known only by counts. */
+async function loadRemoteZones(abortSignal: AbortSignal): Promise<ZoneResponse[]> {
+  const own = ownZones.data.value.value ?? (await api.ownZones(abortSignal));
+  const ownPaths = new Set(own.map((zone) => zone.path));
+  const loaded = new Map<string, CachedZone>();
   let level = own;
-  while (level.length && found.size < OTHERS_MAX) {
+  while (level.length && loaded.size < REMOTE_ZONES_MAX) {
     const rows = level
       .filter((zone) => !zone.region)
       .flatMap((zone) =>
-        zone.rows.map((row) => ({ path: below(zone.path, row.name), attributes: row.attributes })),
+        zone.rows.map((row) => ({
+          path: childPath(zone.path, row.name),
+          attributes: row.attributes,
+        })),
       );
-    const wanted = rows.filter(
-      (row) => !isOwn.has(row.path) && (number(row.attributes.depth) ?? 1) > 1,
+    const pending = rows.filter(
+      (row) => !ownPaths.has(row.path) && (asNumber(row.attributes.depth) ?? 1) > 1,
     );
     const next = await Promise.all(
-      wanted.slice(0, OTHERS_MAX - found.size).map(async (row) => {
+      pending.slice(0, REMOTE_ZONES_MAX - loaded.size).map(async (row) => {
         const { nmembers, fleet_down: failed, fleet_alarms: alarmed } = row.attributes;
-        const told = JSON.stringify([nmembers, failed, alarmed]);
-        const before = held.get(row.path);
-        if (before?.told === told && Date.now() - before.at < OTHERS_EVERY_MS) return before;
+        const fingerprint = JSON.stringify([nmembers, failed, alarmed]);
+        const cached = zoneCache.get(row.path);
+        if (
+          cached?.fingerprint === fingerprint
+          && Date.now() - cached.fetchedAt < REMOTE_ZONE_TTL_MS
+        )
+          return cached;
         try {
-          return { answer: await api.zone(row.path, stop), at: Date.now(), told };
+          return {
+            response: await api.zone(row.path, abortSignal),
+            fetchedAt: Date.now(),
+            fingerprint,
+          };
         } catch (error) {
-          if (stop.aborted) throw error;
-          // No agent there answers: what is known stays.
-          return before;
+          if (abortSignal.aborted) throw error;
+          // The zone is unreachable: keep the cached response.
+          return cached;
         }
       }),
     );
-    level = next.flatMap((it) => (it ? [it.answer] : []));
-    next.forEach((it) => it && found.set(it.answer.path, it));
+    level = next.flatMap((entry) => (entry ? [entry.response] : []));
+    next.forEach((entry) => entry && loaded.set(entry.response.path, entry));
   }
-  held = found;
-  return [...found.values()].map((it) => it.answer);
+  zoneCache = loaded;
+  return [...loaded.values()].map((entry) => entry.response);
 }
 
-/** The map draws each machine up to this number, and beyond it only numbers. */
+/** In larger fleets the map uses counts instead of individual machines. */
 const HOSTS_MAX = 2000;
 const COLUMNS = [
   "id",
@@ -108,28 +126,29 @@ const COLUMNS = [
 ];
 
 /** A further attribute of all machines, by which the map is coloured. */
-const extra = signal<string | undefined>(undefined);
+const extraAttribute = signal<string | undefined>(undefined);
 
-async function loadHosts(stop: AbortSignal): Promise<Attributes[]> {
-  const [root] = ownZones.data.value.value ?? (await api.ownZones(stop));
-  const isSmall = (number(root?.summary.nmembers) ?? 0) <= HOSTS_MAX;
-  const columns = [...COLUMNS, ...(extra.value === undefined ? [] : [extra.value])].map(
-    (name) => `"${name}"`,
-  );
-  const which = isSmall ? "" : " WHERE unheard IS NOT NULL";
-  const found = await api.hosts(
-    `SELECT ${columns.join(", ")} FROM hosts${which} LIMIT ${HOSTS_MAX}`,
+async function loadHosts(abortSignal: AbortSignal): Promise<Attributes[]> {
+  const [root] = ownZones.data.value.value ?? (await api.ownZones(abortSignal));
+  const isSmall = (asNumber(root?.summary.nmembers) ?? 0) <= HOSTS_MAX;
+  const columns = [
+    ...COLUMNS,
+    ...(extraAttribute.value === undefined ? [] : [extraAttribute.value]),
+  ].map((name) => `"${name}"`);
+  const where = isSmall ? "" : " WHERE unheard IS NOT NULL";
+  const response = await api.hosts(
+    `SELECT ${columns.join(", ")} FROM hosts${where} LIMIT ${HOSTS_MAX}`,
     {},
-    stop,
+    abortSignal,
   );
-  return found.rows;
+  return response.rows;
 }
 
 /** Loads one more attribute of all machines. */
-export function wantAttribute(name: string | undefined): void {
-  const wanted = name === undefined || COLUMNS.includes(name) ? undefined : name;
-  if (extra.value === wanted) return;
-  extra.value = wanted;
+export function setExtraAttribute(name: string | undefined): void {
+  const attribute = name === undefined || COLUMNS.includes(name) ? undefined : name;
+  if (extraAttribute.value === attribute) return;
+  extraAttribute.value = attribute;
   void hosts.reload();
 }
 
@@ -137,9 +156,9 @@ const fleet = computed((): Zone | undefined => {
   const own = ownZones.data.value.value;
   const region = own?.at(-1)?.path;
   if (!own || region === undefined) return undefined;
-  const others = otherZones.data.value.value ?? [];
+  const others = remoteZones.data.value.value ?? [];
   const zones = new Map([...others, ...own].map((zone) => [zone.path, zone]));
-  return tree({
+  return buildTree({
     zones,
     region,
     down: down.data.value.value ?? [],
@@ -149,19 +168,19 @@ const fleet = computed((): Zone | undefined => {
 
 effect(() => setHostNames(fleet.value ? machinesOf(fleet.value) : []));
 
-/** The time for which the first drawing waits for data. */
-const SOON_MS = 60;
+/** How long the first render waits for data. */
+const PREFETCH_TIMEOUT_MS = 60;
 
-/** Asks for what the first page needs. Returns when it is there, or soon. */
-export async function foresee(): Promise<void> {
-  const all = Promise.all([ownZones, agent, alarms, down].map((it) => it.foresee()));
-  await Promise.race([all, new Promise((resolve) => setTimeout(resolve, SOON_MS))]);
+/** Prefetches data for the first render. Resolves when it arrives, or after a short timeout. */
+export async function prefetch(): Promise<void> {
+  const all = Promise.all([ownZones, agent, alarms, down].map((source) => source.prefetch()));
+  await Promise.race([all, new Promise((resolve) => setTimeout(resolve, PREFETCH_TIMEOUT_MS))]);
 }
 
-/** The whole fleet, as far as it is known; undefined until the first answer. */
+/** The fleet as loaded so far; undefined until the first response. */
 export function useFleet(): Zone | undefined {
   useData(ownZones);
-  useData(otherZones);
+  useData(remoteZones);
   useData(down);
   useData(hosts);
   return fleet.value;
@@ -174,18 +193,18 @@ export const attributeNames = computed((): string[] => {
   return [...names].filter((name) => !name.startsWith("&")).sort();
 });
 
-/** A zone with its machines. Those of a region in a large fleet are loaded when it is looked at. */
+/** A zone with its machines. In a large fleet, a region's machines are loaded on demand. */
 export function useRegion(zone: Zone | undefined): Zone | undefined {
   const isMissing = zone?.isRegion === true && zone.machines.length < zone.total - zone.counts.down;
   const path = isMissing ? zone.path : undefined;
-  const { value } = useAnswer(
-    async (stop) => (path === undefined ? undefined : api.zone(path, stop)),
+  const { value } = useQuery(
+    async (abortSignal) => (path === undefined ? undefined : api.zone(path, abortSignal)),
     [path],
-    { everyMs: 15_000 },
+    { intervalMs: 15_000 },
   );
   if (!zone || !value || value.path !== path) return zone;
   return {
     ...zone,
-    machines: withDoubts(value.rows.map((row) => machine(zone.path, row.attributes, row))),
+    machines: markDoubtful(value.rows.map((row) => runningMachine(zone.path, row.attributes, row))),
   };
 }

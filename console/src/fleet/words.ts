@@ -1,11 +1,11 @@
-// How the fleet is, in sentences.
+// Human-readable fleet status: the headline, issues and timeline entries.
 
 import type { Agent, Alarm, HistoryEvent } from "../answers";
-import { to, toMachine, toZone } from "../router";
-import { firstCode, list, sentence, type Piece, type Text, withCode } from "../text";
-import { clock, count, several } from "../units";
+import { pageUrl, machineUrl, zoneUrl } from "../router";
+import { firstCode, joinList, toSentence, type Segment, type Text, parseInlineCode } from "../text";
+import { formatClock, formatCount, pluralise } from "../units";
 import {
-  below,
+  childPath,
   byState,
   machinesOf,
   regionsOf,
@@ -15,136 +15,143 @@ import {
 } from "./model";
 import { displayName } from "./names";
 
-/** Kinds of marks. Each has its own shape. */
-export type Kind = State | "well" | "alarm" | "joined" | "left" | "restarted";
+/** The kinds of status icon. */
+export type StatusKind = State | "well" | "alarm" | "joined" | "left" | "restarted";
 
-/** Machines that failed at most this long one after the other probably have one cause. */
-const TOGETHER_MS = 10_000;
-/** Similar events at most this long one after the other are told in one sentence. */
-const SIMILAR_MS = 60_000;
+/** Failures at most this far apart probably share a cause. */
+const CORRELATION_WINDOW_MS = 10_000;
+/** Similar events at most this far apart are grouped. */
+const GROUPING_WINDOW_MS = 60_000;
 
-/** Tells in one sentence how the fleet is: the gravest that applies. */
-export function verdict(fleet: Zone, alarms: number, now: Date): { kind: Kind; says: string } {
-  const { total, counts, isTold } = fleet;
+/** Summarises the fleet's most severe condition in one sentence. */
+export function fleetHeadline(
+  fleet: Zone,
+  alarms: number,
+  now: Date,
+): { kind: StatusKind; label: string } {
+  const { total, counts, reportsFailures } = fleet;
   const { down, doubtful } = counts;
   if (down > 0) {
-    const failed = machinesOf(fleet).filter((it) => it.state === "down");
+    const failed = machinesOf(fleet).filter((machine) => machine.state === "down");
     const [only] = failed;
-    const be = down === 1 ? "is" : "are";
-    const subject = down === 1 && only ? displayName(only) : several(down, "machine");
-    const times = failed.flatMap((it) => it.since?.getTime() ?? []);
+    const verb = down === 1 ? "is" : "are";
+    const subject = down === 1 && only ? displayName(only) : pluralise(down, "machine");
+    const times = failed.flatMap((machine) => machine.since?.getTime() ?? []);
     if (!times.length || failed.length < down)
-      return { kind: "down", says: `${subject} ${be} down` };
+      return { kind: "down", label: `${subject} ${verb} down` };
     const [first, last] = [Math.min(...times), Math.max(...times)];
     const since =
-      last - first <= SIMILAR_MS
-        ? ` since ${clock(new Date(first), now)}`
-        : `, the last since ${clock(new Date(last), now)}`;
-    return { kind: "down", says: `${subject} ${be} down${since}` };
+      last - first <= GROUPING_WINDOW_MS
+        ? ` since ${formatClock(new Date(first), now)}`
+        : `, the last since ${formatClock(new Date(last), now)}`;
+    return { kind: "down", label: `${subject} ${verb} down${since}` };
   }
   if (doubtful > 0)
     return {
       kind: "doubtful",
-      says: `${several(doubtful, "machine")} ${doubtful === 1 ? "is" : "are"} doubtful`,
+      label: `${pluralise(doubtful, "machine")} ${doubtful === 1 ? "is" : "are"} doubtful`,
     };
   const up =
-    total === 1 ? "1 machine is up" : `${isTold ? "all " : ""}${several(total, "machine")} are up`;
-  if (alarms > 0) return { kind: "alarm", says: `${several(alarms, "alarm")}, ${up}` };
-  return { kind: "well", says: up.charAt(0).toUpperCase() + up.slice(1) };
+    total === 1
+      ? "1 machine is up"
+      : `${reportsFailures ? "all " : ""}${pluralise(total, "machine")} are up`;
+  if (alarms > 0) return { kind: "alarm", label: `${pluralise(alarms, "alarm")}, ${up}` };
+  return { kind: "well", label: up.charAt(0).toUpperCase() + up.slice(1) };
 }
 
-/** Something that a person should look at. */
-export interface Concern {
-  kind: Kind;
+/** A problem that needs an operator's attention. */
+export interface Issue {
+  kind: StatusKind;
   title: Text;
   /** The cause, or what to do. */
   remedy?: Text;
   /** A command that may help. */
   command?: string;
   since?: Date;
-  /** Where there is more about it, and what the link is called. */
-  more?: { href: string; says: string };
+  /** A link to details. */
+  link?: { href: string; label: string };
 }
 
-export const machineLink = (it: { name: string; zone: string }): Piece => ({
-  text: displayName(it),
-  href: toMachine(it),
+export const machineLink = (machine: { name: string; zone: string }): Segment => ({
+  text: displayName(machine),
+  href: machineUrl(machine),
 });
-export const zoneLink = (path: string): Piece => ({ text: path, href: toZone(path) });
+export const zoneLink = (path: string): Segment => ({ text: path, href: zoneUrl(path) });
 
-/** All concerns, the gravest first. */
-export function concerns(
+/** All issues, most severe first. */
+export function listIssues(
   fleet: Zone,
   alarms: readonly Alarm[],
   agent: Agent | undefined,
-): Concern[] {
+): Issue[] {
   const regions = regionsOf(fleet);
   return [
-    ...alarms.filter((it) => it.severe).map((it) => ofAlarm(it, agent)),
-    ...regions.flatMap(failures),
-    ...regions.flatMap(doubts),
-    ...alarms.filter((it) => !it.severe).map((it) => ofAlarm(it, agent)),
-    ...regions.flatMap((region) => alarmsElsewhere(region, agent, alarms.length > 0)),
+    ...alarms.filter((alarm) => alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
+    ...regions.flatMap(failureIssues),
+    ...regions.flatMap(doubtfulIssues),
+    ...alarms.filter((alarm) => !alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
+    ...regions.flatMap((region) => remoteAlarmIssues(region, agent, alarms.length > 0)),
   ];
 }
 
 /** The show button's text and link for some machines of a region. */
-function show(
+function showLink(
   machines: readonly Machine[],
   zone: string,
   state: State,
-): { href: string; says: string } {
+): { href: string; label: string } {
   const [only] = machines;
-  if (machines.length === 1 && only) return { href: toMachine(only), says: "Show" };
+  if (machines.length === 1 && only) return { href: machineUrl(only), label: "Show" };
   return {
-    href: to("machines", [], { zone, state }),
-    says: machines.length === 2 ? "Show both" : "Show all",
+    href: pageUrl("machines", [], { zone, state }),
+    label: machines.length === 2 ? "Show both" : "Show all",
   };
 }
 
-function failures(region: Zone): Concern[] {
+function failureIssues(region: Zone): Issue[] {
   const failed = region.machines
-    .filter((it) => it.state === "down")
+    .filter((machine) => machine.state === "down")
     .sort((a, b) => (b.since?.getTime() ?? 0) - (a.since?.getTime() ?? 0));
   const groups: Machine[][] = [];
   for (const machine of failed) {
     const group = groups.at(-1);
     const next = group?.at(-1)?.since?.getTime() ?? Infinity;
-    if (group && next - (machine.since?.getTime() ?? 0) <= TOGETHER_MS) group.push(machine);
+    if (group && next - (machine.since?.getTime() ?? 0) <= CORRELATION_WINDOW_MS)
+      group.push(machine);
     else groups.push([machine]);
   }
-  const known = groups.map((group): Concern => {
+  const named = groups.map((group): Issue => {
     const [first, last] = [group.at(-1)?.since, group[0]?.since];
-    const many = group.length > 1;
+    const isPlural = group.length > 1;
     const port = portOf(group[0]);
-    const checks = `${many ? "Do they" : "Does it"} run? Does UDP port${port ? ` ${port}` : ""} get through?`;
+    const checks = `${isPlural ? "Do they" : "Does it"} run? Does UDP port${port ? ` ${port}` : ""} get through?`;
     const seconds =
       first && last ? Math.max(1, Math.ceil((last.getTime() - first.getTime()) / 1000)) : 0;
     return {
       kind: "down",
       title: [
-        ...list([...group].sort(byState).map(machineLink)),
+        ...joinList([...group].sort(byState).map(machineLink)),
         " in ",
         zoneLink(region.path),
-        many ? " are down" : " is down",
+        isPlural ? " are down" : " is down",
       ],
       remedy: [
-        many
+        isPlural
           ? `They stopped within ${seconds}\u00a0s of each other. ${checks}`
           : `No machine hears it. ${checks}`,
       ],
       ...(last && { since: last }),
-      more: show(group, region.path, "down"),
+      link: showLink(group, region.path, "down"),
     };
   });
   const unnamed = region.counts.down - failed.length;
-  if (unnamed <= 0) return known;
+  if (unnamed <= 0) return named;
   return [
-    ...known,
+    ...named,
     {
       kind: "down",
       title: [
-        `${several(unnamed, "machine")} in `,
+        `${pluralise(unnamed, "machine")} in `,
         zoneLink(region.path),
         unnamed === 1 ? " is down" : " are down",
       ],
@@ -153,7 +160,7 @@ function failures(region: Zone): Concern[] {
           ? "Its region's agents know which one."
           : "Their region's agents know which ones.",
       ],
-      more: { href: toZone(region.path), says: "Show" },
+      link: { href: zoneUrl(region.path), label: "Show" },
     },
   ];
 }
@@ -165,97 +172,96 @@ export function portOf(machine: Machine | undefined): string | undefined {
   return typeof first === "string" ? /:(\d+)$/.exec(first)?.[1] : undefined;
 }
 
-function doubts(region: Zone): Concern[] {
+function doubtfulIssues(region: Zone): Issue[] {
   return region.machines
-    .filter((it) => it.state === "doubtful")
+    .filter((machine) => machine.state === "doubtful")
     .map((machine) => ({
       kind: "doubtful",
       title: [machineLink(machine), " in ", zoneLink(region.path), " is doubtful"],
-      remedy: [sentence(witnesses(machine))],
-      more: show([machine], region.path, "doubtful"),
+      remedy: [toSentence(describeSuspicion(machine))],
+      link: showLink([machine], region.path, "doubtful"),
     }));
 }
 
 /** `3 machines do not hear it`. */
-export function witnesses({ unheardBy }: Machine): string {
-  return `${several(unheardBy.length, "machine")} ${unheardBy.length === 1 ? "does" : "do"} not hear it`;
+export function describeSuspicion({ suspectedBy }: Machine): string {
+  return `${pluralise(suspectedBy.length, "machine")} ${suspectedBy.length === 1 ? "does" : "do"} not hear it`;
 }
 
-/** The first part of an alarm's text, without what follows from it. */
-export function brief(says: string): string {
-  return says.split(/, so |: /)[0] ?? says;
+/** The first clause of an alarm's message, without the consequences. */
+export function alarmTitle(message: string): string {
+  return message.split(/, so |: /)[0] ?? message;
 }
 
-/** The concern behind an alarm of the agent that serves the page. */
-export function ofAlarm(alarm: Alarm, agent: Agent | undefined): Concern {
-  const remedy = withCode(sentence(alarm.advice));
+/** Converts an alarm of the local agent to an issue. */
+export function alarmIssue(alarm: Alarm, agent: Agent | undefined): Issue {
+  const remedy = parseInlineCode(toSentence(alarm.advice));
   const command = firstCode(remedy);
   return {
     kind: "alarm",
     title: agent
-      ? [machineLink({ name: agent.name, zone: agent.region }), `: ${brief(alarm.says)}`]
-      : [sentence(brief(alarm.says)).replace(/\.$/, "")],
+      ? [machineLink({ name: agent.name, zone: agent.region }), `: ${alarmTitle(alarm.says)}`]
+      : [toSentence(alarmTitle(alarm.says)).replace(/\.$/, "")],
     remedy,
     since: new Date(alarm.since),
     ...(command !== undefined && { command }),
   };
 }
 
-/**
- * Alarms of other agents, of which only the number is known. The agent's own ones are told in full.
- */
-function alarmsElsewhere(region: Zone, agent: Agent | undefined, hasOwn: boolean): Concern[] {
-  const number = region.alarms - (hasOwn && region.path === agent?.region ? 1 : 0);
-  if (number <= 0) return [];
+/** Alarms of other agents, known only by count. The local agent's are listed separately. */
+function remoteAlarmIssues(region: Zone, agent: Agent | undefined, hasOwn: boolean): Issue[] {
+  const total = region.alarms - (hasOwn && region.path === agent?.region ? 1 : 0);
+  if (total <= 0) return [];
   return [
     {
       kind: "alarm",
       title: [
-        `${several(number, "machine")} in `,
+        `${pluralise(total, "machine")} in `,
         zoneLink(region.path),
-        number === 1 ? " has an alarm" : " have alarms",
+        total === 1 ? " has an alarm" : " have alarms",
       ],
       remedy: [{ code: "spinglass doctor" }, " there shows the cause."],
-      more: { href: toZone(region.path), says: "Show" },
+      link: { href: zoneUrl(region.path), label: "Show" },
     },
   ];
 }
 
-/** An entry of the log, as it is read. */
-export interface Entry {
+/** A log entry, formatted for display. */
+export interface TimelineEntry {
   at: Date;
-  kind: Kind;
+  kind: StatusKind;
   title: Text;
   detail?: string;
   /** Where it happened. */
   zone: string;
 }
 
-/**
- * Turns events, the oldest first, into entries, the newest first. Similar ones of one time become
- * one entry.
- */
-export function entries(events: readonly HistoryEvent[]): Entry[] {
+/** Converts events (oldest first) to entries (newest first), grouping bursts of similar events. */
+export function timelineEntries(events: readonly HistoryEvent[]): TimelineEntry[] {
   const groups: HistoryEvent[][] = [];
   const latest = new Map<string, HistoryEvent[]>();
   for (const event of events) {
-    const like = [event.kind, event.zone, ONE_BY_ONE.has(event.kind) ? event.name : ""].join("\n");
-    const group = latest.get(like);
+    const groupKey = [
+      event.kind,
+      event.zone,
+      GROUPED_BY_NAME.has(event.kind) ? event.name : "",
+    ].join("\n");
+    const group = latest.get(groupKey);
     const last = group?.at(-1);
-    if (group && last && Date.parse(event.at) - Date.parse(last.at) <= SIMILAR_MS) {
+    if (group && last && Date.parse(event.at) - Date.parse(last.at) <= GROUPING_WINDOW_MS) {
       group.push(event);
     } else {
-      const begun = [event];
-      latest.set(like, begun);
-      groups.push(begun);
+      const newGroup = [event];
+      latest.set(groupKey, newGroup);
+      groups.push(newGroup);
     }
   }
   return groups
-    .flatMap((group) => entry(group) ?? [])
+    .flatMap((group) => toEntry(group) ?? [])
     .sort((a, b) => b.at.getTime() - a.at.getTime());
 }
 
-const ONE_BY_ONE: ReadonlySet<HistoryEvent["kind"]> = new Set([
+const GROUPED_BY_NAME: ReadonlySet<HistoryEvent["kind"]> = new Set([
   "alarm",
   "alarm_over",
   "equivocated",
@@ -264,59 +270,68 @@ const ONE_BY_ONE: ReadonlySet<HistoryEvent["kind"]> = new Set([
   "shrank",
 ]);
 
-function entry(group: readonly HistoryEvent[]): Entry | undefined {
+function toEntry(group: readonly HistoryEvent[]): TimelineEntry | undefined {
   const [first] = group;
   const last = group.at(-1);
   if (!first || !last) return undefined;
   const { zone, name, kind } = last;
   // One machine may have several events.
-  const machines = [...new Map(group.map((it) => [it.name, it])).values()];
-  const many = machines.length > 1;
-  const who: Text =
-    machines.length > 3 ? [several(machines.length, "machine")] : list(machines.map(machineLink));
-  const there: Text = [" in ", zoneLink(zone)];
-  const details = new Set(group.map((it) => it.detail ?? ""));
+  const machines = [...new Map(group.map((event) => [event.name, event])).values()];
+  const isPlural = machines.length > 1;
+  const subject: Text =
+    machines.length > 3
+      ? [pluralise(machines.length, "machine")]
+      : joinList(machines.map(machineLink));
+  const inZone: Text = [" in ", zoneLink(zone)];
+  const details = new Set(group.map((event) => event.detail ?? ""));
   const detail =
-    details.size === 1 && last.detail ? sentence(last.detail).replace(/\.$/, "") : undefined;
-  const bare = (mark: Kind, title: Text, at = zone): Entry => ({
+    details.size === 1 && last.detail ? toSentence(last.detail).replace(/\.$/, "") : undefined;
+  const baseEntry = (mark: StatusKind, title: Text, entryZone = zone): TimelineEntry => ({
     at: new Date(last.at),
     kind: mark,
     title,
-    zone: at,
+    zone: entryZone,
   });
-  const make = (mark: Kind, title: Text): Entry => ({
-    ...bare(mark, title),
+  const detailedEntry = (mark: StatusKind, title: Text): TimelineEntry => ({
+    ...baseEntry(mark, title),
     ...(detail !== undefined && { detail }),
   });
   switch (kind) {
     case "failed":
-      return make("down", [...who, ...there, " failed"]);
+      return detailedEntry("down", [...subject, ...inZone, " failed"]);
     case "doubtful":
-      return make("doubtful", [...who, ...there, many ? " are doubtful" : " is doubtful"]);
+      return detailedEntry("doubtful", [
+        ...subject,
+        ...inZone,
+        isPlural ? " are doubtful" : " is doubtful",
+      ]);
     case "joined":
-      return make("joined", [...who, " joined ", zoneLink(zone)]);
+      return detailedEntry("joined", [...subject, " joined ", zoneLink(zone)]);
     case "left":
-      return make("left", [...who, " left ", zoneLink(zone)]);
+      return detailedEntry("left", [...subject, " left ", zoneLink(zone)]);
     case "restarted":
-      return make("restarted", [...who, ...there, " restarted"]);
+      return detailedEntry("restarted", [...subject, ...inZone, " restarted"]);
     case "equivocated":
-      return make("alarm", [...who, ...there, " signed contradictions, and is ignored"]);
+      return detailedEntry("alarm", [
+        ...subject,
+        ...inZone,
+        " signed contradictions, and is ignored",
+      ]);
     case "false_summary":
-      return make("alarm", [...who, " sent a false summary of ", zoneLink(zone)]);
+      return detailedEntry("alarm", [...subject, " sent a false summary of ", zoneLink(zone)]);
     case "alarm":
-      return bare("alarm", ["Alarm at ", ...who, `: ${brief(last.detail ?? "")}`]);
+      return baseEntry("alarm", ["Alarm at ", ...subject, `: ${alarmTitle(last.detail ?? "")}`]);
     case "alarm_over":
-      return bare("up", ["No longer at ", ...who, `: ${brief(last.detail ?? "")}`]);
+      return baseEntry("up", ["No longer at ", ...subject, `: ${alarmTitle(last.detail ?? "")}`]);
     case "grew":
     case "shrank": {
-      const path = name.startsWith("/") ? name : below(zone, name);
-      const number = group.reduce((sum, it) => sum + (Number(it.detail) || 0), 0);
-      const machinesThere = `${count(number)} ${number === 1 ? "machine" : "machines"}`;
-      if (kind === "grew")
-        return bare("joined", [`${machinesThere} joined `, zoneLink(path)], path);
-      return bare(
+      const path = name.startsWith("/") ? name : childPath(zone, name);
+      const total = group.reduce((sum, event) => sum + (Number(event.detail) || 0), 0);
+      const amount = `${formatCount(total)} ${total === 1 ? "machine" : "machines"}`;
+      if (kind === "grew") return baseEntry("joined", [`${amount} joined `, zoneLink(path)], path);
+      return baseEntry(
         "left",
-        [`${machinesThere} ${number === 1 ? "is" : "are"} gone from `, zoneLink(path)],
+        [`${amount} ${total === 1 ? "is" : "are"} gone from `, zoneLink(path)],
         path,
       );
     }

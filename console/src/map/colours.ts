@@ -1,118 +1,124 @@
 // The colours of the map: by health, or by an attribute of machines.
 
-import { loadOf, machinesOf, number, versionOf, type Machine, type Zone } from "../fleet/model";
-import { count, percent, shown } from "../units";
+import { loadOf, machinesOf, asNumber, versionOf, type Machine, type Zone } from "../fleet/model";
+import { formatCount, formatPercent, formatValue } from "../units";
 
 /** Classes in map.css. `none`: the value is not known. */
 export type Colour = "up" | "doubtful" | "down" | "h0" | "h1" | "h2" | "h3" | "h4" | "none";
 
 export interface Scale {
-  of: (machine: Machine) => Colour;
+  machineColour: (machine: Machine) => Colour;
   /** The colour of a whole zone, if its machines are not loaded or too small to be seen. */
-  ofZone: (zone: Zone) => Colour;
-  /** A zone's value, which stands beside its name. */
-  says: (zone: Zone) => string | undefined;
-  /** Steps from a lowest to a highest value, or a colour for each value. */
-  legend: { from: string; to: string } | { colour: Colour; says: string }[];
+  zoneColour: (zone: Zone) => Colour;
+  /** The value displayed next to a zone's name. */
+  valueLabel: (zone: Zone) => string | undefined;
+  /** A gradient from minimum to maximum, or a colour for each category. */
+  legend: { from: string; to: string } | { colour: Colour; label: string }[];
 }
 
 const HEAT = ["h0", "h1", "h2", "h3", "h4"] as const;
-/** The most frequent values have colours of their own; these differ most from one another. */
+/** The most distinguishable colours, assigned to the most frequent values. */
 const DISTINCT = ["h1", "h4", "h2", "h3"] as const;
 
 const HEALTH: Scale = {
-  of: (machine) => machine.state,
-  ofZone: () => "up",
-  says: () => undefined,
+  machineColour: (machine) => machine.state,
+  zoneColour: () => "up",
+  valueLabel: () => undefined,
   legend: [
-    { colour: "up", says: "Up" },
-    { colour: "doubtful", says: "Doubtful" },
-    { colour: "down", says: "Down" },
+    { colour: "up", label: "Up" },
+    { colour: "doubtful", label: "Doubtful" },
+    { colour: "down", label: "Down" },
   ],
 };
 
 /** Colours by `health`, `load`, `memory`, `version` or the name of an attribute. */
-export function scale(by: string, fleet: Zone): Scale {
-  if (by === "health") return HEALTH;
-  if (by === "load") return share(loadOf, (zone) => zone.load);
-  if (by === "memory")
-    return share(
-      (it) => number(it.attributes.memory_used),
+export function colourScale(colourBy: string, fleet: Zone): Scale {
+  if (colourBy === "health") return HEALTH;
+  if (colourBy === "load") return ratioScale(loadOf, (zone) => zone.load);
+  if (colourBy === "memory")
+    return ratioScale(
+      (machine) => asNumber(machine.attributes.memory_used),
       (zone) => zone.memoryUsed,
     );
-  const valueOf = by === "version" ? versionOf : (it: Machine) => it.attributes[by];
-  const values = machinesOf(fleet).flatMap((it) => valueOf(it) ?? []);
-  if (values.length && values.every((it) => typeof it === "number"))
-    return range(values, (it) => number(it.attributes[by]));
-  return categories(values.map(shown), (it) => shown(valueOf(it)));
+  const valueOf =
+    colourBy === "version" ? versionOf : (machine: Machine) => machine.attributes[colourBy];
+  const values = machinesOf(fleet).flatMap((machine) => valueOf(machine) ?? []);
+  if (values.length && values.every((item) => typeof item === "number"))
+    return rangeScale(values, (machine) => asNumber(machine.attributes[colourBy]));
+  return categoryScale(values.map(formatValue), (machine) => formatValue(valueOf(machine)));
 }
 
-/** A number from 0 to 1. */
-function share(
-  of: (machine: Machine) => number | undefined,
-  ofZone: (zone: Zone) => number | undefined,
+/** A scale for values from 0 to 1. */
+function ratioScale(
+  getValue: (machine: Machine) => number | undefined,
+  getZoneValue: (zone: Zone) => number | undefined,
 ): Scale {
   const step = (value: number | undefined): Colour =>
     value === undefined
       ? "none"
       : (HEAT[Math.min(4, Math.max(0, Math.floor(5 * value)))] ?? "none");
   const mean = (zone: Zone): number | undefined => {
-    const known = machinesOf(zone).flatMap((it) => of(it) ?? []);
+    const values = machinesOf(zone).flatMap((machine) => getValue(machine) ?? []);
     return (
-      ofZone(zone)
-      ?? (known.length ? known.reduce((sum, it) => sum + it, 0) / known.length : undefined)
+      getZoneValue(zone)
+      ?? (values.length ? values.reduce((sum, value) => sum + value, 0) / values.length : undefined)
     );
   };
   return {
-    of: (machine) => step(of(machine)),
-    ofZone: (zone) => step(mean(zone)),
-    says: (zone) => {
+    machineColour: (machine) => step(getValue(machine)),
+    zoneColour: (zone) => step(mean(zone)),
+    valueLabel: (zone) => {
       const value = mean(zone);
-      return value === undefined ? undefined : percent(value);
+      return value === undefined ? undefined : formatPercent(value);
     },
-    legend: { from: percent(0), to: percent(1) },
+    legend: { from: formatPercent(0), to: formatPercent(1) },
   };
 }
 
-function range(values: readonly number[], of: (machine: Machine) => number | undefined): Scale {
-  const [least, most] = values.reduce(
-    ([a, b], it) => [Math.min(a, it), Math.max(b, it)],
+function rangeScale(
+  values: readonly number[],
+  getValue: (machine: Machine) => number | undefined,
+): Scale {
+  const [min, max] = values.reduce(
+    ([a, b], value) => [Math.min(a, value), Math.max(b, value)],
     [Infinity, -Infinity],
   );
-  const of01 = (machine: Machine): number | undefined => {
-    const value = of(machine);
-    return value === undefined ? undefined : (value - least) / (most - least || 1);
+  const normalise = (machine: Machine): number | undefined => {
+    const value = getValue(machine);
+    return value === undefined ? undefined : (value - min) / (max - min || 1);
   };
   return {
-    ...share(of01, () => undefined),
-    says: () => undefined,
-    legend: { from: count(least), to: count(most) },
+    ...ratioScale(normalise, () => undefined),
+    valueLabel: () => undefined,
+    legend: { from: formatCount(min), to: formatCount(max) },
   };
 }
 
-function categories(values: readonly string[], of: (machine: Machine) => string): Scale {
-  const numbers = new Map<string, number>();
-  for (const value of values) numbers.set(value, (numbers.get(value) ?? 0) + 1);
-  const sorted = [...numbers].sort(([a, x], [b, y]) => y - x || a.localeCompare(b));
+function categoryScale(values: readonly string[], getValue: (machine: Machine) => string): Scale {
+  const counts = new Map<string, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  const sorted = [...counts].sort(([a, x], [b, y]) => y - x || a.localeCompare(b));
   const colours = new Map<string, Colour>(
-    sorted.slice(0, DISTINCT.length).map(([value], at) => [value, DISTINCT[at] ?? "none"]),
+    sorted.slice(0, DISTINCT.length).map(([value], index) => [value, DISTINCT[index] ?? "none"]),
   );
-  const others = sorted.slice(DISTINCT.length).reduce((sum, [, number]) => sum + number, 0);
+  const others = sorted
+    .slice(DISTINCT.length)
+    .reduce((sum, [, occurrences]) => sum + occurrences, 0);
   const colourOf = (value: string): Colour =>
     value === "" ? "none" : (colours.get(value) ?? "h0");
   return {
-    of: (machine) => colourOf(of(machine)),
-    ofZone: (zone) => {
+    machineColour: (machine) => colourOf(getValue(machine)),
+    zoneColour: (zone) => {
       const [first] = machinesOf(zone);
-      return first ? colourOf(of(first)) : "none";
+      return first ? colourOf(getValue(first)) : "none";
     },
-    says: () => undefined,
+    valueLabel: () => undefined,
     legend: [
       ...[...colours].map(([value, colour]) => ({
         colour,
-        says: `${value}: ${count(numbers.get(value) ?? 0)}`,
+        label: `${value}: ${formatCount(counts.get(value) ?? 0)}`,
       })),
-      ...(others ? [{ colour: "h0" as const, says: `Others: ${count(others)}` }] : []),
+      ...(others ? [{ colour: "h0" as const, label: `Others: ${formatCount(others)}` }] : []),
     ],
   };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Zone } from "../fleet/model";
-import { place, squarify, type Box } from "./layout";
+import { layoutZones, squarify, type Box } from "./layout";
 
 const BOX: Box = { x: 0, y: 0, width: 600, height: 400 };
 
@@ -15,14 +15,14 @@ function zone(path: string, total: number, zones: Zone[] = []): Zone {
     machines: [],
     alarms: 0,
     counts: { up: total, doubtful: 0, down: 0 },
-    isTold: true,
+    reportsFailures: true,
   };
 }
 
 test("areas are proportional, and fill the box without overlaps", () => {
   const sizes = [6, 6, 4, 3, 2, 2, 1, 0];
-  const placed = squarify(sizes, (it) => it, BOX);
-  assert.equal(placed.length, 7, "nothing has no place");
+  const placed = squarify(sizes, (value) => value, BOX);
+  assert.equal(placed.length, 7, "empty items are omitted");
   for (const {
     item,
     box: { x, y, width, height },
@@ -38,9 +38,9 @@ test("zones have headings, regions directly below the root have none", () => {
     zone("/eu", 20, [zone("/eu/paris", 12), zone("/eu/milan", 8)]),
     zone("/usa", 10),
   ]);
-  const groups = place(root, 600, 400);
+  const groups = layoutZones(root, 600, 400);
   assert.deepEqual(
-    groups.map((it) => [it.zone?.path, it.tiles.length]),
+    groups.map((group) => [group.zone?.path, group.tiles.length]),
     [
       ["/eu", 2],
       [undefined, 1],
@@ -48,11 +48,11 @@ test("zones have headings, regions directly below the root have none", () => {
   );
 });
 
-test("tiles too small to be seen are joined", () => {
-  const many = Array.from({ length: 12 }, (_, at) => zone(`/eu/r${at}`, 1));
-  const [group] = place(zone("/eu", 5012, [zone("/eu/large", 5000), ...many]), 600, 400);
+test("tiles too small to display are merged", () => {
+  const many = Array.from({ length: 12 }, (_, index) => zone(`/eu/r${index}`, 1));
+  const [group] = layoutZones(zone("/eu", 5012, [zone("/eu/large", 5000), ...many]), 600, 400);
   assert.deepEqual(
-    group?.tiles.map((it) => it.zones.length),
+    group?.tiles.map((tile) => tile.zones.length),
     [1, 12],
   );
 });

@@ -1,4 +1,4 @@
-// Places zones in a rectangle, as a treemap: their areas are proportional to their machines.
+// Treemap layout: each zone's area is proportional to its machine count.
 
 import type { Zone } from "../fleet/model";
 
@@ -15,25 +15,27 @@ export function squarify<T>(
   sizeOf: (item: T) => number,
   box: Box,
 ): { item: T; box: Box }[] {
-  const sorted = items.filter((it) => sizeOf(it) > 0).sort((a, b) => sizeOf(b) - sizeOf(a));
-  const total = sorted.reduce((sum, it) => sum + sizeOf(it), 0);
+  const sorted = items
+    .filter((nonNullable) => sizeOf(nonNullable) > 0)
+    .sort((a, b) => sizeOf(b) - sizeOf(a));
+  const total = sorted.reduce((sum, nonNullable) => sum + sizeOf(nonNullable), 0);
   const scale = (box.width * box.height) / total;
   const placed: { item: T; box: Box }[] = [];
   let { x, y, width, height } = box;
-  for (let at = 0; at < sorted.length;) {
+  for (let start = 0; start < sorted.length;) {
     const side = Math.min(width, height);
-    // Takes items into a row along the shorter side, as long as that makes them more square.
-    let [end, area, worst] = [at, 0, Infinity];
+    // Add items to a row along the shorter side while that improves the aspect ratio.
+    let [end, area, worst] = [start, 0, Infinity];
     while (end < sorted.length) {
       const next = area + scale * sizeOf(sorted[end] as T);
-      const [most, least] = [scale * sizeOf(sorted[at] as T), scale * sizeOf(sorted[end] as T)];
-      const ratio = Math.max((side ** 2 * most) / next ** 2, next ** 2 / (side ** 2 * least));
+      const [max, min] = [scale * sizeOf(sorted[start] as T), scale * sizeOf(sorted[end] as T)];
+      const ratio = Math.max((side ** 2 * max) / next ** 2, next ** 2 / (side ** 2 * min));
       if (ratio > worst) break;
       [end, area, worst] = [end + 1, next, ratio];
     }
     const depth = area / side;
     let along = 0;
-    for (const item of sorted.slice(at, end)) {
+    for (const item of sorted.slice(start, end)) {
       const length = (scale * sizeOf(item)) / depth;
       placed.push({
         item,
@@ -46,12 +48,12 @@ export function squarify<T>(
     }
     if (width >= height) [x, width] = [x + depth, width - depth];
     else [y, height] = [y + depth, height - depth];
-    at = end;
+    start = end;
   }
   return placed;
 }
 
-/** One or, if they are too small to be seen alone, several neighbours. */
+/** One zone, or several siblings that are too small to display individually. */
 export interface Tile {
   zones: readonly [Zone, ...Zone[]];
   box: Box;
@@ -67,39 +69,43 @@ export interface Group {
 
 const GROUP_GAP = 8;
 const TILE_GAP = 4;
-export const HEADING = 18;
+export const HEADING_HEIGHT = 18;
 /** A tile must be at least this wide and high. */
 const TILE_MIN = 24;
 
-const sizeOf = (it: Zone): number => it.total;
+const sizeOf = (zone: Zone): number => zone.total;
 
-/** Places the zones below one, and the zones below those. */
-export function place(zone: Zone, width: number, height: number): Group[] {
+/** Lays out a zone's children and grandchildren. */
+export function layoutZones(zone: Zone, width: number, height: number): Group[] {
   const box = { x: 0, y: 0, width, height };
   const children = zone.zones.length ? zone.zones : [zone];
-  if (children.every((it) => !it.zones.length)) return [{ box, tiles: tiles(children, box) }];
-  const wide = { ...box, width: width + GROUP_GAP, height: height + GROUP_GAP };
-  return squarify(children, sizeOf, wide).map(({ item, box: outer }) => {
+  if (children.every((item) => !item.zones.length))
+    return [{ box, tiles: layoutTiles(children, box) }];
+  const padded = { ...box, width: width + GROUP_GAP, height: height + GROUP_GAP };
+  return squarify(children, sizeOf, padded).map(({ item, box: outer }) => {
     const inner = { ...outer, width: outer.width - GROUP_GAP, height: outer.height - GROUP_GAP };
     // A region directly below has no zones of its own.
     if (!item.zones.length) return { box: inner, tiles: [{ zones: [item], box: inner }] };
-    const below = { ...inner, y: inner.y + HEADING, height: inner.height - HEADING };
-    return { zone: item, box: inner, tiles: tiles(item.zones, below) };
+    const below = { ...inner, y: inner.y + HEADING_HEIGHT, height: inner.height - HEADING_HEIGHT };
+    return { zone: item, box: inner, tiles: layoutTiles(item.zones, below) };
   });
 }
 
-function tiles(zones: readonly Zone[], box: Box): Tile[] {
-  const wide = { ...box, width: box.width + TILE_GAP, height: box.height + TILE_GAP };
-  const placed = (groups: readonly (readonly [Zone, ...Zone[]])[]): Tile[] =>
-    squarify(groups, (group) => group.reduce((sum, it) => sum + it.total, 0), wide).map(
+function layoutTiles(zones: readonly Zone[], box: Box): Tile[] {
+  const padded = { ...box, width: box.width + TILE_GAP, height: box.height + TILE_GAP };
+  const layoutGroups = (groups: readonly (readonly [Zone, ...Zone[]])[]): Tile[] =>
+    squarify(groups, (group) => group.reduce((sum, zone) => sum + zone.total, 0), padded).map(
       ({ item, box: outer }) => ({
         zones: item,
         box: { ...outer, width: outer.width - TILE_GAP, height: outer.height - TILE_GAP },
       }),
     );
-  const single = placed(zones.map((it) => [it]));
+  const single = layoutGroups(zones.map((zone) => [zone]));
   const isSmall = ({ box: { width, height } }: Tile): boolean => Math.min(width, height) < TILE_MIN;
-  const [first, ...rest] = single.filter(isSmall).map((it) => it.zones[0]);
+  const [first, ...rest] = single.filter(isSmall).map((tile) => tile.zones[0]);
   if (!first || !rest.length) return single;
-  return placed([...single.filter((it) => !isSmall(it)).map((it) => it.zones), [first, ...rest]]);
+  return layoutGroups([
+    ...single.filter((tile) => !isSmall(tile)).map((tile) => tile.zones),
+    [first, ...rest],
+  ]);
 }

@@ -1,34 +1,34 @@
-// A region from inside: a small card for each machine.
+// The map of one region: a small card for each machine.
 
 import { displayName } from "../fleet/names";
 import { byName } from "../formats";
 import type { VNode } from "preact";
 import { byState, loadOf, type Machine, type Zone } from "../fleet/model";
 import { moveFocus } from "../keys";
-import { to, toMachine } from "../router";
-import { clock, percent, several } from "../units";
-import { StateMark } from "../components/mark";
+import { pageUrl, machineUrl } from "../router";
+import { formatClock, formatPercent, pluralise } from "../units";
+import { StatusIcon } from "../components/mark";
 import { Meter } from "../components/meter";
 import "./machines.css";
 
-/** More cards than this help nobody to find a machine: the table does. */
+/** Beyond this many cards, the table is the better way to find a machine. */
 const CARDS_MAX = 300;
 
 export function RegionMap({ zone }: { zone: Zone }): VNode {
-  // If not all fit, those with troubles are shown for sure.
-  const shown = [...zone.machines]
+  // Unhealthy machines take priority if not all fit.
+  const visible = [...zone.machines]
     .sort(byState)
     .slice(0, CARDS_MAX)
     .sort((a, b) => byName(displayName(a), displayName(b)));
-  const rest = zone.total - shown.length;
+  const rest = zone.total - visible.length;
   return (
     <div class="region-map" onKeyDown={(event) => moveFocus(event, "a")}>
-      {shown.map((machine) => (
+      {visible.map((machine) => (
         <Cell key={machine.member ?? machine.name} machine={machine} />
       ))}
       {rest > 0 && (
-        <a class="rest" href={to("machines", [], { zone: zone.path })}>
-          {several(rest, "more machine")}
+        <a class="rest" href={pageUrl("machines", [], { zone: zone.path })}>
+          {pluralise(rest, "more machine")}
         </a>
       )}
     </div>
@@ -40,16 +40,16 @@ function Cell({ machine }: { machine: Machine }): VNode {
   const name = displayName(machine);
   const load = loadOf(machine);
   return (
-    <a class={state} href={toMachine(machine)} title={name}>
+    <a class={state} href={machineUrl(machine)} title={name}>
       <span>
-        <StateMark kind={state} size={12} label={state} /> <b class="cut">{name}</b>
+        <StatusIcon kind={state} size={12} label={state} /> <b class="cut">{name}</b>
       </span>
       {state === "down" ? (
-        <strong>{since ? `since ${clock(since)}` : "down"}</strong>
+        <strong>{since ? `since ${formatClock(since)}` : "down"}</strong>
       ) : (
         load !== undefined && (
           <>
-            <small>{percent(load)} load</small>
+            <small>{formatPercent(load)} load</small>
             <Meter value={load} />
           </>
         )

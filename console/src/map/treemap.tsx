@@ -1,28 +1,28 @@
-// The map of the fleet: zones as tiles, machines as squares. A click goes into a zone.
+// The fleet map: zones as tiles, machines as squares. Clicking a zone zooms in.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Zone } from "../fleet/model";
 import { moveFocus } from "../keys";
-import { toZone } from "../router";
-import { count, several } from "../units";
-import { scale } from "./colours";
-import { HEADING, type Box, type Tile, place } from "./layout";
-import { draw, room } from "./squares";
+import { zoneUrl } from "../router";
+import { formatCount, pluralise } from "../units";
+import { colourScale } from "./colours";
+import { HEADING_HEIGHT, type Box, type Tile, layoutZones } from "./layout";
+import { draw, contentBox } from "./squares";
 import "./map.css";
 
 interface Props {
   /** The zone that fills the map. */
   zone: Zone;
-  /** What gives the colour: `health`, `load`, `memory`, `version` or an attribute. */
-  by: string;
+  /** What to colour by: `health`, `load`, `memory`, `version` or an attribute. */
+  colourBy: string;
   /** The path of a zone to outline. */
-  pointed?: string | undefined;
+  highlighted?: string | undefined;
 }
 
-const NARROW = 600;
-/** The average width of a letter, to see whether a name fits. */
-const LETTER = 6.5;
+const NARROW_WIDTH = 600;
+/** The average character width, to estimate whether a name fits. */
+const CHAR_WIDTH = 6.5;
 
 /** Measures an element, now and when it changes. */
 function useWidth(): [{ current: HTMLDivElement | null }, number] {
@@ -40,9 +40,10 @@ function useWidth(): [{ current: HTMLDivElement | null }, number] {
   return [element, width];
 }
 
-export function Treemap({ zone, by, pointed }: Props): VNode {
+export function Treemap({ zone, colourBy, highlighted }: Props): VNode {
   const [element, width] = useWidth();
-  const height = width < NARROW ? 560 : Math.min(640, Math.max(404, Math.round(0.42 * width)));
+  const height =
+    width < NARROW_WIDTH ? 560 : Math.min(640, Math.max(404, Math.round(0.42 * width)));
   return (
     <div
       class="map"
@@ -50,37 +51,45 @@ export function Treemap({ zone, by, pointed }: Props): VNode {
       style={{ height: `${height}px` }}
       onKeyDown={(event) => moveFocus(event, "a")}
     >
-      {width > 0 && <Drawn zone={zone} by={by} pointed={pointed} width={width} height={height} />}
+      {width > 0 && (
+        <Tiles
+          zone={zone}
+          colourBy={colourBy}
+          highlighted={highlighted}
+          width={width}
+          height={height}
+        />
+      )}
     </div>
   );
 }
 
-/** A tile's label: its room, and whether it stands beside the squares, as in flat tiles. */
+/** The width of a tile's label, and whether it sits beside the squares, as in flat tiles. */
 function labelOf({ zones: [zone, ...others], box: { width, height } }: Tile): {
   width: number;
   isBeside: boolean;
 } {
-  const name = (others.length ? 6 : zone.name.length) * LETTER;
-  const isWell = !zone.counts.down && !zone.counts.doubtful;
+  const name = (others.length ? 6 : zone.name.length) * CHAR_WIDTH;
+  const isHealthy = !zone.counts.down && !zone.counts.doubtful;
   if (height <= 27 || width < 34) return { width: 0, isBeside: false };
-  const isBeside = height < 48 && width > name + 95 && isWell;
+  const isBeside = height < 48 && width > name + 95 && isHealthy;
   return { width: isBeside ? name + 42 : Math.min(name, width), isBeside };
 }
 
-function Drawn({
+function Tiles({
   zone,
-  by,
-  pointed,
+  colourBy,
+  highlighted,
   width,
   height,
 }: Props & { width: number; height: number }): VNode {
-  const colours = useMemo(() => scale(by, zone), [by, zone]);
-  const groups = useMemo(() => place(zone, width, height), [zone, width, height]);
+  const colours = useMemo(() => colourScale(colourBy, zone), [colourBy, zone]);
+  const groups = useMemo(() => layoutZones(zone, width, height), [zone, width, height]);
   const { tiles, drawing } = useMemo(() => {
     const all = groups.flatMap((group) =>
       group.tiles.map((tile) => {
         const label = labelOf(tile);
-        return { tile, label, room: room(tile, label) };
+        return { tile, label, content: contentBox(tile, label) };
       }),
     );
     return { tiles: all, drawing: draw(all, colours) };
@@ -100,14 +109,14 @@ function Drawn({
               key={first.path}
               rx="5"
               {...box}
-              class={`tile ${stateOf(tile) || (drawing.isFilled.get(tile) ?? "")}`}
+              class={`tile ${stateOf(tile) || (drawing.solidTiles.get(tile) ?? "")}`}
             />
           ),
         )}
         {drawing.paths.map(([colour, path]) => (
           <path key={colour} class={colour} d={path} />
         ))}
-        <path class="sign" d={drawing.signs} />
+        <path class="sign" d={drawing.glyphs} />
       </svg>
       {groups.map(
         ({ zone: head, box }) =>
@@ -115,12 +124,12 @@ function Drawn({
             <a
               key={head.path}
               class="heading"
-              href={toZone(head.path)}
-              style={at({ ...box, height: HEADING })}
+              href={zoneUrl(head.path)}
+              style={boxStyle({ ...box, height: HEADING_HEIGHT })}
               aria-label={describe([head])}
             >
               <b>/{head.name}</b>
-              {box.width > 60 && <span>{colours.says(head) ?? count(head.total)}</span>}
+              {box.width > 60 && <span>{colours.valueLabel(head) ?? formatCount(head.total)}</span>}
             </a>
           ),
       )}
@@ -129,8 +138,8 @@ function Drawn({
           key={tile.zones[0].path}
           tile={tile}
           hasName={label.width > 0}
-          says={colours.says(tile.zones[0])}
-          isPointed={tile.zones.some((it) => it.path === pointed)}
+          valueLabel={colours.valueLabel(tile.zones[0])}
+          isHighlighted={tile.zones.some((candidate) => candidate.path === highlighted)}
         />
       ))}
     </>
@@ -141,39 +150,39 @@ interface LabelProps {
   tile: Tile;
   hasName: boolean;
   /** The zone's value, if the colour shows one. */
-  says: string | undefined;
-  isPointed: boolean;
+  valueLabel: string | undefined;
+  isHighlighted: boolean;
 }
 
-/** A tile's name and troubles, which lead into the zone. */
-function Label({ tile, hasName, says, isPointed }: LabelProps): VNode {
+/** A link to the zone, with its name and the number of unhealthy machines. */
+function Label({ tile, hasName, valueLabel, isHighlighted }: LabelProps): VNode {
   const { zones, box } = tile;
   const [zone, ...others] = zones;
   const state = stateOf(tile);
-  const trouble = state === "" ? 0 : zones.reduce((sum, it) => sum + it.counts[state], 0);
+  const unhealthy = state === "" ? 0 : zones.reduce((sum, item) => sum + item.counts[state], 0);
   const name = others.length ? `${zones.length} more` : zone.name || "/";
   const parent = zone.path.slice(0, zone.path.lastIndexOf("/")) || "/";
-  const taken = name.length * LETTER + 14 + (trouble ? (state === "down" ? 48 : 26) : 0);
-  const value = says ?? count(zone.total);
+  const usedWidth = name.length * CHAR_WIDTH + 14 + (unhealthy ? (state === "down" ? 48 : 26) : 0);
+  const value = valueLabel ?? formatCount(zone.total);
   return (
     <a
-      class={`label ${isPointed ? "pointed" : ""}`}
-      href={toZone(others.length ? parent : zone.path)}
-      style={at(box)}
+      class={`label ${isHighlighted ? "pointed" : ""}`}
+      href={zoneUrl(others.length ? parent : zone.path)}
+      style={boxStyle(box)}
       aria-label={describe(zones)}
       title={describe(zones)}
     >
       {hasName && (
         <>
           <span class="cut">{name}</span>
-          {!others.length && taken + value.length * LETTER + 6 < box.width && (
+          {!others.length && usedWidth + value.length * CHAR_WIDTH + 6 < box.width && (
             <small>{value}</small>
           )}
-          {trouble > 0 && (
+          {unhealthy > 0 && (
             <strong class={state}>
-              {state === "down" && box.width > taken
-                ? `${trouble} down`
-                : `${state === "down" ? "×" : "▲"}${trouble}`}
+              {state === "down" && box.width > usedWidth
+                ? `${unhealthy} down`
+                : `${state === "down" ? "×" : "▲"}${unhealthy}`}
             </strong>
           )}
         </>
@@ -183,14 +192,14 @@ function Label({ tile, hasName, says, isPointed }: LabelProps): VNode {
 }
 
 function stateOf({ zones }: Tile): "down" | "doubtful" | "" {
-  return zones.some((it) => it.counts.down)
+  return zones.some((zone) => zone.counts.down)
     ? "down"
-    : zones.some((it) => it.counts.doubtful)
+    : zones.some((zone) => zone.counts.doubtful)
       ? "doubtful"
       : "";
 }
 
-const at = ({ x, y, width, height }: Box): Record<string, string> => ({
+const boxStyle = ({ x, y, width, height }: Box): Record<string, string> => ({
   left: `${x}px`,
   top: `${y}px`,
   width: `${width}px`,
@@ -202,7 +211,7 @@ function describe(zones: readonly Zone[]): string {
   return zones
     .map(({ path, total, counts: { down, doubtful } }) =>
       [
-        `${path}: ${several(total, "machine")}`,
+        `${path}: ${pluralise(total, "machine")}`,
         down ? `${down} down` : "",
         doubtful ? `${doubtful} doubtful` : "",
       ]

@@ -3,36 +3,36 @@
 import type { VNode } from "preact";
 import type { Ban } from "../answers";
 import { api } from "../api";
-import { Empty } from "../components/empty";
+import { EmptyState } from "../components/empty";
 import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
-import { useAnswer } from "../data";
-import { change, type Route } from "../router";
-import { count, fullTime, several, span } from "../units";
+import { useQuery } from "../data";
+import { setParameters, type Route } from "../router";
+import { formatCount, formatDateTime, pluralise, formatDuration } from "../units";
 import type { Page } from "./page";
 import "./bans.css";
 
 const ROWS_MAX = 500;
 
-const keyOf = (it: Ban): string => `${it.address} ${it.rule}`;
+const keyOf = (ban: Ban): string => `${ban.address} ${ban.rule}`;
 const COLUMNS: readonly Column<Ban>[] = [
-  { name: "address", title: "Address", width: "2fr", narrow: "first", cell: (it) => it.address },
-  { name: "rule", title: "Rule", cell: (it) => it.rule },
+  { name: "address", title: "Address", width: "2fr", narrow: "first", cell: (ban) => ban.address },
+  { name: "rule", title: "Rule", cell: (ban) => ban.rule },
   {
     name: "reason",
     title: "Reason",
     width: "2fr",
     narrow: "below",
-    cell: (it) =>
-      it.manual
+    cell: (ban) =>
+      ban.manual
         ? "Banned by an operator"
-        : `${several(it.failures, "failure")} on ${several(it.machines, "machine")}`,
+        : `${pluralise(ban.failures, "failure")} on ${pluralise(ban.machines, "machine")}`,
   },
   {
     name: "state",
     title: "State",
     narrow: "end",
-    cell: (it) => (it.enforced ? "Enforced" : "Only reported"),
+    cell: (ban) => (ban.enforced ? "Enforced" : "Only reported"),
   },
   {
     name: "until",
@@ -41,8 +41,8 @@ const COLUMNS: readonly Column<Ban>[] = [
     width: "90px",
     narrow: "below-end",
     cell: ({ until }) => (
-      <span title={fullTime(new Date(until * 1000))}>
-        {span(Math.max(0, until - Date.now() / 1000))}
+      <span title={formatDateTime(new Date(until * 1000))}>
+        {formatDuration(Math.max(0, until - Date.now() / 1000))}
       </span>
     ),
   },
@@ -50,23 +50,23 @@ const COLUMNS: readonly Column<Ban>[] = [
 
 function View({ route }: { route: Route }): VNode {
   const { q: prefix = "" } = route.parameters;
-  const { value, error } = useAnswer(
-    (stop) => api.bans({ prefix, limit: ROWS_MAX }, stop),
+  const { value, error } = useQuery(
+    (signal) => api.bans({ prefix, limit: ROWS_MAX }, signal),
     [prefix],
-    { everyMs: 2000 },
+    { intervalMs: 2000 },
   );
   return (
     <>
       <h1 class="unseen">Bans</h1>
-      <Filter value={prefix} placeholder="Address prefix" onChange={(q) => change({ q })} />
+      <Filter value={prefix} placeholder="Address prefix" onChange={(q) => setParameters({ q })} />
       {error ? (
-        <Empty kind="failed" says={error.message} />
+        <EmptyState kind="failed" message={error.message} />
       ) : !value ? (
-        <Empty kind="loading" says="Bans are loading" />
+        <EmptyState kind="loading" message="Bans are loading" />
       ) : !value.running ? (
-        <Empty
+        <EmptyState
           kind="none"
-          says="No guard runs on this machine. It bans addresses that fail to log in across the fleet:"
+          message="No guard runs on this machine. It bans addresses that fail to log in across the fleet:"
           command="spinglass guard --help"
         />
       ) : (
@@ -77,11 +77,14 @@ function View({ route }: { route: Route }): VNode {
             rows={value.bans}
             keyOf={keyOf}
             empty={
-              <Empty kind="none" says={prefix ? "No ban matches." : "No address is banned."} />
+              <EmptyState
+                kind="none"
+                message={prefix ? "No ban matches." : "No address is banned."}
+              />
             }
           />
           <p class="second">
-            {count(value.bans.length)} of {several(value.total, "ban")}.{" "}
+            {formatCount(value.bans.length)} of {pluralise(value.total, "ban")}.{" "}
             <code>spinglass guard why ADDRESS</code> shows the evidence.
           </p>
         </>

@@ -3,17 +3,17 @@
 import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Experiment, Knobs, Moment } from "../answers";
-import { api, Problem } from "../api";
+import type { Experiment, ExperimentSettings, ExperimentSample } from "../answers";
+import { api, ApiError } from "../api";
 import { Chart, type Line } from "../components/chart";
-import { Empty } from "../components/empty";
-import { Figure } from "../components/figure";
+import { EmptyState } from "../components/empty";
+import { Stat } from "../components/figure";
 import { Source, useData } from "../data";
-import { count, percent } from "../units";
+import { formatCount, formatPercent } from "../units";
 import type { Page } from "./page";
 import "./experiment.css";
 
-const KNOBS: readonly (readonly [keyof Knobs, string])[] = [
+const SLIDERS: readonly (readonly [keyof ExperimentSettings, string])[] = [
   ["sleepers", "Members that sleep"],
   ["asleep", "Of the time, they sleep"],
   ["loss", "Packets lost at each member"],
@@ -25,35 +25,32 @@ const LINES: readonly (readonly [Rate, string, Line["tone"], boolean])[] = [
   ["healthy_least", "the slowest of them", "up", false],
   ["sleeping", "sleeping members, on average", "down", true],
 ];
-/** A slider is sent when it has rested for this long. */
-const PAUSE_MS = 200;
-/** The chart shows this time, or more if there is more. */
-const SHOWN_S = 60;
-/**
- * The chart's right edge. It is fixed, and the lines move: so the axis always has round numbers of
- * seconds before now.
- */
+/** The delay between the last slider movement and the request. */
+const DEBOUNCE_MS = 200;
+/** The chart's minimum time window. */
+const MIN_WINDOW_S = 60;
+/** The chart's right edge. It is fixed while the lines move, so ticks stay at round offsets. */
 const NOW = new Date(3_600_000);
 
-const experimentNow = new Source(api.experiment, { everyMs: 500, leastMs: 500 });
+const experimentSource = new Source(api.experiment, { intervalMs: 500, throttleMs: 500 });
 
 function View(): VNode {
-  const { value: told, error } = useData(experimentNow);
-  if (told) return <Running told={told} />;
-  if (!error) return <Empty kind="loading" says="The experiment is loading" />;
-  return error instanceof Problem && error.status === 404 ? (
-    <Empty
+  const { value: state, error } = useData(experimentSource);
+  if (state) return <Dashboard state={state} />;
+  if (!error) return <EmptyState kind="loading" message="The experiment is loading" />;
+  return error instanceof ApiError && error.status === 404 ? (
+    <EmptyState
       kind="none"
-      says="This agent has no experiment. This command starts one:"
+      message="This agent has no experiment. This command starts one:"
       command="spinglass demo --console"
     />
   ) : (
-    <Empty kind="failed" says={error.message} />
+    <EmptyState kind="failed" message={error.message} />
   );
 }
 
-function Running({ told }: { told: Experiment }): VNode {
-  const now = told.moments.at(-1);
+function Dashboard({ state }: { state: Experiment }): VNode {
+  const latest = state.moments.at(-1);
   return (
     <>
       <div>
@@ -64,20 +61,28 @@ function Running({ told }: { told: Experiment }): VNode {
           stay level.
         </p>
       </div>
-      <Sliders told={told} />
+      <Sliders state={state} />
       <div class="panel">
-        <Throughput moments={told.moments} />
+        <Throughput moments={state.moments} />
       </div>
       <dl class="panel">
-        <Figure
+        <Stat
           title="Members"
-          value={count(told.members)}
-          of={`of which ${count(told.sleepers)} ${told.sleepers === 1 ? "sleeps" : "sleep"}`}
+          value={formatCount(state.members)}
+          caption={`of which ${formatCount(state.sleepers)} ${state.sleepers === 1 ? "sleeps" : "sleep"}`}
         />
-        {now && (
+        {latest && (
           <>
-            <Figure title="Repaired packets" value={count(now.repairs)} of="per second" />
-            <Figure title="Gaps reported to receivers" value={count(now.gaps)} of="per second" />
+            <Stat
+              title="Repaired packets"
+              value={formatCount(latest.repairs)}
+              caption="per second"
+            />
+            <Stat
+              title="Gaps reported to receivers"
+              value={formatCount(latest.gaps)}
+              caption="per second"
+            />
           </>
         )}
       </dl>
@@ -85,75 +90,77 @@ function Running({ told }: { told: Experiment }): VNode {
   );
 }
 
-function Sliders({ told }: { told: Experiment }): VNode {
-  /** The user's settings, until the experiment has them. */
-  const [turned, turn] = useState<Knobs>();
-  const [problem, setProblem] = useState("");
+function Sliders({ state }: { state: Experiment }): VNode {
+  /** Settings that the agent has not applied yet. */
+  const [pending, setPending] = useState<ExperimentSettings>();
+  const [errorMessage, setErrorMessage] = useState("");
   useEffect(() => {
-    if (!turned) return;
+    if (!pending) return;
     const send = async (): Promise<void> => {
       try {
-        await api.turn(turned);
-        setProblem("");
-        await experimentNow.reload();
+        await api.updateExperiment(pending);
+        setErrorMessage("");
+        await experimentSource.reload();
       } catch (error) {
-        setProblem(error instanceof Error ? error.message : String(error));
+        setErrorMessage(error instanceof Error ? error.message : String(error));
       }
       // Unless the user has moved a slider again.
-      turn((it) => (it === turned ? undefined : it));
+      setPending((current) => (current === pending ? undefined : current));
     };
-    const timer = setTimeout(() => void send(), PAUSE_MS);
+    const timer = setTimeout(() => void send(), DEBOUNCE_MS);
     return () => clearTimeout(timer);
-  }, [turned]);
-  const knobs = turned ?? told.knobs;
+  }, [pending]);
+  const settings = pending ?? state.knobs;
   return (
     <form>
-      {KNOBS.map(([name, title]) => (
+      {SLIDERS.map(([name, title]) => (
         <label key={name} class="named">
           <span>
-            {title}: <b>{percent(knobs[name])}</b>
+            {title}: <b>{formatPercent(settings[name])}</b>
           </span>
           <input
             type="range"
             min={0}
-            max={told.most[name]}
+            max={state.most[name]}
             step={0.05}
-            value={knobs[name]}
-            onInput={(event) => turn({ ...knobs, [name]: Number(event.currentTarget.value) })}
+            value={settings[name]}
+            onInput={(event) =>
+              setPending({ ...settings, [name]: Number(event.currentTarget.value) })
+            }
           />
         </label>
       ))}
       <p role="status" class="bad">
-        {problem}
+        {errorMessage}
       </p>
     </form>
   );
 }
 
 /** Messages per second over time. A line has a gap where its value is unknown. */
-function Throughput({ moments }: { moments: readonly Moment[] }): VNode {
+function Throughput({ moments }: { moments: readonly ExperimentSample[] }): VNode {
   const cursor = useSignal<Date | undefined>(undefined);
   const [first, last] = [moments[0], moments.at(-1)];
-  const passed = first && last ? last.at - first.at : 0;
-  const shown = Math.max(SHOWN_S, passed);
-  const every = passed > 0 ? passed / (moments.length - 1) : 1;
+  const elapsed = first && last ? last.at - first.at : 0;
+  const windowSeconds = Math.max(MIN_WINDOW_S, elapsed);
+  const every = elapsed > 0 ? elapsed / (moments.length - 1) : 1;
   return (
     <Chart
       title="Messages per second"
       unit="number"
-      from={new Date(NOW.getTime() - 1000 * shown)}
-      // Room for the word "now".
-      to={new Date(NOW.getTime() + 25 * shown)}
-      max={1.25 * Math.max(1, ...moments.map((it) => it.offered))}
+      from={new Date(NOW.getTime() - 1000 * windowSeconds)}
+      // Padding for the "now" label.
+      to={new Date(NOW.getTime() + 25 * windowSeconds)}
+      max={1.25 * Math.max(1, ...moments.map((sample) => sample.offered))}
       height={280}
       cursor={cursor}
-      timeSays={(time) => {
+      formatTime={(time) => {
         const seconds = Math.round((NOW.getTime() - time.getTime()) / 1000);
         return seconds <= 0 ? "now" : `${seconds} s ago`;
       }}
-      lines={LINES.map(([of, name, tone, isDashed]) => ({
+      lines={LINES.map(([field, name, tone, isDashed]) => ({
         name,
-        samples: { values: moments.map((it) => it[of]), every, ends: NOW },
+        samples: { values: moments.map((sample) => sample[field]), every, ends: NOW },
         isDashed,
         ...(tone && { tone }),
       }))}

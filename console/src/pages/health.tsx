@@ -1,74 +1,75 @@
-// The agent that serves the page: its alarms, traffic and connections, and the log of what it saw.
+// The local agent's alarms, traffic, connections and event log.
 
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import { Attention } from "../components/attention";
-import { StateMark } from "../components/mark";
+import { IssueList } from "../components/attention";
+import { StatusIcon } from "../components/mark";
 import { Panel } from "../components/panel";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent, alarms, charts } from "../fleet/sources";
-import { ofAlarm } from "../fleet/words";
-import { change, type Route } from "../router";
-import { several } from "../units";
+import { alarmIssue } from "../fleet/words";
+import { setParameters, type Route } from "../router";
+import { pluralise } from "../units";
 import { Connections } from "./health/connections";
 import { Groups } from "./health/groups";
-import { Log, choose, log } from "./health/log";
+import { Log, selectTime, log } from "./health/log";
 import { Paths } from "./health/paths";
 import { Rates } from "./health/rates";
-import { timeOf, written } from "./health/when";
+import { parseTimeParameter, formatTimeParameter } from "./health/when";
 import type { Page } from "./page";
 import "./health.css";
 
-/** The events by which a reader takes over the scrolling. */
-const INPUTS = ["wheel", "touchstart", "pointerdown", "keydown"];
+/** Events that indicate the user has taken over scrolling. */
+const USER_SCROLL_EVENTS = ["wheel", "touchstart", "pointerdown", "keydown"];
 
-/** Scrolls to a section, and again when parts above it load late and move it. Returns the stop. */
+/** Keeps a section in view while content above it loads. Returns a cleanup function. */
 function keepInView(id: string): () => void {
   const section = document.getElementById(id);
   // The first call is in the next frame, after the shell has scrolled to the top of a new page.
   const observer = new ResizeObserver(() => section?.scrollIntoView());
   const page = section?.closest(".columns");
   if (page) observer.observe(page);
-  const stop = (): void => {
+  const cleanup = (): void => {
     observer.disconnect();
-    for (const input of INPUTS) removeEventListener(input, stop);
+    for (const input of USER_SCROLL_EVENTS) removeEventListener(input, cleanup);
   };
-  for (const input of INPUTS) addEventListener(input, stop, { passive: true });
-  return stop;
+  for (const input of USER_SCROLL_EVENTS) addEventListener(input, cleanup, { passive: true });
+  return cleanup;
 }
 
 function View({
   route: {
-    parameters: { section, at: when },
+    parameters: { section, at: timeParameter },
   },
 }: {
   route: Route;
 }): VNode {
-  const { value: told } = useData(agent);
+  const { value: agentInfo } = useData(agent);
   const { value: active } = useData(alarms);
-  const parts = [useData(alarms), useData(charts), useData(log)];
-  const areLoaded = parts.every((it) => it.value ?? it.error);
-  const at = useMemo(() => timeOf(when, new Date()), [when]);
+  const queries = [useData(alarms), useData(charts), useData(log)];
+  const areLoaded = queries.every((item) => item.value ?? item.error);
+  const at = useMemo(() => parseTimeParameter(timeParameter, new Date()), [timeParameter]);
   useEffect(() => {
-    // 14:05 is another time tomorrow, and in other places.
-    if (at && written(at) !== when) change({ at: written(at) });
+    // Make the URL absolute: "14:05" depends on the date and time zone.
+    if (at && formatTimeParameter(at) !== timeParameter)
+      setParameters({ at: formatTimeParameter(at) });
   }, [at]);
-  const wanted = section ?? (at && "log");
+  const targetSection = section ?? (at && "log");
   useEffect(() => {
-    if (wanted === undefined || !areLoaded) return;
-    return keepInView(wanted);
-  }, [wanted, at?.getTime(), areLoaded]);
-  const name = agentName(told) ?? "this agent";
+    if (targetSection === undefined || !areLoaded) return;
+    return keepInView(targetSection);
+  }, [targetSection, at?.getTime(), areLoaded]);
+  const name = agentName(agentInfo) ?? "this agent";
   return (
     <div class="columns">
       <div class="first">
         <div>
           {active ? (
             <h1>
-              <StateMark kind={active.length ? "alarm" : "well"} size={24} />
+              <StatusIcon kind={active.length ? "alarm" : "well"} size={24} />
               <span>
-                {active.length ? several(active.length, "alarm") : "No alarms"} at {name}
+                {active.length ? pluralise(active.length, "alarm") : "No alarms"} at {name}
               </span>
             </h1>
           ) : (
@@ -76,12 +77,12 @@ function View({
           )}
           <p class="second">This page shows what {name} itself measures and receives.</p>
         </div>
-        {active && <Attention concerns={active.map((it) => ofAlarm(it, told))} />}
-        <Rates at={at} onChoose={choose} />
+        {active && <IssueList issues={active.map((alarm) => alarmIssue(alarm, agentInfo))} />}
+        <Rates at={at} onSelect={selectTime} />
         <Paths />
         <Groups />
         <Panel id="connections" title="Connections">
-          <Connections told={told} />
+          <Connections agentInfo={agentInfo} />
         </Panel>
         <p class="second">
           All counters are at <a href="metrics">/metrics</a>, for Prometheus.

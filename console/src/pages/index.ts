@@ -1,4 +1,4 @@
-// All pages by the names in their addresses.
+// All pages, by route name.
 
 import type { PageName } from "../router";
 import { bans } from "./bans";

@@ -4,16 +4,16 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { Item } from "../answers";
 import { api } from "../api";
-import { Empty } from "../components/empty";
-import { StateMark } from "../components/mark";
+import { EmptyState } from "../components/empty";
+import { StatusIcon } from "../components/mark";
 import { Table, type Column } from "../components/table";
-import { useAnswer } from "../data";
-import { go, to, type Route } from "../router";
-import { bytes, count, several, span } from "../units";
+import { useQuery } from "../data";
+import { navigate, pageUrl, type Route } from "../router";
+import { formatBytes, formatCount, pluralise, formatDuration } from "../units";
 import type { Page } from "./page";
 import "./items.css";
 
-const FRESH = { everyMs: 2000 };
+const REFRESH = { intervalMs: 2000 };
 const ROWS_MAX = 500;
 const EXAMPLE = `echo '{"id": 1, "speed": 17}' | spinglass item put --key id --ttl 10m ships`;
 
@@ -22,15 +22,15 @@ interface Selection {
   where: string;
 }
 
-const keyOf = (it: Item): string => JSON.stringify([it.topic, it.key, it.publisher_id]);
+const keyOf = (item: Item): string => JSON.stringify([item.topic, item.key, item.publisher_id]);
 const COLUMNS: readonly Column<Item>[] = [
-  { name: "topic", title: "Topic", cell: (it) => it.topic },
-  { name: "key", title: "Key", narrow: "first", cell: (it) => it.key },
+  { name: "topic", title: "Topic", cell: (item) => item.topic },
+  { name: "key", title: "Key", narrow: "first", cell: (item) => item.key },
   {
     name: "publisher",
     title: "Publisher",
     narrow: "end",
-    cell: (it) => <span title={it.certified ?? it.publisher_id}>{it.publisher}</span>,
+    cell: (item) => <span title={item.certified ?? item.publisher_id}>{item.publisher}</span>,
   },
   {
     name: "fields",
@@ -38,17 +38,25 @@ const COLUMNS: readonly Column<Item>[] = [
     width: "4fr",
     narrow: "below",
     cell: ({ fields }) => {
-      const pairs = Object.entries(fields).map(([name, it]) => `${name}: ${JSON.stringify(it)}`);
+      const pairs = Object.entries(fields).map(
+        ([name, item]) => `${name}: ${JSON.stringify(item)}`,
+      );
       return <span title={pairs.join("\n")}>{pairs.join(", ")}</span>;
     },
   },
-  { name: "age", title: "Age", isNumber: true, width: "80px", cell: (it) => span(it.age) },
+  {
+    name: "age",
+    title: "Age",
+    isNumber: true,
+    width: "80px",
+    cell: (item) => formatDuration(item.age),
+  },
   {
     name: "expires",
     title: "Expires in",
     isNumber: true,
     width: "100px",
-    cell: (it) => span(it.expires_in),
+    cell: (item) => formatDuration(item.expires_in),
   },
 ];
 
@@ -58,27 +66,27 @@ function View({ route }: { route: Route }): VNode {
     <>
       <h1 class="unseen">Items</h1>
       <Form key={`${topic}\n${where}`} topic={topic} where={where} />
-      {topic ? <Matches topic={topic} where={where} /> : <Followed />}
+      {topic ? <Matches topic={topic} where={where} /> : <FollowedTopics />}
     </>
   );
 }
 
 function Form(initial: Selection): VNode {
-  const [typed, setTyped] = useState({ topic: initial.topic, where: initial.where });
+  const [input, setInput] = useState({ topic: initial.topic, where: initial.where });
   const field = (name: keyof Selection, label: string, example: string): VNode => (
     <label class="field">
       <input
         aria-label={label}
         placeholder={`${label}, such as ${example}`}
-        value={typed[name]}
+        value={input[name]}
         spellcheck={false}
-        onInput={(event) => setTyped({ ...typed, [name]: event.currentTarget.value })}
+        onInput={(event) => setInput({ ...input, [name]: event.currentTarget.value })}
       />
     </label>
   );
   const submit = (event: Event): void => {
     event.preventDefault();
-    go(to("items", [], typed));
+    navigate(pageUrl("items", [], input));
   };
   return (
     <form class="filter" onSubmit={submit}>
@@ -91,11 +99,12 @@ function Form(initial: Selection): VNode {
   );
 }
 
-function Followed(): VNode {
-  const { value, error } = useAnswer(api.itemStatus, [], FRESH);
-  if (error) return <Empty kind="failed" says={error.message} />;
-  if (!value) return <Empty kind="loading" says="Topics are loading" />;
-  const none = "This agent follows no items. Enter a topic to fetch it, # for all, or put an item:";
+function FollowedTopics(): VNode {
+  const { value, error } = useQuery(api.itemStatus, [], REFRESH);
+  if (error) return <EmptyState kind="failed" message={error.message} />;
+  if (!value) return <EmptyState kind="loading" message="Topics are loading" />;
+  const emptyMessage =
+    "This agent follows no items. Enter a topic to fetch it, # for all, or put an item:";
   return (
     <>
       <Table
@@ -103,29 +112,29 @@ function Followed(): VNode {
         columns={[{ name: "topic", title: "Followed topic", narrow: "first", cell: String }]}
         rows={value.followed}
         keyOf={String}
-        hrefOf={(topic) => to("items", [], { topic })}
-        empty={<Empty kind="none" says={none} command={EXAMPLE} />}
+        hrefOf={(topic) => pageUrl("items", [], { topic })}
+        empty={<EmptyState kind="none" message={emptyMessage} command={EXAMPLE} />}
       />
       <p class="second">
-        This agent holds {several(value.items, "item")} in {bytes(value.bytes)}.
+        This agent holds {pluralise(value.items, "item")} in {formatBytes(value.bytes)}.
       </p>
     </>
   );
 }
 
 function Matches({ topic, where }: Selection): VNode {
-  const { value, error } = useAnswer(
-    (stop) => api.items({ topic, where: where.trim() || undefined, limit: ROWS_MAX }, stop),
+  const { value, error } = useQuery(
+    (signal) => api.items({ topic, where: where.trim() || undefined, limit: ROWS_MAX }, signal),
     [topic, where],
-    FRESH,
+    REFRESH,
   );
-  if (error) return <Empty kind="failed" says={error.message} />;
-  if (!value) return <Empty kind="loading" says="Items are loading" />;
+  if (error) return <EmptyState kind="failed" message={error.message} />;
+  if (!value) return <EmptyState kind="loading" message="Items are loading" />;
   return (
     <>
       {!value.complete && (
         <p role="status">
-          <StateMark kind="doubtful" /> Items may be missing: the agent is still fetching them, is
+          <StatusIcon kind="doubtful" /> Items may be missing: the agent is still fetching them, is
           cut off, or has a full index.
         </p>
       )}
@@ -134,10 +143,10 @@ function Matches({ topic, where }: Selection): VNode {
         columns={COLUMNS}
         rows={value.items}
         keyOf={keyOf}
-        empty={<Empty kind="filtered" says="No item matches." />}
+        empty={<EmptyState kind="filtered" message="No item matches." />}
       />
       <p class="second">
-        {count(value.items.length)} of {several(value.total, "item")}
+        {formatCount(value.items.length)} of {pluralise(value.total, "item")}
       </p>
     </>
   );

@@ -1,36 +1,36 @@
-// All machines in a table, and one of them beside it.
+// The machine table, with a detail panel for the selected machine.
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import { Empty } from "../components/empty";
+import { EmptyState } from "../components/empty";
 import { Filter } from "../components/filter";
-import { Table, nameOfSort, sortOf } from "../components/table";
-import { find, isWithin, machinesOf, type State, type Zone } from "../fleet/model";
+import { Table, formatSort, parseSort } from "../components/table";
+import { findZone, isWithin, machinesOf, type State, type Zone } from "../fleet/model";
 import { displayName } from "../fleet/names";
 import { useFleet } from "../fleet/sources";
 import { useKey } from "../keys";
-import { change, go, parse, to, type Route } from "../router";
-import { ChooseColumns } from "./machines/choose";
-import { columnsOf } from "./machines/columns";
+import { setParameters, navigate, parseRoute, pageUrl, type Route } from "../router";
+import { ColumnPicker } from "./machines/choose";
+import { parseColumns } from "./machines/columns";
 import { keyOf } from "./machines/listing";
-import { NoRows, notes, refusalOf } from "./machines/notes";
-import { OneMachine } from "./machines/one";
-import { remember } from "./machines/past";
+import { NoRows, tableNotes, filterErrorOf } from "./machines/notes";
+import { MachineDetail } from "./machines/one";
+import { recordUsage } from "./machines/past";
 import { useRows } from "./machines/rows";
 import type { Page } from "./page";
 import "./machines.css";
 
-/** Beside an open machine there is room for the first columns only. */
-const COLUMNS_BESIDE = 6;
-/** The next page is asked for when this number of rows is left below those in sight. */
-const AHEAD = 300;
+/** The number of columns that fit next to the detail panel. */
+const COLUMNS_WITH_DETAIL = 6;
+/** The next page is fetched when fewer rows than this remain below the visible ones. */
+const PREFETCH_ROWS = 300;
 
 function View({ route }: { route: Route }): VNode {
   const fleet = useFleet();
   return fleet ? (
     <Machines route={route} fleet={fleet} />
   ) : (
-    <Empty kind="loading" says="Machines are loading" />
+    <EmptyState kind="loading" message="Machines are loading" />
   );
 }
 
@@ -40,86 +40,95 @@ function Machines({ route, fleet }: { route: Route; fleet: Zone }): VNode {
     parameters,
   } = route;
   // `in` is the region of the open machine, since names may repeat elsewhere.
-  const { zone = "/", in: region = zone, columns: chosen } = parameters;
-  const place = useRef<HTMLDivElement>(null);
-  const within = find(fleet, zone);
+  const { zone = "/", in: region = zone, columns: columnsParameter } = parameters;
+  const containerRef = useRef<HTMLDivElement>(null);
+  const scope = findZone(fleet, zone);
   const columns = useMemo(
-    () => columnsOf(chosen, machinesOf(fleet).find((it) => it.member !== undefined)?.attributes),
-    [chosen],
+    () =>
+      parseColumns(
+        columnsParameter,
+        machinesOf(fleet).find((machine) => machine.member !== undefined)?.attributes,
+      ),
+    [columnsParameter],
   );
-  const found = useRows(fleet, parameters, columns);
-  const { rows, isPartial, listing } = found;
-  useEffect(() => remember(machinesOf(fleet)), [fleet]);
+  const result = useRows(fleet, parameters, columns);
+  const { rows, isPartial, listing } = result;
+  useEffect(() => recordUsage(machinesOf(fleet)), [fleet]);
 
-  const isOpen = (it: { name: string; zone: string }): boolean =>
-    it.name === name && isWithin(it.zone, region);
+  const isOpen = (item: { name: string; zone: string }): boolean =>
+    item.name === name && isWithin(item.zone, region);
   const open =
     name === undefined ? undefined : (rows.find(isOpen) ?? machinesOf(fleet).find(isOpen));
   const close = (): void => {
-    go(to("machines", [], { ...parameters, in: undefined }), { isChange: true });
+    navigate(pageUrl("machines", [], { ...parameters, in: undefined }), { replace: true });
     requestAnimationFrame(() => {
-      const links = place.current?.querySelectorAll<HTMLAnchorElement>(".table a") ?? [];
-      [...links].find((it) => parse(it.hash).path[0] === name)?.focus({ preventScroll: true });
+      const links = containerRef.current?.querySelectorAll<HTMLAnchorElement>(".table a") ?? [];
+      [...links]
+        .find((link) => parseRoute(link.hash).path[0] === name)
+        ?.focus({ preventScroll: true });
     });
   };
   useKey("Escape", () => name !== undefined && close());
 
-  const scrolled = ({ target }: Event): void => {
+  const handleScroll = ({ target }: Event): void => {
     if (!(target instanceof HTMLElement) || !target.matches(".table")) return;
     const { scrollTop, clientHeight, scrollHeight } = target;
-    const at = ((scrollTop + clientHeight / 2) / scrollHeight) * rows.length;
-    listing.look(at);
-    if (isPartial && rows.length - at < AHEAD) listing.more();
+    const middleRow = ((scrollTop + clientHeight / 2) / scrollHeight) * rows.length;
+    listing.setVisibleRow(middleRow);
+    if (isPartial && rows.length - middleRow < PREFETCH_ROWS) listing.loadMore();
   };
-  const refusal = refusalOf(found, parameters);
-  const says = refusal === undefined ? notes(found, parameters, within) : [];
+  const filterError = filterErrorOf(result, parameters);
+  const notes = filterError === undefined ? tableNotes(result, parameters, scope) : [];
   return (
     <>
       <h1 class="unseen">Machines</h1>
       <Filter
         value={parameters.q ?? ""}
         placeholder="Name, region, role=db, or a condition such as load > 4"
-        onChange={(text) => change({ q: text })}
-        error={refusal}
-        {...(within && { counts: within.counts })}
+        onChange={(text) => setParameters({ q: text })}
+        error={filterError}
+        {...(scope && { counts: scope.counts })}
         state={parameters.state as State | undefined}
-        onState={(state) => change({ state })}
+        onState={(state) => setParameters({ state })}
       >
         {zone !== "/" && (
-          <button type="button" class="button" onClick={() => change({ zone: undefined })}>
+          <button type="button" class="button" onClick={() => setParameters({ zone: undefined })}>
             {zone} <span aria-hidden="true">✕</span>
             <span class="unseen">: show all regions</span>
           </button>
         )}
-        <ChooseColumns columns={columns} onChange={(names) => change({ columns: names })} />
+        <ColumnPicker columns={columns} onChange={(names) => setParameters({ columns: names })} />
       </Filter>
-      {says.length > 0 && (
+      {notes.length > 0 && (
         <p class="second" role="status">
-          {says.join(" ")}
+          {notes.join(" ")}
         </p>
       )}
       <div
-        ref={place}
+        ref={containerRef}
         class={`list ${name === undefined ? "" : "with-one"}`}
-        onScrollCapture={scrolled}
+        onScrollCapture={handleScroll}
       >
         <Table
           label="Machines"
-          columns={name === undefined ? columns : columns.slice(0, COLUMNS_BESIDE)}
+          columns={name === undefined ? columns : columns.slice(0, COLUMNS_WITH_DETAIL)}
           rows={rows}
-          total={isPartial ? Math.max(within?.total ?? 0, rows.length + 1) : rows.length}
+          total={isPartial ? Math.max(scope?.total ?? 0, rows.length + 1) : rows.length}
           keyOf={keyOf}
           selected={open && keyOf(open)}
-          sort={sortOf(parameters.sort)}
-          onSort={(sort) => change({ sort: nameOfSort(sort) })}
-          onEnd={() => listing.more()}
-          hrefOf={(it) =>
-            to("machines", [it.name], { ...parameters, in: it.zone === zone ? undefined : it.zone })
+          sort={parseSort(parameters.sort)}
+          onSort={(sort) => setParameters({ sort: formatSort(sort) })}
+          onEndReached={() => listing.loadMore()}
+          hrefOf={(machine) =>
+            pageUrl("machines", [machine.name], {
+              ...parameters,
+              in: machine.zone === zone ? undefined : machine.zone,
+            })
           }
-          empty={<NoRows found={found} isRefused={refusal !== undefined} />}
+          empty={<NoRows result={result} isInvalidFilter={filterError !== undefined} />}
         />
         {name !== undefined && (
-          <OneMachine name={name} zone={region} machine={open} fleet={fleet} onClose={close} />
+          <MachineDetail name={name} zone={region} machine={open} fleet={fleet} onClose={close} />
         )}
       </div>
     </>

@@ -3,19 +3,19 @@
 import type { VNode } from "preact";
 import type { MqttClient } from "../answers";
 import { api } from "../api";
-import { Empty } from "../components/empty";
+import { EmptyState } from "../components/empty";
 import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
-import { useAnswer } from "../data";
-import { change, type Route } from "../router";
-import { count, fullTime, several, span } from "../units";
+import { useQuery } from "../data";
+import { setParameters, type Route } from "../router";
+import { formatCount, formatDateTime, pluralise, formatDuration } from "../units";
 import type { Page } from "./page";
 import "./mqtt.css";
 
 const ROWS_MAX = 500;
 
-const keyOf = (it: MqttClient): string => JSON.stringify([it.user, it.id]);
-const counted = (
+const keyOf = (client: MqttClient): string => JSON.stringify([client.user, client.id]);
+const countColumn = (
   name: "subscriptions" | "queued" | "dropped",
   title: string,
 ): Column<MqttClient> => ({
@@ -23,54 +23,63 @@ const counted = (
   title,
   isNumber: true,
   width: "80px",
-  cell: (it) => count(it[name]),
+  cell: (client) => formatCount(client[name]),
 });
 const COLUMNS: readonly Column<MqttClient>[] = [
-  { name: "id", title: "Client", width: "2fr", narrow: "first", cell: (it) => it.id },
-  { name: "user", title: "User", narrow: "below-end", cell: (it) => it.user ?? "" },
+  { name: "id", title: "Client", width: "2fr", narrow: "first", cell: (client) => client.id },
+  { name: "user", title: "User", narrow: "below-end", cell: (client) => client.user ?? "" },
   {
     name: "address",
     title: "Address",
     width: "1.5fr",
     narrow: "below",
-    cell: (it) => it.address ?? "",
+    cell: (client) => client.address ?? "",
   },
-  { name: "protocol", title: "Protocol", cell: (it) => `${it.version}, ${it.transport}` },
+  {
+    name: "protocol",
+    title: "Protocol",
+    cell: (client) => `${client.version}, ${client.transport}`,
+  },
   {
     name: "state",
     title: "State",
     width: "1.5fr",
     narrow: "end",
     cell: ({ connected, since }) => (
-      <span title={fullTime(new Date(since * 1000))}>
-        {connected ? "Online" : "Offline"} for {span(Math.max(0, Date.now() / 1000 - since))}
+      <span title={formatDateTime(new Date(since * 1000))}>
+        {connected ? "Online" : "Offline"} for{" "}
+        {formatDuration(Math.max(0, Date.now() / 1000 - since))}
       </span>
     ),
   },
-  counted("subscriptions", "Filters"),
-  counted("queued", "Queued"),
-  counted("dropped", "Dropped"),
+  countColumn("subscriptions", "Filters"),
+  countColumn("queued", "Queued"),
+  countColumn("dropped", "Dropped"),
 ];
 
 function View({ route }: { route: Route }): VNode {
   const { q: prefix = "" } = route.parameters;
-  const { value, error } = useAnswer(
-    (stop) => api.mqttClients({ prefix, limit: ROWS_MAX }, stop),
+  const { value, error } = useQuery(
+    (signal) => api.mqttClients({ prefix, limit: ROWS_MAX }, signal),
     [prefix],
-    { everyMs: 5000 },
+    { intervalMs: 5000 },
   );
   return (
     <>
       <h1 class="unseen">MQTT</h1>
-      <Filter value={prefix} placeholder="Client id prefix" onChange={(q) => change({ q })} />
+      <Filter
+        value={prefix}
+        placeholder="Client id prefix"
+        onChange={(q) => setParameters({ q })}
+      />
       {error ? (
-        <Empty kind="failed" says={error.message} />
+        <EmptyState kind="failed" message={error.message} />
       ) : !value ? (
-        <Empty kind="loading" says="Clients are loading" />
+        <EmptyState kind="loading" message="Clients are loading" />
       ) : !value.running ? (
-        <Empty
+        <EmptyState
           kind="none"
-          says="This agent does not serve MQTT. To try it on this machine:"
+          message="This agent does not serve MQTT. To try it on this machine:"
           command="spinglass agent --mqtt 127.0.0.1:1883 --mqtt-anonymous"
         />
       ) : (
@@ -81,12 +90,15 @@ function View({ route }: { route: Route }): VNode {
             rows={value.clients}
             keyOf={keyOf}
             empty={
-              <Empty kind="none" says={prefix ? "No client matches." : "No client is connected."} />
+              <EmptyState
+                kind="none"
+                message={prefix ? "No client matches." : "No client is connected."}
+              />
             }
           />
           <p class="second">
-            {count(value.clients.length)} of {several(value.total, "client")} with a session at this
-            agent.
+            {formatCount(value.clients.length)} of {pluralise(value.total, "client")} with a session
+            at this agent.
           </p>
         </>
       )}

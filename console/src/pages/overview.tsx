@@ -1,18 +1,18 @@
-// The first page: how the fleet is, what needs a person, where, and what happened.
+// The landing page: fleet status, issues, the map and recent events.
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Agent, Alarm, History } from "../answers";
-import { Attention } from "../components/attention";
-import { Choice } from "../components/choice";
-import { Command, shellQuoted } from "../components/command";
-import { Empty } from "../components/empty";
+import { IssueList } from "../components/attention";
+import { SegmentedControl } from "../components/choice";
+import { Command, shellQuote } from "../components/command";
+import { EmptyState } from "../components/empty";
 import { MachineCard } from "../components/machine-card";
-import { StateMark } from "../components/mark";
+import { StatusIcon } from "../components/mark";
 import { Panel } from "../components/panel";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
-import { find, machinesOf, regionsOf, type Zone } from "../fleet/model";
+import { findZone, machinesOf, regionsOf, type Zone } from "../fleet/model";
 import { displayName, hostNames } from "../fleet/names";
 import { outageHeadline, outages } from "../fleet/outages";
 import {
@@ -24,54 +24,62 @@ import {
   storeStatus,
   useFleet,
   useRegion,
-  wantAttribute,
+  setExtraAttribute,
 } from "../fleet/sources";
-import { concerns, entries, verdict } from "../fleet/words";
+import { listIssues, timelineEntries, fleetHeadline } from "../fleet/words";
 import { useKey } from "../keys";
 import { Legend } from "../map/legend";
 import { RegionMap } from "../map/machines";
 import { Treemap } from "../map/treemap";
 import { now } from "../now";
-import { change, go, to, toZone, type Route } from "../router";
-import { clock, count, several, span } from "../units";
-import { Figures } from "./overview/figures";
+import { setParameters, navigate, pageUrl, zoneUrl, type Route } from "../router";
+import { formatClock, formatCount, pluralise, formatDuration } from "../units";
+import { Stats } from "./overview/figures";
 import type { Page } from "./page";
 import "./overview.css";
 
 /** Up to this number of machines each has a card, and there is no map. */
 const CARDS_MAX = 12;
-/** A fleet this small probably still grows. */
-const YOUNG_MAX = 3;
+/** Fleets up to this size get instructions for adding a machine. */
+const ONBOARDING_MAX = 3;
 const ENTRIES_MAX = 8;
 
 function View({ route }: { route: Route }): VNode {
   const fleet = useFleet();
-  const { value: told } = useData(agent);
-  const { value: active = [] } = useData(alarms);
-  const { value: past } = useData(lastHour);
+  const { value: agentInfo } = useData(agent);
+  const { value: activeAlarms = [] } = useData(alarms);
+  const { value: history } = useData(lastHour);
   const { value: store } = useData(storeStatus);
   const { value: services = [] } = useData(fleetServices);
-  const [pointed, point] = useState<string>();
-  if (!fleet) return <Empty kind="loading" says="The fleet is loading" />;
+  const [highlighted, setHighlighted] = useState<string>();
+  if (!fleet) return <EmptyState kind="loading" message="The fleet is loading" />;
   const path = `/${route.path.join("/")}`;
   return (
     <div class="columns">
       <div class="first">
         <Summary
           fleet={fleet}
-          active={active}
-          past={past}
+          activeAlarms={activeAlarms}
+          history={history}
           outage={outageHeadline(store, services)}
         />
-        <Attention
-          concerns={[...outages(store, services, active), ...concerns(fleet, active, told)]}
+        <IssueList
+          issues={[
+            ...outages(store, services, activeAlarms),
+            ...listIssues(fleet, activeAlarms, agentInfo),
+          ]}
         />
-        <Regions fleet={fleet} path={path} by={route.parameters.by ?? "health"} pointed={pointed} />
-        {fleet.total <= YOUNG_MAX && told && <AddMachine told={told} />}
+        <Regions
+          fleet={fleet}
+          path={path}
+          colourBy={route.parameters.by ?? "health"}
+          highlighted={highlighted}
+        />
+        {fleet.total <= ONBOARDING_MAX && agentInfo && <AddMachine agentInfo={agentInfo} />}
       </div>
       <aside aria-label="Now and in the last hour">
-        <Figures fleet={fleet} told={told} />
-        <LastHour onPoint={point} />
+        <Stats fleet={fleet} agentInfo={agentInfo} />
+        <LastHour onHover={setHighlighted} />
       </aside>
     </div>
   );
@@ -79,43 +87,43 @@ function View({ route }: { route: Route }): VNode {
 
 function Summary({
   fleet,
-  active,
-  past,
+  activeAlarms,
+  history,
   outage,
 }: {
   fleet: Zone;
-  active: readonly Alarm[];
-  past: History | undefined;
+  activeAlarms: readonly Alarm[];
+  history: History | undefined;
   outage: string | undefined;
 }): VNode {
   const { total, counts } = fleet;
   // Machines that are down come first, as the likely cause of an outage.
-  const { kind, says } =
+  const { kind, label } =
     outage !== undefined && counts.down === 0
-      ? { kind: "down" as const, says: outage }
-      : verdict(fleet, Math.max(active.length, fleet.alarms), now.value);
+      ? { kind: "down" as const, label: outage }
+      : fleetHeadline(fleet, Math.max(activeAlarms.length, fleet.alarms), now.value);
   const isQuiet = total <= CARDS_MAX && counts.up === total && outage === undefined;
   const regions = regionsOf(fleet).length;
   return (
     <>
       <h1>
-        <StateMark kind={kind} size={24} />
-        <span>{says}</span>
+        <StatusIcon kind={kind} size={24} />
+        <span>{label}</span>
       </h1>
       {isQuiet ? (
-        <p class="counts">{past && quiet(past)}</p>
+        <p class="counts">{history && describeLastFailure(history)}</p>
       ) : (
         <p class="counts">
-          <a href={to("machines", [], { state: "up" })}>
-            <b>{count(counts.up)}</b> of {several(total, "machine is", "machines are")} up
+          <a href={pageUrl("machines", [], { state: "up" })}>
+            <b>{formatCount(counts.up)}</b> of {pluralise(total, "machine is", "machines are")} up
           </a>
           {counts.doubtful > 0 && (
-            <a href={to("machines", [], { state: "doubtful" })}>
-              <b>{count(counts.doubtful)}</b> {counts.doubtful === 1 ? "is" : "are"} doubtful
+            <a href={pageUrl("machines", [], { state: "doubtful" })}>
+              <b>{formatCount(counts.doubtful)}</b> {counts.doubtful === 1 ? "is" : "are"} doubtful
             </a>
           )}
           <span>
-            <b>{count(regions)}</b> {regions === 1 ? "region" : "regions"}
+            <b>{formatCount(regions)}</b> {regions === 1 ? "region" : "regions"}
           </span>
         </p>
       )}
@@ -123,30 +131,31 @@ function Summary({
   );
 }
 
-/** Tells since when nothing has failed, if so. */
-function quiet({ begins, events }: History): string {
-  const failed = events.filter((it) => it.kind === "failed").at(-1);
-  if (failed) return `${displayName(failed)} failed at ${clock(new Date(failed.at))}, and is back.`;
+/** Describes the last failure, or how long there has been none. */
+function describeLastFailure({ begins, events }: History): string {
+  const failed = events.filter((event) => event.kind === "failed").at(-1);
+  if (failed)
+    return `${displayName(failed)} failed at ${formatClock(new Date(failed.at))}, and is back.`;
   const seconds = (now.value.getTime() - Date.parse(begins)) / 1000;
-  return `Nothing has failed in the last ${seconds >= 3600 ? "hour" : span(Math.max(1, seconds))}.`;
+  return `Nothing has failed in the last ${seconds >= 3600 ? "hour" : formatDuration(Math.max(1, seconds))}.`;
 }
 
 interface RegionsProps {
   fleet: Zone;
   /** The zone that is shown. */
   path: string;
-  by: string;
-  pointed: string | undefined;
+  colourBy: string;
+  highlighted: string | undefined;
 }
 
-const COLOURS = [
+const COLOUR_OPTIONS = [
   { value: "health", label: "Health" },
   { value: "load", label: "Load" },
   { value: "memory", label: "Memory" },
   { value: "version", label: "Version" },
 ];
-/** Attributes that have an entry of their own, or that are different everywhere. */
-const NO_COLOURS = new Set([
+/** Attributes that have a dedicated option, or are unique to each machine. */
+const EXCLUDED_ATTRIBUTES = new Set([
   "agent",
   "contacts",
   "depth",
@@ -158,18 +167,24 @@ const NO_COLOURS = new Set([
   "unheard",
 ]);
 
-function Regions({ fleet, path, by, pointed }: RegionsProps): VNode {
-  const found = useMemo(() => find(fleet, path), [fleet, path]);
+function Regions({ fleet, path, colourBy, highlighted }: RegionsProps): VNode {
+  const found = useMemo(() => findZone(fleet, path), [fleet, path]);
   const zone = useRegion(found);
   const names = attributeNames.value;
-  useEffect(() => wantAttribute(COLOURS.some((it) => it.value === by) ? undefined : by), [by]);
+  useEffect(
+    () =>
+      setExtraAttribute(
+        COLOUR_OPTIONS.some((item) => item.value === colourBy) ? undefined : colourBy,
+      ),
+    [colourBy],
+  );
   useKey("Escape", () => {
-    if (path !== "/") go(toZone(path.slice(0, path.lastIndexOf("/"))));
+    if (path !== "/") navigate(zoneUrl(path.slice(0, path.lastIndexOf("/"))));
   });
   if (!zone) {
     return (
-      <Panel title={<Path path={path} />}>
-        <Empty kind="none" says={`No agent knows the zone ${path}.`} />
+      <Panel title={<Breadcrumbs path={path} />}>
+        <EmptyState kind="none" message={`No agent knows the zone ${path}.`} />
       </Panel>
     );
   }
@@ -179,43 +194,46 @@ function Regions({ fleet, path, by, pointed }: RegionsProps): VNode {
       <>
         {path !== "/" && (
           <h2 class="where">
-            <Path path={path} />
+            <Breadcrumbs path={path} />
           </h2>
         )}
         <div class="cards">
-          {machines.map((it) => (
-            <MachineCard key={it.member ?? `${it.zone}/${it.name}`} machine={it} />
+          {machines.map((machine) => (
+            <MachineCard
+              key={machine.member ?? `${machine.zone}/${machine.name}`}
+              machine={machine}
+            />
           ))}
         </div>
       </>
     );
   }
   const others = names
-    .filter((name) => !NO_COLOURS.has(name))
+    .filter((name) => !EXCLUDED_ATTRIBUTES.has(name))
     .map((name) => ({ value: name, label: name }));
-  // Of machines in large fleets only their zones' numbers are known.
+  // In large fleets only per-zone aggregates are loaded.
   const isDetailed = machines.length >= zone.total / 2;
   const choice = zone.isRegion ? undefined : (
-    <Choice
+    <SegmentedControl
       title="Colour"
-      value={by}
-      options={isDetailed ? COLOURS : COLOURS.slice(0, 3)}
+      value={colourBy}
+      options={isDetailed ? COLOUR_OPTIONS : COLOUR_OPTIONS.slice(0, 3)}
       others={isDetailed ? others : []}
-      onChange={(value) => change({ by: value === "health" ? undefined : value })}
+      onChange={(value) => setParameters({ by: value === "health" ? undefined : value })}
     />
   );
-  const title = COLOURS.find((it) => it.value === by)?.label ?? by;
+  const title = COLOUR_OPTIONS.find((item) => item.value === colourBy)?.label ?? colourBy;
   return (
-    <Panel class="regions" title={<Path path={path} zone={zone} />} actions={choice}>
+    <Panel class="regions" title={<Breadcrumbs path={path} zone={zone} />} actions={choice}>
       <div class="inside">
         {zone.isRegion ? (
           <RegionMap zone={zone} />
         ) : (
           <>
-            <Treemap zone={zone} by={by} pointed={pointed} />
+            <Treemap zone={zone} colourBy={colourBy} highlighted={highlighted} />
             <Legend
               zone={zone}
-              by={by}
+              colourBy={colourBy}
               title={title}
               hint="Each square is a machine. Click a region to look inside."
             />
@@ -226,19 +244,19 @@ function Regions({ fleet, path, by, pointed }: RegionsProps): VNode {
   );
 }
 
-/** The way from the whole fleet to a zone. */
-function Path({ path, zone }: { path: string; zone?: Zone }): VNode {
+/** Links from the root to a zone. */
+function Breadcrumbs({ path, zone }: { path: string; zone?: Zone }): VNode {
   if (path === "/") return <>Regions</>;
   const parts = path.slice(1).split("/");
   const { down, doubtful } = zone?.counts ?? { down: 0, doubtful: 0 };
   return (
     <span class="path">
-      <a href={toZone("/")}>All regions</a>
-      {parts.map((part, at) => (
+      <a href={zoneUrl("/")}>All regions</a>
+      {parts.map((part, index) => (
         <span key={part}>
           {" / "}
-          {at < parts.length - 1 ? (
-            <a href={toZone(`/${parts.slice(0, at + 1).join("/")}`)}>{part}</a>
+          {index < parts.length - 1 ? (
+            <a href={zoneUrl(`/${parts.slice(0, index + 1).join("/")}`)}>{part}</a>
           ) : (
             part
           )}
@@ -246,7 +264,7 @@ function Path({ path, zone }: { path: string; zone?: Zone }): VNode {
       ))}
       {zone && (
         <small>
-          {count(zone.total)} machines{down > 0 && `, ${down} down`}
+          {formatCount(zone.total)} machines{down > 0 && `, ${down} down`}
           {doubtful > 0 && `, ${doubtful} doubtful`}
         </small>
       )}
@@ -254,27 +272,30 @@ function Path({ path, zone }: { path: string; zone?: Zone }): VNode {
   );
 }
 
-function LastHour({ onPoint }: { onPoint: (zone?: string) => void }): VNode {
-  const { value: past, error } = useData(lastHour);
-  const shown = useMemo(
-    () => entries(past?.events ?? []).slice(0, ENTRIES_MAX),
-    [past, hostNames.value],
+function LastHour({ onHover }: { onHover: (zone?: string) => void }): VNode {
+  const { value: history, error } = useData(lastHour);
+  const entries = useMemo(
+    () => timelineEntries(history?.events ?? []).slice(0, ENTRIES_MAX),
+    [history, hostNames.value],
   );
   return (
     <Panel class="last-hour" title="Last hour">
-      {!past ? (
-        <Empty kind={error ? "failed" : "loading"} says={error?.message ?? "Events are loading"} />
-      ) : shown.length ? (
-        <Timeline entries={shown} onPoint={(entry) => onPoint(entry?.zone)} />
+      {!history ? (
+        <EmptyState
+          kind={error ? "failed" : "loading"}
+          message={error?.message ?? "Events are loading"}
+        />
+      ) : entries.length ? (
+        <Timeline entries={entries} onHover={(entry) => onHover(entry?.zone)} />
       ) : (
-        <Empty
+        <EmptyState
           kind="none"
-          says={`Nothing has happened since ${clock(
-            new Date(Math.max(Date.parse(past.begins), now.value.getTime() - 3_600_000)),
+          message={`Nothing has happened since ${formatClock(
+            new Date(Math.max(Date.parse(history.begins), now.value.getTime() - 3_600_000)),
           )}.`}
         />
       )}
-      <a class="more" href={to("health", [], { section: "log" })}>
+      <a class="more" href={pageUrl("health", [], { section: "log" })}>
         Earlier events
       </a>
     </Panel>
@@ -284,10 +305,10 @@ function LastHour({ onPoint }: { onPoint: (zone?: string) => void }): VNode {
 const DEFAULT_PORT = /:7710$/;
 const LOOPBACK = /^(127\.|\[::1\])/;
 
-function AddMachine({ told: { address, region } }: { told: Agent }): VNode {
-  const start = `spinglass agent --group-key group.key --region ${shellQuoted(region)} --bind`;
-  const every = shellQuoted(address.startsWith("[") ? "[::]" : "0.0.0.0");
-  const seed = shellQuoted(address.replace(DEFAULT_PORT, ""));
+function AddMachine({ agentInfo: { address, region } }: { agentInfo: Agent }): VNode {
+  const start = `spinglass agent --group-key group.key --region ${shellQuote(region)} --bind`;
+  const wildcard = shellQuote(address.startsWith("[") ? "[::]" : "0.0.0.0");
+  const seed = shellQuote(address.replace(DEFAULT_PORT, ""));
   return (
     <Panel class="add" title="Add a machine">
       {LOOPBACK.test(address) ? (
@@ -301,7 +322,7 @@ function AddMachine({ told: { address, region } }: { told: Agent }): VNode {
         </div>
       ) : (
         <div class="inside">
-          <Command text={`${start} ${every} --seeds ${seed}`} />
+          <Command text={`${start} ${wildcard} --seeds ${seed}`} />
           <p class="second">Run this there. Both need the same group key.</p>
         </div>
       )}

@@ -1,4 +1,4 @@
-// The form of a page's module.
+// The interface that each page implements.
 
 import type { ComponentType } from "preact";
 import type { Route } from "../router";

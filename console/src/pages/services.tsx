@@ -4,22 +4,22 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Instance, Service } from "../answers";
 import { api } from "../api";
-import { Choice } from "../components/choice";
-import { Empty } from "../components/empty";
+import { SegmentedControl } from "../components/choice";
+import { EmptyState } from "../components/empty";
 import { Filter } from "../components/filter";
-import { StateMark } from "../components/mark";
+import { StatusIcon } from "../components/mark";
 import { Panel } from "../components/panel";
-import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
-import { useAnswer, useData } from "../data";
+import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
+import { useQuery, useData } from "../data";
 import { displayName } from "../fleet/names";
-import { fleetServices, services as known, useFleet } from "../fleet/sources";
+import { fleetServices, services as regionServices, useFleet } from "../fleet/sources";
 import { useKey } from "../keys";
-import { change, go, to, type Route } from "../router";
+import { setParameters, navigate, pageUrl, type Route } from "../router";
 import type { Page } from "./page";
 import "./services.css";
 
-const keyOf = (it: Service): string => it.name;
-const keyOfInstance = (it: Instance): string => `${it.agent} ${it.address}`;
+const keyOf = (service: Service): string => service.name;
+const keyOfInstance = (instance: Instance): string => `${instance.agent} ${instance.address}`;
 const kindOf = ({ usable, instances }: Service): "up" | "doubtful" | "down" =>
   usable === instances ? "up" : usable > 0 ? "doubtful" : "down";
 
@@ -28,24 +28,24 @@ const COLUMNS: readonly Column<Service>[] = [
   {
     name: "working",
     title: "Working",
-    value: (it) => it.usable / it.instances,
+    value: (service) => service.usable / service.instances,
     narrow: "end",
-    cell: (it) => (
+    cell: (service) => (
       <>
-        <StateMark
-          kind={kindOf(it)}
-          label={`${String(it.usable)} of ${String(it.instances)} work`}
+        <StatusIcon
+          kind={kindOf(service)}
+          label={`${String(service.usable)} of ${String(service.instances)} work`}
         />{" "}
-        {it.usable} of {it.instances}
+        {service.usable} of {service.instances}
       </>
     ),
   },
   {
     name: "tags",
     title: "Tags",
-    value: (it) => it.tags.join(" "),
+    value: (service) => service.tags.join(" "),
     narrow: "below",
-    cell: (it) => it.tags.join(", ") || "–",
+    cell: (service) => service.tags.join(", ") || "–",
   },
 ];
 
@@ -56,47 +56,49 @@ const STATES: Readonly<Record<Instance["state"], "up" | "doubtful" | "down">> = 
   failing: "down",
 };
 
-const INSTANCES: readonly Column<Instance>[] = [
+const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
   {
     name: "address",
     title: "Address",
-    value: (it) => it.address,
+    value: (instance) => instance.address,
     narrow: "first",
     width: "1.4fr",
-    cell: (it) => (
+    cell: (instance) => (
       <>
-        <StateMark kind={STATES[it.state]} label={it.state} /> {it.address}
+        <StatusIcon kind={STATES[instance.state]} label={instance.state} /> {instance.address}
       </>
     ),
   },
   {
     name: "machine",
     title: "Machine",
-    value: (it) => displayName({ name: it.agent }),
+    value: (instance) => displayName({ name: instance.agent }),
     narrow: "below",
-    cell: (it) => (
-      <a href={to("machines", [it.agent], { zone: it.zone })}>{displayName({ name: it.agent })}</a>
+    cell: (instance) => (
+      <a href={pageUrl("machines", [instance.agent], { zone: instance.zone })}>
+        {displayName({ name: instance.agent })}
+      </a>
     ),
   },
   {
     name: "weight",
     title: "Weight",
-    value: (it) => it.weight,
+    value: (instance) => instance.weight,
     isNumber: true,
     width: "70px",
     narrow: "end",
-    cell: (it) => it.weight,
+    cell: (instance) => instance.weight,
   },
   {
     name: "why",
     title: "Clients",
     width: "1.6fr",
     narrow: "below-end",
-    cell: (it) => (it.used ? "come here" : `go elsewhere: ${it.why}`),
+    cell: (instance) => (instance.used ? "come here" : `go elsewhere: ${instance.why}`),
   },
 ];
 
-function One({
+function ServiceDetail({
   name,
   zone,
   onClose,
@@ -107,10 +109,10 @@ function One({
 }): VNode {
   // Loads the host names of machines without a name.
   useFleet();
-  const { value, error } = useAnswer(
-    async (stop) => api.instances(name, zone, stop),
+  const { value, error } = useQuery(
+    async (signal) => api.instances(name, zone, signal),
     [name, zone],
-    { everyMs: zone === undefined ? 2000 : 5000 },
+    { intervalMs: zone === undefined ? 2000 : 5000 },
   );
   return (
     <Panel
@@ -124,16 +126,16 @@ function One({
     >
       <Table
         label={`Instances of ${name}`}
-        columns={INSTANCES}
+        columns={INSTANCE_COLUMNS}
         rows={value ?? []}
         keyOf={keyOfInstance}
         empty={
           value ? (
-            <Empty kind="none" says="No machine offers it any more." />
+            <EmptyState kind="none" message="No machine offers it any more." />
           ) : error ? (
-            <Empty kind="failed" says={error.message} />
+            <EmptyState kind="failed" message={error.message} />
           ) : (
-            <Empty kind="loading" says="Instances are loading" />
+            <EmptyState kind="loading" message="Instances are loading" />
           )
         }
       />
@@ -150,30 +152,37 @@ function View({
   route: Route;
 }): VNode {
   const zone = parameters.zone === "/" ? "/" : undefined;
-  const { value: all, error } = useData(zone ? fleetServices : known);
+  const { value: all, error } = useData(zone ? fleetServices : regionServices);
   const { q = "" } = parameters;
-  const sort = sortOf(parameters.sort);
-  const wanted = q.trim().toLowerCase();
-  const found = useMemo(
-    () => all?.filter((it) => [it.name, ...it.tags].some((word) => word.includes(wanted))) ?? [],
-    [all, wanted],
+  const sort = parseSort(parameters.sort);
+  const needle = q.trim().toLowerCase();
+  const matches = useMemo(
+    () =>
+      all?.filter((service) =>
+        [service.name, ...service.tags].some((word) => word.includes(needle)),
+      ) ?? [],
+    [all, needle],
   );
-  const rows = useSorted(found, COLUMNS, sort, keyOf);
-  const close = (): void => go(to("services", [], parameters), { isChange: true });
+  const rows = useStableSort(matches, COLUMNS, sort, keyOf);
+  const close = (): void => navigate(pageUrl("services", [], parameters), { replace: true });
   useKey("Escape", () => name !== undefined && close());
   return (
     <div class={name === undefined ? "" : "with-one"}>
       <h1 class="unseen">Services</h1>
       <div class="all">
-        <Filter value={q} placeholder="Service or tag" onChange={(text) => change({ q: text })}>
-          <Choice
+        <Filter
+          value={q}
+          placeholder="Service or tag"
+          onChange={(text) => setParameters({ q: text })}
+        >
+          <SegmentedControl
             title="Scope"
             value={zone ? "fleet" : "region"}
             options={[
               { value: "region", label: "This region" },
               { value: "fleet", label: "All regions" },
             ]}
-            onChange={(scope) => change({ zone: scope === "fleet" ? "/" : undefined })}
+            onChange={(scope) => setParameters({ zone: scope === "fleet" ? "/" : undefined })}
           />
         </Filter>
         <Table
@@ -183,13 +192,13 @@ function View({
           keyOf={keyOf}
           selected={name}
           sort={sort}
-          onSort={(chosen) => change({ sort: nameOfSort(chosen) })}
-          hrefOf={(it) => to("services", [it.name], parameters)}
+          onSort={(selected) => setParameters({ sort: formatSort(selected) })}
+          hrefOf={(service) => pageUrl("services", [service.name], parameters)}
           empty={
             error ? (
-              <Empty kind="failed" says={error.message} />
+              <EmptyState kind="failed" message={error.message} />
             ) : (
-              <None
+              <NoResults
                 scope={zone ? "the fleet" : "this region"}
                 isLoading={!all}
                 isFiltered={!!all?.length}
@@ -198,12 +207,12 @@ function View({
           }
         />
       </div>
-      {name !== undefined && <One key={name} name={name} zone={zone} onClose={close} />}
+      {name !== undefined && <ServiceDetail key={name} name={name} zone={zone} onClose={close} />}
     </div>
   );
 }
 
-function None({
+function NoResults({
   scope,
   isLoading,
   isFiltered,
@@ -212,12 +221,12 @@ function None({
   isLoading: boolean;
   isFiltered: boolean;
 }): VNode {
-  if (isLoading) return <Empty kind="loading" says="Services are loading" />;
-  if (isFiltered) return <Empty kind="filtered" says="No service matches." />;
+  if (isLoading) return <EmptyState kind="loading" message="Services are loading" />;
+  if (isFiltered) return <EmptyState kind="filtered" message="No service matches." />;
   return (
-    <Empty
+    <EmptyState
       kind="none"
-      says={`No machine of ${scope} offers a service yet. This offers one:`}
+      message={`No machine of ${scope} offers a service yet. This offers one:`}
       command="spinglass service add web --port 8080"
     />
   );

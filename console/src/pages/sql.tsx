@@ -4,63 +4,67 @@ import type { VNode } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Attributes } from "../answers";
 import { api } from "../api";
-import { Choice } from "../components/choice";
+import { SegmentedControl } from "../components/choice";
 import { Command } from "../components/command";
-import { Empty } from "../components/empty";
-import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
-import { useAnswer, useData } from "../data";
+import { EmptyState } from "../components/empty";
+import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
+import { useQuery, useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent } from "../fleet/sources";
-import { change, type Route } from "../router";
-import { shown } from "../units";
+import { setParameters, type Route } from "../router";
+import { formatValue } from "../units";
 import { ResultChart } from "./sql/chart";
 import { columnsOf, identifier } from "./sql/complete";
 import { Editor } from "./sql/editor";
-import { EXAMPLES, type Form } from "./sql/examples";
-import { forget, queries, remember } from "./sql/history";
+import { EXAMPLES, type DisplayOptions } from "./sql/examples";
+import { clearHistory, queries, addToHistory } from "./sql/history";
 import { Menu } from "./sql/menu";
-import { loadSchema, run, type Result } from "./sql/run";
+import { loadSchema, runQuery, type Result } from "./sql/run";
 import type { Page } from "./page";
 import "./sql.css";
 
-const FIRST = EXAMPLES[0]?.sql ?? "";
+const DEFAULT_QUERY = EXAMPLES[0]?.sql ?? "";
 
-/** A row, with its number as its key. */
-interface Numbered {
-  at: number;
+/** A row, keyed by its index. */
+interface IndexedRow {
+  index: number;
   values: Attributes;
 }
-const keyOf = (row: Numbered): string => String(row.at);
+const keyOf = (row: IndexedRow): string => String(row.index);
 
 function View({ route: { parameters } }: { route: Route }): VNode {
-  const { q = FIRST, as, by, of, sort } = parameters;
-  const [typed, setTyped] = useState(q);
-  useEffect(() => setTyped(q), [q]);
+  const { q = DEFAULT_QUERY, as, by, of, sort } = parameters;
+  const [input, setInput] = useState(q);
+  useEffect(() => setInput(q), [q]);
   const [runs, setRuns] = useState(0);
-  const { value, error } = useAnswer((stop) => run(q, stop), [q, runs]);
-  /** The last result stays until the next one comes. */
+  const { value, error } = useQuery((signal) => runQuery(q, signal), [q, runs]);
+  /** Keeps the previous result while the next one loads. */
   const last = useRef<Result | undefined>(undefined);
   last.current = value ?? last.current;
   const result = last.current;
   useEffect(() => {
-    if (value && parameters.q !== undefined) remember(q);
+    if (value && parameters.q !== undefined) addToHistory(q);
   }, [value]);
-  const { value: zones } = useAnswer(api.ownZones, []);
-  const { value: schema } = useAnswer(loadSchema, []);
+  const { value: zones } = useQuery(api.ownZones, []);
+  const { value: schema } = useQuery(loadSchema, []);
   const columns = useMemo(
     () =>
       columnsOf([
         ...(zones?.at(-1)?.rows.map((row) => row.attributes) ?? []),
         ...(result?.noun === "machine" ? result.rows : []),
-        // A region's rows do not name it.
+        // A region's rows have no `zone` attribute.
         { zone: zones?.at(-1)?.path ?? "/" },
       ]),
     [zones, result],
   );
-  const ask = (sql: string, form?: Form): void => {
-    setTyped(sql);
+  const submit = (sql: string, display?: DisplayOptions): void => {
+    setInput(sql);
     setRuns(runs + 1);
-    change({ q: sql, sort: undefined, ...(form && { as: form.as, by: form.by, of: form.of }) });
+    setParameters({
+      q: sql,
+      sort: undefined,
+      ...(display && { as: display.as, by: display.by, of: display.of }),
+    });
   };
   return (
     <>
@@ -68,23 +72,23 @@ function View({ route: { parameters } }: { route: Route }): VNode {
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          ask(typed);
+          submit(input);
         }}
       >
         <Editor
-          value={typed}
+          value={input}
           columns={columns}
           schema={schema}
-          onChange={setTyped}
-          onRun={() => ask(typed)}
+          onChange={setInput}
+          onRun={() => submit(input)}
         />
         <div class="actions">
           <button class="button main">Run</button>
-          <History onChoose={ask} />
+          <History onSelect={submit} />
           <Menu id="examples" title="Examples">
-            {EXAMPLES.map(({ says, sql, form = {} }) => (
-              <button key={says} type="button" onClick={() => ask(sql, form)}>
-                <span>{says}</span>
+            {EXAMPLES.map(({ label, sql, display = {} }) => (
+              <button key={label} type="button" onClick={() => submit(sql, display)}>
+                <span>{label}</span>
                 <code>{sql}</code>
               </button>
             ))}
@@ -94,7 +98,7 @@ function View({ route: { parameters } }: { route: Route }): VNode {
               <button
                 key={table}
                 type="button"
-                onClick={() => ask(`SELECT * FROM ${identifier(table)} LIMIT 100`, {})}
+                onClick={() => submit(`SELECT * FROM ${identifier(table)} LIMIT 100`, {})}
               >
                 <span>{table}</span>
                 <code>{names.join(", ")}</code>
@@ -120,10 +124,12 @@ function View({ route: { parameters } }: { route: Route }): VNode {
           <p class="second" role="status">
             {result.summary}
           </p>
-          <Choice
+          <SegmentedControl
             title="Result"
             value={as === "chart" ? as : "table"}
-            onChange={(chosen) => change({ as: chosen === "chart" ? chosen : undefined })}
+            onChange={(selected) =>
+              setParameters({ as: selected === "chart" ? selected : undefined })
+            }
             options={[
               { value: "table", label: "Table" },
               { value: "chart", label: "Chart" },
@@ -132,15 +138,15 @@ function View({ route: { parameters } }: { route: Route }): VNode {
         </div>
       )}
       {!result ? (
-        !error && <Empty kind="loading" says="The query runs" />
+        !error && <EmptyState kind="loading" message="The query runs" />
       ) : as === "chart" ? (
         <ResultChart
-          columns={result.columns.filter(isShown)}
+          columns={result.columns.filter(isVisible)}
           rows={result.rows}
           noun={result.noun}
           by={by}
           of={of}
-          onChange={change}
+          onChange={setParameters}
         />
       ) : (
         <ResultTable result={result} sort={sort} />
@@ -150,28 +156,36 @@ function View({ route: { parameters } }: { route: Route }): VNode {
   );
 }
 
-/** Names with `&` are the agents' own. */
-const isShown = (column: string): boolean => !column.startsWith("&");
+/** Names starting with `&` are internal. */
+const isVisible = (column: string): boolean => !column.startsWith("&");
 
-function ResultTable({ result, sort: by }: { result: Result; sort: string | undefined }): VNode {
+function ResultTable({
+  result,
+  sort: sortParameter,
+}: {
+  result: Result;
+  sort: string | undefined;
+}): VNode {
   const columns = useMemo(
     () =>
       result.columns
-        .filter(isShown)
-        .map((name, at): Column<Numbered> => ({
+        .filter(isVisible)
+        .map((name, index): Column<IndexedRow> => ({
           name,
           title: name,
           isNumber: result.rows.some((row) => typeof row[name] === "number"),
           value: ({ values: { [name]: value } }) =>
-            typeof value === "number" ? value : shown(value) || undefined,
-          cell: ({ values: { [name]: value } }) => <span title={shown(value)}>{shown(value)}</span>,
-          ...(at < 4 && { narrow: (["first", "end", "below", "below-end"] as const)[at] }),
+            typeof value === "number" ? value : formatValue(value) || undefined,
+          cell: ({ values: { [name]: value } }) => (
+            <span title={formatValue(value)}>{formatValue(value)}</span>
+          ),
+          ...(index < 4 && { narrow: (["first", "end", "below", "below-end"] as const)[index] }),
         })),
     [result],
   );
-  const found = useMemo(() => result.rows.map((values, at) => ({ at, values })), [result]);
-  const sort = sortOf(by);
-  const rows = useSorted(found, columns, sort, keyOf, String(result.columns));
+  const indexed = useMemo(() => result.rows.map((values, index) => ({ index, values })), [result]);
+  const sort = parseSort(sortParameter);
+  const rows = useStableSort(indexed, columns, sort, keyOf, String(result.columns));
   return (
     <div class="result" style={{ "--wide": `${columns.length * 110}px` }}>
       <Table
@@ -180,24 +194,24 @@ function ResultTable({ result, sort: by }: { result: Result; sort: string | unde
         rows={rows}
         keyOf={keyOf}
         sort={sort}
-        onSort={(chosen) => change({ sort: nameOfSort(chosen) })}
-        empty={<Empty kind="filtered" says={`No ${result.noun} matches.`} />}
+        onSort={(selected) => setParameters({ sort: formatSort(selected) })}
+        empty={<EmptyState kind="filtered" message={`No ${result.noun} matches.`} />}
       />
     </div>
   );
 }
 
-function History({ onChoose }: { onChoose: (sql: string) => void }): VNode {
+function History({ onSelect }: { onSelect: (sql: string) => void }): VNode {
   const { value: all } = queries;
   return (
     <Menu id="history" title="History">
       {all.map((sql) => (
-        <button key={sql} type="button" onClick={() => onChoose(sql)}>
+        <button key={sql} type="button" onClick={() => onSelect(sql)}>
           <code>{sql}</code>
         </button>
       ))}
       {all.length ? (
-        <button type="button" class="second" onClick={forget}>
+        <button type="button" class="second" onClick={clearHistory}>
           Forget all
         </button>
       ) : (
@@ -208,12 +222,12 @@ function History({ onChoose }: { onChoose: (sql: string) => void }): VNode {
 }
 
 function Psql(): VNode {
-  const { value: told } = useData(agent);
+  const { value: agentInfo } = useData(agent);
   return (
     <div class="psql">
       <p class="second">
         PostgreSQL's clients see the same tables, and can also write. On{" "}
-        {agentName(told) ?? "the agent's machine"}, unless its <code>--sql</code> names another
+        {agentName(agentInfo) ?? "the agent's machine"}, unless its <code>--sql</code> names another
         address:
       </p>
       <Command text="psql -h 127.0.0.1 -p 7754" />

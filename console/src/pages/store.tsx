@@ -1,19 +1,19 @@
-// The store's keys and locks. They are read only from a store that exists: a read can found one.
+// The store's keys and locks. They are read only if the store exists, since a read can create it.
 
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import type { StoreStatus } from "../answers";
-import { Problem } from "../api";
-import { Empty } from "../components/empty";
-import { StateMark } from "../components/mark";
-import { Says } from "../components/says";
+import { ApiError } from "../api";
+import { EmptyState } from "../components/empty";
+import { StatusIcon } from "../components/mark";
+import { RichText } from "../components/says";
 import { useData } from "../data";
 import { isPaused } from "../fleet/outages";
 import { storeStatus } from "../fleet/sources";
 import { useKey } from "../keys";
-import { go, to, type Route } from "../router";
-import { sentence, withCode } from "../text";
-import { several } from "../units";
+import { navigate, pageUrl, type Route } from "../router";
+import { toSentence, parseInlineCode } from "../text";
+import { pluralise } from "../units";
 import type { Page } from "./page";
 import { KeyList } from "./store/list";
 import { Locks } from "./store/locks";
@@ -22,18 +22,18 @@ import "./store.css";
 
 function View({ route }: { route: Route }): VNode {
   const { value: status, error } = useData(storeStatus);
-  const isDisabled = error instanceof Problem && error.status === 404;
+  const isDisabled = error instanceof ApiError && error.status === 404;
   return (
     <>
       <h1 class="unseen">Store</h1>
       {error ? (
-        <Empty kind={isDisabled ? "none" : "failed"} says={sentence(error.message)} />
+        <EmptyState kind={isDisabled ? "none" : "failed"} message={toSentence(error.message)} />
       ) : !status ? (
-        <Empty kind="loading" says="The store's status is loading" />
+        <EmptyState kind="loading" message="The store's status is loading" />
       ) : status.availability === "unused" ? (
-        <Empty
+        <EmptyState
           kind="none"
-          says="The fleet has no store yet. The first key or lock creates it:"
+          message="The fleet has no store yet. The first key or lock creates it:"
           command="spinglass kv set greeting hello"
         />
       ) : (
@@ -46,7 +46,7 @@ function View({ route }: { route: Route }): VNode {
 function Contents({ status, route }: { status: StoreStatus; route: Route }): VNode {
   const { path, parameters } = route;
   const key = path.length ? path.join("/") : undefined;
-  const close = (): void => go(to("store", [], parameters), { isChange: true });
+  const close = (): void => navigate(pageUrl("store", [], parameters), { replace: true });
   useKey("Escape", () => key !== undefined && close());
   const isAvailable = status.availability === "available";
   // The first read may make the agent catch up, which must not cancel that read.
@@ -55,11 +55,11 @@ function Contents({ status, route }: { status: StoreStatus; route: Route }): VNo
   return (
     <>
       <p role="status">
-        <StateMark kind={isAvailable ? "up" : isPaused(status) ? "down" : "doubtful"} />{" "}
-        <Says text={withCode(sentence(status.detail))} />
+        <StatusIcon kind={isAvailable ? "up" : isPaused(status) ? "down" : "doubtful"} />{" "}
+        <RichText text={parseInlineCode(toSentence(status.detail))} />
         {isAvailable
-          && ` It has ${several(status.keepers, "keeper")}`
-            + ` and tolerates ${several(status.tolerated_failures, "failure")}.`}
+          && ` It has ${pluralise(status.keepers, "keeper")}`
+            + ` and tolerates ${pluralise(status.tolerated_failures, "failure")}.`}
       </p>
       {isReadable.current && (
         <div class={key === undefined ? "parts" : "parts with-one"}>

@@ -1,24 +1,24 @@
-// The functions that summarise a zone, with their current values, and a place to write one.
+// A zone's summary functions, with their current values and an editor.
 
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { api } from "../api";
-import { Empty } from "../components/empty";
+import { EmptyState } from "../components/empty";
 import { Panel } from "../components/panel";
-import { useAnswer, useData } from "../data";
+import { useQuery, useData } from "../data";
 import { isWithin } from "../fleet/model";
 import { agent } from "../fleet/sources";
-import { change, to, type Route } from "../router";
+import { setParameters, pageUrl, type Route } from "../router";
 import { Editor } from "./summaries/editor";
 import { Functions, functionsIn } from "./summaries/functions";
 import type { Page } from "./page";
 import "./summaries.css";
 
-/** What came of a change, and the address at which it is told. */
+/** The result of a change, and the URL at which to display it. */
 interface Outcome {
-  at: string;
-  isGood: boolean;
-  says: string;
+  url: string;
+  isSuccess: boolean;
+  message: string;
 }
 
 function View({
@@ -30,90 +30,91 @@ function View({
   route: Route;
 }): VNode {
   const zone = `/${path.join("/")}`;
-  const inForce = useMemo(() => functionsIn(zone), [zone]);
-  const { value: functions, error } = useData(inForce);
-  const { value: told } = useAnswer((stop) => api.zone(zone, stop), [zone], {
-    on: ["table"],
-    leastMs: 3000,
+  const functionsSource = useMemo(() => functionsIn(zone), [zone]);
+  const { value: functions, error } = useData(functionsSource);
+  const { value: zoneData } = useQuery((signal) => api.zone(zone, signal), [zone], {
+    events: ["table"],
+    throttleMs: 3000,
   });
   const [outcome, setOutcome] = useState<Outcome>();
-  const open = functions?.find((it) => it.name === name);
-  const addressOf = (shown: string | undefined): string => to("summaries", path, { name: shown });
+  const open = functions?.find((summary) => summary.name === name);
+  const urlOf = (functionName: string | undefined): string =>
+    pageUrl("summaries", path, { name: functionName });
   const attempt = async (
-    what: () => Promise<unknown>,
+    action: () => Promise<unknown>,
     next: string | undefined,
-    says: string,
+    message: string,
   ): Promise<void> => {
     try {
-      await what();
-      await inForce.reload();
-      setOutcome({ at: addressOf(next), isGood: true, says });
-      change({ name: next, sql: undefined });
-    } catch (problem) {
-      const reason = problem instanceof Error ? problem.message : String(problem);
-      setOutcome({ at: addressOf(name), isGood: false, says: reason });
+      await action();
+      await functionsSource.reload();
+      setOutcome({ url: urlOf(next), isSuccess: true, message });
+      setParameters({ name: next, sql: undefined });
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause);
+      setOutcome({ url: urlOf(name), isSuccess: false, message: reason });
     }
   };
   return (
     <>
       <h1>
-        Summaries <Zones zone={zone} />
+        Summaries <Breadcrumbs zone={zone} />
       </h1>
       <div class={`columns ${name === undefined ? "" : "open"}`}>
         <Panel
           class="functions"
           title="In force"
           actions={
-            <a class="button" href={to("summaries", path)}>
+            <a class="button" href={pageUrl("summaries", path)}>
               New function
             </a>
           }
         >
           {functions ? (
-            <Functions functions={functions} told={told} hrefOf={addressOf} open={name} />
+            <Functions functions={functions} zoneData={zoneData} hrefOf={urlOf} open={name} />
           ) : error ? (
-            <Empty kind="failed" says={error.message} />
+            <EmptyState kind="failed" message={error.message} />
           ) : (
-            <Empty kind="loading" says="Functions are loading" />
+            <EmptyState kind="loading" message="Functions are loading" />
           )}
         </Panel>
         <div class="one">
           {name !== undefined && (
-            <a class="back" href={to("summaries", path)}>
+            <a class="back" href={pageUrl("summaries", path)}>
               ← All functions
             </a>
           )}
           {name === undefined || open ? (
             <Editor
-              key={addressOf(name)}
+              key={urlOf(name)}
               zone={zone}
-              isRegion={told?.region === true}
+              isRegion={zoneData?.region === true}
               summary={open}
               draft={sql}
-              onInstall={(made, text) =>
+              onInstall={(installedName, text) =>
                 void attempt(
-                  () => api.install({ zone, name: made, sql: text }),
-                  made,
-                  `${made} is installed. Zones have its values within seconds.`,
+                  () => api.installSummary({ zone, name: installedName, sql: text }),
+                  installedName,
+                  `${installedName} is installed. Zones have its values within seconds.`,
                 )
               }
-              onRemove={({ name: gone, zone: from }) =>
+              onRemove={({ name: removedName, zone: from }) =>
                 void attempt(
-                  () => api.remove(from ?? zone, gone),
+                  () => api.removeSummary(from ?? zone, removedName),
                   undefined,
-                  `${gone} is removed. Its values disappear within seconds.`,
+                  `${removedName} is removed. Its values disappear within seconds.`,
                 )
               }
             />
           ) : (
             functions && (
               <Panel>
-                <Empty kind="none" says={`${zone} has no function ${name}.`} />
+                <EmptyState kind="none" message={`${zone} has no function ${name}.`} />
               </Panel>
             )
           )}
-          <p role="status" class={outcome?.isGood ? "good" : "bad"}>
-            {outcome?.at === addressOf(name) && outcome.says}
+          <p role="status" class={outcome?.isSuccess ? "good" : "bad"}>
+            {outcome?.url === urlOf(name) && outcome.message}
           </p>
         </div>
       </div>
@@ -121,28 +122,28 @@ function View({
   );
 }
 
-/** The way from the whole fleet to the agent's own region, with the zone that is shown. */
-function Zones({ zone }: { zone: string }): VNode {
-  const { value: told } = useData(agent);
-  const end = told && isWithin(told.region, zone) ? told.region : zone;
+/** Links from the root to the local region, with the displayed zone marked. */
+function Breadcrumbs({ zone }: { zone: string }): VNode {
+  const { value: agentInfo } = useData(agent);
+  const end = agentInfo && isWithin(agentInfo.region, zone) ? agentInfo.region : zone;
   const parts = end.split("/").filter((part) => part !== "");
   const all = [
-    { says: "All regions", path: "/" },
-    ...parts.map((says, at) => ({ says, path: `/${parts.slice(0, at + 1).join("/")}` })),
+    { label: "All regions", path: "/" },
+    ...parts.map((label, index) => ({ label, path: `/${parts.slice(0, index + 1).join("/")}` })),
   ];
   return (
     <nav aria-label="Zone">
-      {all.map(({ says, path }, at) => (
+      {all.map(({ label, path }, index) => (
         <span key={path}>
-          {at > 0 && " / "}
+          {index > 0 && " / "}
           <a
-            href={to(
+            href={pageUrl(
               "summaries",
               path.split("/").filter((part) => part !== ""),
             )}
             {...(path === zone && { "aria-current": "location" as const })}
           >
-            {says}
+            {label}
           </a>
         </span>
       ))}

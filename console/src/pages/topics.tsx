@@ -1,44 +1,44 @@
-// Topics that the agent has met, and one of them live.
+// The topics known to the agent, with a live view of the selected one.
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Topic } from "../answers";
-import { Empty } from "../components/empty";
+import { EmptyState } from "../components/empty";
 import { Filter } from "../components/filter";
 import { InternalSwitch, showsInternal } from "../components/internal";
 import { Panel } from "../components/panel";
 import { Sparkline, type Samples } from "../components/sparkline";
-import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
+import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
 import { useData } from "../data";
 import { isInternal } from "../fleet/names";
-import { allTopics, topics as known } from "../fleet/sources";
+import { allTopics, topics as userTopics } from "../fleet/sources";
 import { useKey } from "../keys";
-import { change, go, to, type Route } from "../router";
-import { count, percent, several } from "../units";
-import { OneTopic } from "./topics/one";
+import { setParameters, navigate, pageUrl, type Route } from "../router";
+import { formatCount, formatPercent, pluralise } from "../units";
+import { TopicDetail } from "./topics/one";
 import { Publish } from "./topics/publish";
-import { Rates, spanOf } from "./topics/rates";
+import { RateTracker, spanOf } from "./topics/rates";
 import type { Page } from "./page";
 import "./topics.css";
 
 /** A topic with its messages per second. */
-interface Rated extends Topic {
-  past?: Samples | undefined;
+interface TopicRow extends Topic {
+  history?: Samples | undefined;
 }
 
-const keyOf = (it: Topic): string => it.topic;
-const rateOf = ({ past }: Rated): number | undefined => past?.values.at(-1) ?? undefined;
-/** The agent counts the others that publish; it may do so itself. */
-const publishers = (it: Topic): number => it.senders + Number(it.messages_published > 0);
+const keyOf = (topic: Topic): string => topic.topic;
+const rateOf = ({ history }: TopicRow): number | undefined => history?.values.at(-1) ?? undefined;
+/** `senders` excludes the local agent, which may also publish. */
+const publishers = (topic: Topic): number => topic.senders + Number(topic.messages_published > 0);
 
 /** Whether a name may be a hash: the agent does not know the names of topics that no client used. */
 function isHash(name: string, all: readonly Topic[] | undefined): boolean {
   if (!/^[0-9a-f]{16}$/.test(name)) return false;
-  const found = all?.find((it) => it.topic === name);
-  return !all || (found !== undefined && !found.subscribed && !found.messages_published);
+  const match = all?.find((topic) => topic.topic === name);
+  return !all || (match !== undefined && !match.subscribed && !match.messages_published);
 }
 
-const COLUMNS: readonly Column<Rated>[] = [
+const COLUMNS: readonly Column<TopicRow>[] = [
   { name: "topic", title: "Topic", value: keyOf, narrow: "first", width: "1.6fr", cell: keyOf },
   {
     name: "rate",
@@ -47,7 +47,7 @@ const COLUMNS: readonly Column<Rated>[] = [
     isNumber: true,
     narrow: "end",
     width: "1.5fr",
-    cell: rate,
+    cell: rateCell,
   },
   {
     name: "senders",
@@ -55,30 +55,30 @@ const COLUMNS: readonly Column<Rated>[] = [
     value: publishers,
     isNumber: true,
     narrow: "below",
-    cell: (it) => (
+    cell: (topic) => (
       <>
-        {count(publishers(it))}
-        <span class="noun"> {publishers(it) === 1 ? "publisher" : "publishers"}</span>
+        {formatCount(publishers(topic))}
+        <span class="noun"> {publishers(topic) === 1 ? "publisher" : "publishers"}</span>
       </>
     ),
   },
   {
     name: "taken",
     title: "Taken here",
-    value: (it) => it.rating,
+    value: (topic) => topic.rating,
     isNumber: true,
-    cell: (it) => (it.subscribed ? percent(it.rating) : "–"),
+    cell: (topic) => (topic.subscribed ? formatPercent(topic.rating) : "–"),
   },
   {
     name: "missed",
     title: "Missed",
-    value: (it) => it.packets_lost,
+    value: (topic) => topic.packets_lost,
     isNumber: true,
     narrow: "below-end",
-    cell: (it) =>
-      it.packets_lost ? (
+    cell: (topic) =>
+      topic.packets_lost ? (
         <span class="bad">
-          {several(it.packets_lost, "packet")}
+          {pluralise(topic.packets_lost, "packet")}
           <span class="noun"> missed</span>
         </span>
       ) : (
@@ -87,27 +87,31 @@ const COLUMNS: readonly Column<Rated>[] = [
   },
 ];
 
-function rate(it: Rated): VNode | string {
-  const now = rateOf(it);
-  if (!it.past || now === undefined) return "–";
+function rateCell(topic: TopicRow): VNode | string {
+  const rate = rateOf(topic);
+  if (!topic.history || rate === undefined) return "–";
   return (
     <span class="rate">
-      <Sparkline samples={it.past} span={spanOf(it.past).shown} label={`Messages on ${it.topic}`} />
-      <b>{count(now)}</b>
+      <Sparkline
+        samples={topic.history}
+        span={spanOf(topic.history).visible}
+        label={`Messages on ${topic.topic}`}
+      />
+      <b>{formatCount(rate)}</b>
     </span>
   );
 }
 
-/** Kept while other pages are open. */
-const rates = new Rates();
+/** Module-level, so that the history survives navigation. */
+const rates = new RateTracker();
 
-function useTopics(withInternal: boolean): Rated[] | undefined {
-  const { value, at } = useData(withInternal ? allTopics : known);
+function useTopics(withInternal: boolean): TopicRow[] | undefined {
+  const { value, updatedAt } = useData(withInternal ? allTopics : userTopics);
   return useMemo(() => {
-    if (!value || !at) return undefined;
-    rates.note(value, at);
-    return value.map((it) => ({ ...it, past: rates.of(it.topic) }));
-  }, [value, at]);
+    if (!value || !updatedAt) return undefined;
+    rates.record(value, updatedAt);
+    return value.map((topic) => ({ ...topic, history: rates.historyOf(topic.topic) }));
+  }, [value, updatedAt]);
 }
 
 function View({
@@ -119,24 +123,24 @@ function View({
   route: Route;
 }): VNode {
   const { q = "" } = others;
-  const sort = sortOf(others.sort);
-  const wanted = q.trim();
-  const all = useTopics(showsInternal() || isInternal(wanted));
-  const found = useMemo(
-    () => all?.filter((it) => it.topic.toLowerCase().includes(wanted.toLowerCase())) ?? [],
-    [all, wanted],
+  const sort = parseSort(others.sort);
+  const needle = q.trim();
+  const all = useTopics(showsInternal() || isInternal(needle));
+  const matches = useMemo(
+    () => all?.filter((topic) => topic.topic.toLowerCase().includes(needle.toLowerCase())) ?? [],
+    [all, needle],
   );
   // An internal topic that this agent only relays has a hash, like any other that it does not use.
-  const withHashes = showsInternal() || wanted !== "";
-  const listed = useMemo(
-    () => found.filter((it) => withHashes || !isHash(it.topic, [it])),
-    [found, withHashes],
+  const withHashes = showsInternal() || needle !== "";
+  const visible = useMemo(
+    () => matches.filter((topic) => withHashes || !isHash(topic.topic, [topic])),
+    [matches, withHashes],
   );
-  const hidden = found.length - listed.length;
-  const rows = useSorted(listed, COLUMNS, sort, keyOf);
-  const close = (): void => go(to("topics", [], others), { isChange: true });
+  const hidden = matches.length - visible.length;
+  const rows = useStableSort(visible, COLUMNS, sort, keyOf);
+  const close = (): void => navigate(pageUrl("topics", [], others), { replace: true });
   useKey("Escape", () => name !== undefined && close());
-  const isNew = wanted !== "" && all !== undefined && !all.some((it) => it.topic === wanted);
+  const isNew = needle !== "" && all !== undefined && !all.some((topic) => topic.topic === needle);
   return (
     <div class={name === undefined ? "" : "with-one"}>
       <h1 class="unseen">Topics</h1>
@@ -144,11 +148,11 @@ function View({
         <Filter
           value={q}
           placeholder="Topic, or a pattern such as grid/#"
-          onChange={(text) => change({ q: text })}
+          onChange={(text) => setParameters({ q: text })}
         >
           {isNew && (
-            <a class="button" href={to("topics", [wanted], others)}>
-              Listen to {wanted}
+            <a class="button" href={pageUrl("topics", [needle], others)}>
+              Listen to {needle}
             </a>
           )}
           <InternalSwitch />
@@ -160,27 +164,27 @@ function View({
           keyOf={keyOf}
           selected={name}
           sort={sort}
-          onSort={(chosen) => change({ sort: nameOfSort(chosen) })}
-          hrefOf={(it) => to("topics", [it.topic], others)}
-          empty={<None isLoading={!all} isFiltered={!!all?.length} />}
+          onSort={(selected) => setParameters({ sort: formatSort(selected) })}
+          hrefOf={(topic) => pageUrl("topics", [topic.topic], others)}
+          empty={<NoResults isLoading={!all} isFiltered={!!all?.length} />}
         />
         {hidden > 0 && (
           <p class="second">
-            {several(hidden, "topic is", "topics are")} known here only by hash, and listed with the
-            internal ones.
+            {pluralise(hidden, "topic is", "topics are")} known here only by hash, and listed with
+            the internal ones.
           </p>
         )}
       </div>
       {name === undefined ? (
         <Panel title="Publish" class="one">
-          <Publish onDone={(topic) => go(to("topics", [topic], others))} />
+          <Publish onDone={(topic) => navigate(pageUrl("topics", [topic], others))} />
         </Panel>
       ) : (
-        <OneTopic
+        <TopicDetail
           key={name}
           name={name}
           isHash={isHash(name, all)}
-          past={all?.find((it) => it.topic === name)?.past}
+          history={all?.find((topic) => topic.topic === name)?.history}
           where={where}
           onClose={close}
         />
@@ -189,13 +193,13 @@ function View({
   );
 }
 
-function None({ isLoading, isFiltered }: { isLoading: boolean; isFiltered: boolean }): VNode {
-  if (isLoading) return <Empty kind="loading" says="Topics are loading" />;
-  if (isFiltered) return <Empty kind="filtered" says="No topic matches." />;
+function NoResults({ isLoading, isFiltered }: { isLoading: boolean; isFiltered: boolean }): VNode {
+  if (isLoading) return <EmptyState kind="loading" message="Topics are loading" />;
+  if (isFiltered) return <EmptyState kind="filtered" message="No topic matches." />;
   return (
-    <Empty
+    <EmptyState
       kind="none"
-      says="No topics yet. This publishes on one:"
+      message="No topics yet. This publishes on one:"
       command="echo hello | spinglass send news"
     />
   );

@@ -1,63 +1,65 @@
 // The agent that serves the page, and settings of the page.
 
 import type { VNode } from "preact";
-import { Choice } from "../components/choice";
-import { StateMark } from "../components/mark";
+import { SegmentedControl } from "../components/choice";
+import { StatusIcon } from "../components/mark";
 import { useData } from "../data";
 import { agentName, displayName } from "../fleet/names";
 import { agent } from "../fleet/sources";
 import { connection } from "../live";
 import { setTheme, theme } from "../theme";
-import { toMachine, toZone } from "../router";
+import { machineUrl, zoneUrl } from "../router";
 
 export function AgentMenu(): VNode {
-  const { value: told } = useData(agent);
-  const isLost = connection.value.is === "lost";
-  const name = agentName(told) ?? "the agent";
+  const { value: agentInfo } = useData(agent);
+  const isDisconnected = connection.value.status === "lost";
+  const name = agentName(agentInfo) ?? "the agent";
   return (
     <div class="agent">
       <button type="button" popovertarget="agent">
-        <StateMark kind={isLost ? "doubtful" : "up"} size={12} />
-        {isLost ? (
+        <StatusIcon kind={isDisconnected ? "doubtful" : "up"} size={12} />
+        {isDisconnected ? (
           <span>
             {name} <span class="words">does not answer</span>
           </span>
         ) : (
           <span>
-            <span class="words">Live from</span> {agentName(told)}
+            <span class="words">Live from</span> {agentName(agentInfo)}
           </span>
         )}
       </button>
       <div id="agent" popover="auto" class="menu">
-        {told && (
+        {agentInfo && (
           <dl>
             <div>
               <dt>Agent</dt>
               <dd>
-                <a href={toMachine({ name: told.name, zone: told.region })}>{displayName(told)}</a>
+                <a href={machineUrl({ name: agentInfo.name, zone: agentInfo.region })}>
+                  {displayName(agentInfo)}
+                </a>
               </dd>
             </div>
             <div>
               <dt>Region</dt>
               <dd>
-                <a href={toZone(told.region)}>{told.region}</a>
+                <a href={zoneUrl(agentInfo.region)}>{agentInfo.region}</a>
               </dd>
             </div>
             <div>
               <dt>Address</dt>
-              <dd>{told.address}</dd>
+              <dd>{agentInfo.address}</dd>
             </div>
             <div>
               <dt>Version</dt>
-              <dd>{told.version}</dd>
+              <dd>{agentInfo.version}</dd>
             </div>
             <div>
               <dt>Changes</dt>
-              <dd>{told.open ? "need no token" : "need the token"}</dd>
+              <dd>{agentInfo.open ? "need no token" : "need the token"}</dd>
             </div>
           </dl>
         )}
-        <Choice
+        <SegmentedControl
           title="Theme"
           value={theme.value}
           onChange={setTheme}

@@ -1,53 +1,53 @@
-// Bars above the content: the severest alarm, or an agent that does not answer.
+// Banners for the most severe alarm and for a lost connection.
 
 import type { VNode } from "preact";
 import { Command } from "../components/command";
-import { StateMark } from "../components/mark";
-import { Says } from "../components/says";
+import { StatusIcon } from "../components/mark";
+import { RichText } from "../components/says";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent, alarms } from "../fleet/sources";
-import { ofAlarm } from "../fleet/words";
+import { alarmIssue } from "../fleet/words";
 import { connection } from "../live";
-import { to } from "../router";
-import { clock } from "../units";
+import { pageUrl } from "../router";
+import { formatClock } from "../units";
 
-export function AlarmBar(): VNode | null {
+export function AlarmBanner(): VNode | null {
   const { value: all = [] } = useData(alarms);
-  const { value: told } = useData(agent);
-  const worst = all.find((it) => it.severe) ?? all[0];
+  const { value: agentInfo } = useData(agent);
+  const worst = all.find((alarm) => alarm.severe) ?? all[0];
   if (!worst) return null;
-  const { title, remedy } = ofAlarm(worst, told);
+  const { title, remedy } = alarmIssue(worst, agentInfo);
   return (
     <p class={`bar ${worst.severe ? "severe" : ""}`} role="status">
-      <StateMark kind="alarm" label="Alarm" />
+      <StatusIcon kind="alarm" label="Alarm" />
       <span class="grow cut">
         <b>
-          <Says text={title} />.
+          <RichText text={title} />.
         </b>{" "}
         {remedy && (
           <span>
-            <Says text={remedy} />
+            <RichText text={remedy} />
           </span>
         )}
       </span>
       {all.length > 1 && <span>and {all.length - 1} more</span>}
-      <a href={to("health")}>Details</a>
+      <a href={pageUrl("health")}>Details</a>
     </p>
   );
 }
 
-export function LostBar(): VNode | null {
-  const { value: told } = useData(agent);
+export function DisconnectedBanner(): VNode | null {
+  const { value: agentInfo } = useData(agent);
   const state = connection.value;
-  if (state.is !== "lost") return null;
-  const since = clock(state.since);
+  if (state.status !== "lost") return null;
+  const since = formatClock(state.since);
   return (
     <div class="bar severe" role="alert">
-      <StateMark kind="down" />
+      <StatusIcon kind="down" />
       <p class="grow">
         <b>
-          {agentName(told) ?? "The agent"} does not answer since {since}.
+          {agentName(agentInfo) ?? "The agent"} does not answer since {since}.
         </b>{" "}
         This page shows data from then. Does the agent run?
       </p>

@@ -1,33 +1,33 @@
-// Finds what a text may mean.
+// Matching for the global search.
 
 import type { Service, Topic } from "../answers";
 import { api } from "../api";
-import { machinesOf, text as asText, type State, type Zone } from "../fleet/model";
+import { machinesOf, asText, type State, type Zone } from "../fleet/model";
 import { displayName } from "../fleet/names";
-import { PAGES, to, toMachine, toZone } from "../router";
-import { several } from "../units";
+import { PAGES, pageUrl, machineUrl, zoneUrl } from "../router";
+import { pluralise } from "../units";
 
 export interface Hit {
-  title: "Machines" | "Regions" | "Services" | "Topics" | "Pages";
-  says: string;
-  /** What distinguishes it from others of its name. */
-  where?: string;
+  category: "Machines" | "Regions" | "Services" | "Topics" | "Pages";
+  label: string;
+  /** Distinguishes hits with the same label. */
+  detail?: string;
   state?: State;
   href: string;
 }
 
 /** Maximum number of hits of one kind. */
-const MOST = 5;
+const HITS_MAX = 5;
 
-/** The best matches first: those that begin with the text. */
-function best<T>(items: readonly T[], nameOf: (item: T) => string, wanted: string): T[] {
-  const low = wanted.toLowerCase();
-  const rank = (item: T): number => nameOf(item).toLowerCase().indexOf(low);
+/** Substring matches, with prefix matches first. */
+function bestMatches<T>(items: readonly T[], nameOf: (item: T) => string, query: string): T[] {
+  const needle = query.toLowerCase();
+  const rank = (item: T): number => nameOf(item).toLowerCase().indexOf(needle);
   return items
-    .map((item) => ({ item, at: rank(item) }))
-    .filter(({ at }) => at >= 0)
-    .sort((a, b) => Math.min(a.at, 1) - Math.min(b.at, 1))
-    .slice(0, MOST)
+    .map((item) => ({ item, index: rank(item) }))
+    .filter(({ index }) => index >= 0)
+    .sort((a, b) => Math.min(a.index, 1) - Math.min(b.index, 1))
+    .slice(0, HITS_MAX)
     .map(({ item }) => item);
 }
 
@@ -35,71 +35,77 @@ function zonesOf(zone: Zone): Zone[] {
   return [zone, ...zone.zones.flatMap(zonesOf)];
 }
 
-/** Searches all that the page has loaded. A time such as `14:05` leads to what happened then. */
-export function findHere(
-  wanted: string,
+/** Searches the loaded data. A time such as `14:05` links to the log at that time. */
+export function searchLocal(
+  query: string,
   fleet: Zone | undefined,
   topics: readonly Topic[],
   services: readonly Service[],
 ): Hit[] {
   const zones = fleet ? zonesOf(fleet).slice(1) : [];
-  const [, time] = /(?:^|\s)((?:[01]?\d|2[0-3]):[0-5]\d)$/.exec(wanted) ?? [];
+  const [, time] = /(?:^|\s)((?:[01]?\d|2[0-3]):[0-5]\d)$/.exec(query) ?? [];
   return [
-    ...best(fleet ? machinesOf(fleet) : [], (it) => `${displayName(it)}\n${it.name}`, wanted).map(
-      (it): Hit => ({
-        title: "Machines",
-        says: displayName(it),
-        where: it.zone,
-        state: it.state,
-        href: toMachine(it),
+    ...bestMatches(
+      fleet ? machinesOf(fleet) : [],
+      (machine) => `${displayName(machine)}\n${machine.name}`,
+      query,
+    ).map((machine): Hit => ({
+      category: "Machines",
+      label: displayName(machine),
+      detail: machine.zone,
+      state: machine.state,
+      href: machineUrl(machine),
+    })),
+    ...bestMatches(zones, (zone) => (query.startsWith("/") ? zone.path : zone.name), query).map(
+      (zone): Hit => ({
+        category: "Regions",
+        label: zone.path,
+        detail: pluralise(zone.total, "machine"),
+        href: zoneUrl(zone.path),
       }),
     ),
-    ...best(zones, (it) => (wanted.startsWith("/") ? it.path : it.name), wanted).map((it): Hit => ({
-      title: "Regions",
-      says: it.path,
-      where: several(it.total, "machine"),
-      href: toZone(it.path),
+    ...bestMatches(services, (service) => [service.name, ...service.tags].join("\n"), query).map(
+      (service): Hit => ({
+        category: "Services",
+        label: service.name,
+        detail: `${service.usable} of ${service.instances} working`,
+        href: pageUrl("services", [service.name], { zone: "/" }),
+      }),
+    ),
+    ...bestMatches(topics, (topic) => topic.topic, query).map((topic): Hit => ({
+      category: "Topics",
+      label: topic.topic,
+      href: pageUrl("topics", [topic.topic]),
     })),
-    ...best(services, (it) => [it.name, ...it.tags].join("\n"), wanted).map((it): Hit => ({
-      title: "Services",
-      says: it.name,
-      where: `${it.usable} of ${it.instances} working`,
-      href: to("services", [it.name], { zone: "/" }),
-    })),
-    ...best(topics, (it) => it.topic, wanted).map((it): Hit => ({
-      title: "Topics",
-      says: it.topic,
-      href: to("topics", [it.topic]),
-    })),
-    ...best(
-      PAGES.filter((it) => it !== "experiment"),
-      (it) => (it === "store" ? "store keys locks" : it),
-      wanted,
-    ).map((it): Hit => ({
-      title: "Pages",
-      says: it === "sql" ? "SQL" : it.charAt(0).toUpperCase() + it.slice(1),
-      href: to(it),
+    ...bestMatches(
+      PAGES.filter((page) => page !== "experiment"),
+      (page) => (page === "store" ? "store keys locks" : page),
+      query,
+    ).map((page): Hit => ({
+      category: "Pages",
+      label: page === "sql" ? "SQL" : page.charAt(0).toUpperCase() + page.slice(1),
+      href: pageUrl(page),
     })),
     ...(time === undefined
       ? []
       : [
           {
-            title: "Pages",
-            says: `What happened at ${time}`,
-            href: to("health", [], { at: time }),
+            category: "Pages",
+            label: `What happened at ${time}`,
+            href: pageUrl("health", [], { at: time }),
           } satisfies Hit,
         ]),
   ];
 }
 
-/** Asks the agents for machines anywhere whose name or host name contains the text. */
-export async function findMachines(wanted: string, stop: AbortSignal): Promise<Hit[]> {
-  const quoted = wanted.toLowerCase().replaceAll("'", "''").slice(0, 100);
+/** Queries the fleet for machines whose name or host name contains the text. */
+export async function searchMachines(query: string, signal: AbortSignal): Promise<Hit[]> {
+  const quoted = query.toLowerCase().replaceAll("'", "''").slice(0, 100);
   const { rows } = await api.hosts(
     `SELECT id, zone, hostname FROM hosts WHERE CONTAINS(LOWER(id), '${quoted}') `
-      + `OR CONTAINS(LOWER(hostname), '${quoted}') LIMIT ${MOST}`,
+      + `OR CONTAINS(LOWER(hostname), '${quoted}') LIMIT ${HITS_MAX}`,
     {},
-    stop,
+    signal,
   );
   return rows.flatMap((row): Hit[] => {
     const [name, zone] = [asText(row.id), asText(row.zone)];
@@ -107,11 +113,11 @@ export async function findMachines(wanted: string, stop: AbortSignal): Promise<H
       ? []
       : [
           {
-            title: "Machines",
-            says: displayName({ name, attributes: row }),
-            where: zone,
+            category: "Machines",
+            label: displayName({ name, attributes: row }),
+            detail: zone,
             state: "up",
-            href: toMachine({ name, zone }),
+            href: machineUrl({ name, zone }),
           },
         ];
   });

@@ -1,29 +1,29 @@
-// Keys that work on every page, and the list of them.
+// Global keyboard shortcuts and their help dialog.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { isTyping } from "../keys";
-import { go, to } from "../router";
-import { ENTRIES } from "./names";
+import { navigate, pageUrl } from "../router";
+import { NAV_ITEMS } from "./names";
 
-/** The second key follows the first within this time. */
+/** The timeout of a two-key sequence. */
 const SEQUENCE_MS = 1500;
 
-const LIST: readonly [string, string][] = [
+const SHORTCUTS: readonly [string, string][] = [
   ["/", "Search; Ctrl K also works in fields"],
-  ...ENTRIES.map(({ key, says }): [string, string] => [`g ${key}`, says]),
+  ...NAV_ITEMS.map(({ key, label }): [string, string] => [`g ${key}`, label]),
   ["← ↑ ↓ →", "Move in the map, tables and lists"],
   ["Enter", "Open"],
   ["Esc", "Close, or go a level up"],
   ["?", "This list"],
 ];
 
-export function Keys(): VNode {
+export function Shortcuts(): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
-  // Keys work as soon as the page is in sight.
+  // A layout effect, so that shortcuts work from the first paint.
   useLayoutEffect(() => {
-    let begun = 0;
-    const down = (event: KeyboardEvent): void => {
+    let prefixPressedAt = 0;
+    const handleKeyDown = (event: KeyboardEvent): void => {
       if (
         event.ctrlKey
         || event.metaKey
@@ -33,26 +33,26 @@ export function Keys(): VNode {
       )
         return;
       if (event.key === "?") dialog.current?.showModal();
-      const isSecond = event.timeStamp - begun < SEQUENCE_MS;
-      begun = event.key === "g" ? event.timeStamp : -Infinity;
-      const entry = isSecond && ENTRIES.find((it) => it.key === event.key);
-      if (entry) go(to(entry.name));
+      const isSecond = event.timeStamp - prefixPressedAt < SEQUENCE_MS;
+      prefixPressedAt = event.key === "g" ? event.timeStamp : -Infinity;
+      const entry = isSecond && NAV_ITEMS.find((candidate) => candidate.key === event.key);
+      if (entry) navigate(pageUrl(entry.name));
     };
-    addEventListener("keydown", down);
-    return () => removeEventListener("keydown", down);
+    addEventListener("keydown", handleKeyDown);
+    return () => removeEventListener("keydown", handleKeyDown);
   }, []);
   return (
     <dialog ref={dialog} class="keys" aria-labelledby="keys-title">
       <h2 id="keys-title">Keys</h2>
       <dl>
-        {LIST.map(([keys, says]) => (
+        {SHORTCUTS.map(([keys, label]) => (
           <div key={keys}>
             <dt>
               {keys.split(" ").map((key) => (
                 <kbd key={key}>{key}</kbd>
               ))}
             </dt>
-            <dd>{says}</dd>
+            <dd>{label}</dd>
           </div>
         ))}
       </dl>

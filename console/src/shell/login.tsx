@@ -1,4 +1,4 @@
-// Asks for the agent's token when a change needs it.
+// Prompts for the agent's token when a write requires it.
 
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -6,23 +6,23 @@ import { login } from "../api";
 
 export function Login(): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
-  const answer = useRef<(token?: string) => void>(() => undefined);
-  const [isRefused, setRefused] = useState(false);
+  const resolvePrompt = useRef<(token?: string) => void>(() => undefined);
+  const [isRejected, setRejected] = useState(false);
   const [token, setToken] = useState("");
   useEffect(() => {
-    login.ask = (refused) => {
-      // Of two changes at a time the later one asks.
-      answer.current(undefined);
-      setRefused(refused);
+    login.prompt = (wasRejected) => {
+      // A new prompt cancels any pending one.
+      resolvePrompt.current(undefined);
+      setRejected(wasRejected);
       setToken("");
       if (!dialog.current?.open) dialog.current?.showModal();
       return new Promise((resolve) => {
-        answer.current = resolve;
+        resolvePrompt.current = resolve;
       });
     };
   }, []);
-  const close = (given?: string): void => {
-    answer.current(given);
+  const close = (enteredToken?: string): void => {
+    resolvePrompt.current(enteredToken);
     dialog.current?.close();
   };
   return (
@@ -30,7 +30,7 @@ export function Login(): VNode {
       id="login"
       ref={dialog}
       aria-labelledby="login-title"
-      onClose={() => answer.current(undefined)}
+      onClose={() => resolvePrompt.current(undefined)}
     >
       <form
         onSubmit={(event) => {
@@ -39,7 +39,7 @@ export function Login(): VNode {
         }}
       >
         <h2 id="login-title">
-          {isRefused
+          {isRejected
             ? "The token is no longer valid: enter the new one"
             : "This needs the agent's token"}
         </h2>

@@ -1,14 +1,14 @@
-// The pages as navigation shows them.
+// Navigation items.
 
 import type { VNode } from "preact";
 import type { PageName } from "../router";
 
-interface Entry {
+interface NavItem {
   name: PageName;
-  says: string;
+  label: string;
   /** The key that opens it after `g`. */
   key: string;
-  /** For the bar on phones; the others are in its last entry. */
+  /** For the tab bar on phones. Items without an icon go under "More". */
   icon?: VNode;
 }
 
@@ -18,28 +18,28 @@ const icon = (path: string): VNode => (
   </svg>
 );
 
-export const MORE = icon("M4.5 11h1M10.5 11h1M16.5 11h1");
-export const ENTRIES: readonly Entry[] = [
+export const MORE_ICON = icon("M4.5 11h1M10.5 11h1M16.5 11h1");
+export const NAV_ITEMS: readonly NavItem[] = [
   {
     name: "overview",
-    says: "Overview",
+    label: "Overview",
     key: "o",
     icon: icon("M3 3h7v10H3zM13 3h6v5h-6zM13 11h6v8h-6zM3 16h7v3H3z"),
   },
   {
     name: "machines",
-    says: "Machines",
+    label: "Machines",
     key: "m",
     icon: icon("M3 4h16v5H3zM3 13h16v5H3zM6 6.5h.1M6 15.5h.1"),
   },
-  { name: "topics", says: "Topics", key: "t", icon: icon("M3 5h16v10H10l-4 4v-4H3z") },
-  { name: "sql", says: "SQL", key: "s", icon: icon("m5 7 4 4-4 4M11 16h7") },
-  { name: "services", says: "Services", key: "v" },
-  { name: "store", says: "Store", key: "k" },
-  { name: "items", says: "Items", key: "i" },
-  { name: "mqtt", says: "MQTT", key: "q" },
-  { name: "bans", says: "Bans", key: "b" },
-  { name: "summaries", says: "Summaries", key: "u" },
-  { name: "health", says: "Health", key: "h" },
+  { name: "topics", label: "Topics", key: "t", icon: icon("M3 5h16v10H10l-4 4v-4H3z") },
+  { name: "sql", label: "SQL", key: "s", icon: icon("m5 7 4 4-4 4M11 16h7") },
+  { name: "services", label: "Services", key: "v" },
+  { name: "store", label: "Store", key: "k" },
+  { name: "items", label: "Items", key: "i" },
+  { name: "mqtt", label: "MQTT", key: "q" },
+  { name: "bans", label: "Bans", key: "b" },
+  { name: "summaries", label: "Summaries", key: "u" },
+  { name: "health", label: "Health", key: "h" },
 ];
-export const EXPERIMENT: Entry = { name: "experiment", says: "Experiment", key: "e" };
+export const EXPERIMENT_ITEM: NavItem = { name: "experiment", label: "Experiment", key: "e" };

@@ -2,49 +2,49 @@
 
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { GLASS } from "../components/icons";
+import { SEARCH_ICON } from "../components/icons";
 import type { Topic } from "../answers";
-import { StateMark } from "../components/mark";
+import { StatusIcon } from "../components/mark";
 import { useData } from "../data";
 import { isInternal } from "../fleet/names";
 import { allTopics, fleetServices, topics, useFleet } from "../fleet/sources";
-import { go, to } from "../router";
-import { type Hit, findHere, findMachines } from "./find";
+import { navigate, pageUrl } from "../router";
+import { type Hit, searchLocal, searchMachines } from "./find";
 
 const NO_TOPICS: Topic[] = [];
-/** Typing pauses for this long before other agents are asked. */
-const PAUSE_MS = 200;
+/** The delay between the last keystroke and querying other agents. */
+const DEBOUNCE_MS = 200;
 
 export function Search(): VNode {
   const field = useRef<HTMLInputElement>(null);
-  const place = useRef<HTMLDivElement>(null);
+  const containerRef = useRef<HTMLDivElement>(null);
   const [text, setText] = useState("");
   const [isOpen, setOpen] = useState(false);
-  const [chosen, choose] = useState(0);
+  const [selected, setSelected] = useState(0);
   const [hits, setHits] = useState<Hit[]>([]);
   /** The text for which `hits` were found. */
-  const answered = useRef("");
-  /** Whether Enter was pressed before its text had hits. */
-  const isEntered = useRef(false);
-  // Keys work as soon as the page is in sight.
+  const resolvedQuery = useRef("");
+  /** Whether Enter was pressed before the results arrived. */
+  const isEnterPending = useRef(false);
+  // A layout effect, so that shortcuts work from the first paint.
   useLayoutEffect(() => {
-    const down = (event: KeyboardEvent): void => {
-      const isAnywhere = event.key.toLowerCase() === "k" && (event.ctrlKey || event.metaKey);
-      const isFree =
+    const handleShortcut = (event: KeyboardEvent): void => {
+      const isCtrlK = event.key.toLowerCase() === "k" && (event.ctrlKey || event.metaKey);
+      const isSlash =
         event.key === "/"
         && !(
           event.target instanceof HTMLElement && event.target.matches("input, textarea, select")
         );
-      if ((!isAnywhere && !isFree) || document.querySelector("dialog[open]")) return;
+      if ((!isCtrlK && !isSlash) || document.querySelector("dialog[open]")) return;
       event.preventDefault();
       setOpen(true);
       field.current?.select();
-      // On phones the field appears first.
+      // On phones the field must be rendered first.
       if (document.activeElement !== field.current)
         requestAnimationFrame(() => field.current?.select());
     };
-    addEventListener("keydown", down);
-    return () => removeEventListener("keydown", down);
+    addEventListener("keydown", handleShortcut);
+    return () => removeEventListener("keydown", handleShortcut);
   }, []);
   const close = (): void => {
     setOpen(false);
@@ -54,41 +54,41 @@ export function Search(): VNode {
     if (!hit) return;
     setText("");
     close();
-    go(hit.href);
+    navigate(hit.href);
   };
-  const found = (all: Hit[]): void => {
+  const handleResults = (all: Hit[]): void => {
     setHits(all);
-    answered.current = text.trim();
-    if (isEntered.current) open(all[0]);
-    isEntered.current = false;
+    resolvedQuery.current = text.trim();
+    if (isEnterPending.current) open(all[0]);
+    isEnterPending.current = false;
   };
-  const pressed = (event: KeyboardEvent): void => {
+  const handleKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step !== undefined) choose((chosen + step + hits.length) % Math.max(1, hits.length));
-    else if (event.key === "Enter" && answered.current === text.trim()) open(hits[chosen]);
-    else if (event.key === "Enter") isEntered.current = true;
+    if (step !== undefined) setSelected((selected + step + hits.length) % Math.max(1, hits.length));
+    else if (event.key === "Enter" && resolvedQuery.current === text.trim()) open(hits[selected]);
+    else if (event.key === "Enter") isEnterPending.current = true;
     else if (event.key === "Escape") close();
     else return;
     event.preventDefault();
   };
-  const isListed = isOpen && text.trim() !== "";
+  const showsResults = isOpen && text.trim() !== "";
   return (
-    <div ref={place} class={`search ${isOpen ? "open" : ""}`} role="search">
+    <div ref={containerRef} class={`search ${isOpen ? "open" : ""}`} role="search">
       <button
         type="button"
         class="opens"
         aria-label="Search"
         onClick={() => {
-          // Phones open their keyboard only for a field that gets the focus at once, and the field
-          // must be in sight for that.
-          place.current?.classList.add("open");
+          // Phones open the keyboard only if the field is focused synchronously, which requires it
+          // to be visible.
+          containerRef.current?.classList.add("open");
           field.current?.focus();
         }}
       >
-        {GLASS}
+        {SEARCH_ICON}
       </button>
       <div class="box">
-        {GLASS}
+        {SEARCH_ICON}
         <input
           ref={field}
           type="text"
@@ -96,19 +96,19 @@ export function Search(): VNode {
           placeholder="Search machines, services, topics"
           value={text}
           aria-label="Search machines, regions, services and topics"
-          aria-expanded={isListed}
+          aria-expanded={showsResults}
           aria-controls="hits"
           aria-autocomplete="list"
-          {...(isListed && hits[chosen] && { "aria-activedescendant": `hit-${chosen}` })}
+          {...(showsResults && hits[selected] && { "aria-activedescendant": `hit-${selected}` })}
           autocomplete="off"
           spellcheck={false}
           onFocus={() => setOpen(true)}
           onBlur={() => setOpen(false)}
-          onKeyDown={pressed}
+          onKeyDown={handleKeyDown}
           onInput={(event) => {
             setText(event.currentTarget.value);
-            choose(0);
-            isEntered.current = false;
+            setSelected(0);
+            isEnterPending.current = false;
           }}
         />
         <kbd aria-hidden="true">/</kbd>
@@ -116,8 +116,14 @@ export function Search(): VNode {
           Cancel
         </button>
       </div>
-      {isListed && (
-        <Hits text={text.trim()} hits={hits} chosen={chosen} onFound={found} onOpen={open} />
+      {showsResults && (
+        <Hits
+          text={text.trim()}
+          hits={hits}
+          selected={selected}
+          onResults={handleResults}
+          onOpen={open}
+        />
       )}
     </div>
   );
@@ -126,68 +132,68 @@ export function Search(): VNode {
 interface HitsProps {
   text: string;
   hits: readonly Hit[];
-  chosen: number;
-  onFound: (hits: Hit[]) => void;
+  selected: number;
+  onResults: (hits: Hit[]) => void;
   onOpen: (hit: Hit) => void;
 }
 
-function Hits({ text, hits, chosen, onFound, onOpen }: HitsProps): VNode {
+function Hits({ text, hits, selected, onResults, onOpen }: HitsProps): VNode {
   const fleet = useFleet();
-  const { value: known = NO_TOPICS } = useData(isInternal(text) ? allTopics : topics);
+  const { value: topicList = NO_TOPICS } = useData(isInternal(text) ? allTopics : topics);
   const { value: services } = useData(fleetServices);
-  const [farther, setFarther] = useState<{ text: string; hits: Hit[] }>({ text: "", hits: [] });
+  const [remote, setRemote] = useState<{ text: string; hits: Hit[] }>({ text: "", hits: [] });
   useEffect(() => {
-    // Only a part of a large fleet is here.
-    const stop = new AbortController();
+    // A large fleet is only partly loaded.
+    const controller = new AbortController();
     const timer = setTimeout(
       () =>
-        void findMachines(text, stop.signal)
-          .then((found) => setFarther({ text, hits: found }))
+        void searchMachines(text, controller.signal)
+          .then((results) => setRemote({ text, hits: results }))
           .catch(() => undefined),
-      PAUSE_MS,
+      DEBOUNCE_MS,
     );
     return () => {
       clearTimeout(timer);
-      stop.abort();
+      controller.abort();
     };
   }, [text]);
   useEffect(() => {
-    const here = findHere(text, fleet, known, services ?? []);
+    const local = searchLocal(text, fleet, topicList, services ?? []);
     const all: Hit = {
-      title: "Machines",
-      says: `Search all machines for “${text}”`,
-      href: to("machines", [], { q: text }),
+      category: "Machines",
+      label: `Search all machines for “${text}”`,
+      href: pageUrl("machines", [], { q: text }),
     };
-    onFound([...merge(here, farther.text === text ? farther.hits : []), all]);
-  }, [text, fleet, known, services, farther]);
+    onResults([...merge(local, remote.text === text ? remote.hits : []), all]);
+  }, [text, fleet, topicList, services, remote]);
   return (
     <div class="hits" id="hits" role="listbox" aria-label="Found">
-      {hits.map((hit, at) => (
+      {hits.map((hit, index) => (
         <div
           key={hit.href}
-          id={`hit-${at}`}
+          id={`hit-${index}`}
           role="option"
-          aria-selected={at === chosen}
-          // The field keeps the focus, or the list would close first.
+          aria-selected={index === selected}
+          // Keep the focus in the field, or blur would close the list before the click.
           onPointerDown={(event) => event.preventDefault()}
           onClick={() => onOpen(hit)}
         >
-          {hit.state && <StateMark kind={hit.state} label={hit.state} />}
-          <span class="cut">{hit.says}</span>
-          {hit.where !== undefined && <span class="second cut">{hit.where}</span>}
-          <small>{hits[at - 1]?.title === hit.title ? "" : hit.title}</small>
+          {hit.state && <StatusIcon kind={hit.state} label={hit.state} />}
+          <span class="cut">{hit.label}</span>
+          {hit.detail !== undefined && <span class="second cut">{hit.detail}</span>}
+          <small>{hits[index - 1]?.category === hit.category ? "" : hit.category}</small>
         </div>
       ))}
     </div>
   );
 }
 
-/** Adds machines that only other agents know, up to the usual number. */
-function merge(here: readonly Hit[], farther: readonly Hit[]): Hit[] {
-  const isNew = (hit: Hit): boolean => !here.some((it) => it.href === hit.href);
+/** Adds remote machine hits, up to the limit per category. */
+function merge(local: readonly Hit[], remote: readonly Hit[]): Hit[] {
+  const isNew = (hit: Hit): boolean => !local.some((candidate) => candidate.href === hit.href);
   const machines = [
-    ...here.filter((it) => it.title === "Machines"),
-    ...farther.filter(isNew),
+    ...local.filter((hit) => hit.category === "Machines"),
+    ...remote.filter(isNew),
   ].slice(0, 5);
-  return [...machines, ...here.filter((it) => it.title !== "Machines")];
+  return [...machines, ...local.filter((hit) => hit.category !== "Machines")];
 }

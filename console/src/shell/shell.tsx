@@ -1,4 +1,4 @@
-// What surrounds every page: header, navigation, alarms and dialogs.
+// The app shell: header, navigation, alarms and dialogs.
 
 import { Component, type ComponentChildren, type VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -6,18 +6,18 @@ import { useData } from "../data";
 import { agent } from "../fleet/sources";
 import { connection } from "../live";
 import { pages } from "../pages";
-import { route, to, type PageName } from "../router";
-import { Empty } from "../components/empty";
+import { route, pageUrl, type PageName } from "../router";
+import { EmptyState } from "../components/empty";
 import { AgentMenu } from "./agent-menu";
-import { AlarmBar, LostBar } from "./bars";
-import { Keys } from "./keys";
+import { AlarmBanner, DisconnectedBanner } from "./bars";
+import { Shortcuts } from "./keys";
 import { Login } from "./login";
-import { ENTRIES, EXPERIMENT, MORE } from "./names";
+import { NAV_ITEMS, EXPERIMENT_ITEM, MORE_ICON } from "./names";
 import { Search } from "./search";
 import "./shell.css";
 
 /** Pages that list all alarms themselves. */
-const LIST_ALARMS: ReadonlySet<PageName> = new Set(["overview", "health"]);
+const PAGES_WITH_ALARMS: ReadonlySet<PageName> = new Set(["overview", "health"]);
 const LOGO = (
   <svg width="20" height="20" viewBox="0 0 20 20" aria-hidden="true">
     <path d="M5 1.5 9 9H1Z" />
@@ -29,25 +29,25 @@ const LOGO = (
 
 export function Shell(): VNode {
   const main = useRef<HTMLElement>(null);
-  const { value: told } = useData(agent);
-  const now = route.value;
-  const { View, title, isWide } = pages[now.page];
-  const isLost = connection.value.is === "lost";
-  const pageTitle = title(now);
+  const { value: agentInfo } = useData(agent);
+  const activeRoute = route.value;
+  const { View, title, isWide } = pages[activeRoute.page];
+  const isDisconnected = connection.value.status === "lost";
+  const pageTitle = title(activeRoute);
   useEffect(() => {
     document.title = `${pageTitle} · Spinglass`;
   }, [pageTitle]);
   const isFirst = useRef(true);
   useEffect(() => {
-    // Readers of the screen continue at the new page.
+    // Move screen readers to the new page.
     if (!isFirst.current) main.current?.focus({ preventScroll: true });
     isFirst.current = false;
     scrollTo(0, 0);
-  }, [now.page]);
-  const entries = told?.experiment ? [...ENTRIES, EXPERIMENT] : ENTRIES;
-  const current = (name: string): { "aria-current"?: "page" } =>
-    name === now.page ? { "aria-current": "page" } : {};
-  const isInMore = !ENTRIES.some((it) => it.icon && it.name === now.page);
+  }, [activeRoute.page]);
+  const entries = agentInfo?.experiment ? [...NAV_ITEMS, EXPERIMENT_ITEM] : NAV_ITEMS;
+  const ariaCurrent = (name: string): { "aria-current"?: "page" } =>
+    name === activeRoute.page ? { "aria-current": "page" } : {};
+  const isInMore = !NAV_ITEMS.some((entry) => entry.icon && entry.name === activeRoute.page);
   return (
     <>
       <a
@@ -61,80 +61,84 @@ export function Shell(): VNode {
         Skip to the content
       </a>
       <header class="top">
-        <a class="brand" href={to("overview")} aria-label="Spinglass">
+        <a class="brand" href={pageUrl("overview")} aria-label="Spinglass">
           {LOGO}
           <span>Spinglass</span>
         </a>
         <nav aria-label="Pages">
-          {entries.map(({ name, says }) => (
-            <a key={name} href={to(name)} {...current(name)}>
-              {says}
+          {entries.map(({ name, label }) => (
+            <a key={name} href={pageUrl(name)} {...ariaCurrent(name)}>
+              {label}
             </a>
           ))}
         </nav>
         <Search />
         <AgentMenu />
       </header>
-      {isLost ? <LostBar /> : !LIST_ALARMS.has(now.page) && <AlarmBar />}
+      {isDisconnected ? (
+        <DisconnectedBanner />
+      ) : (
+        !PAGES_WITH_ALARMS.has(activeRoute.page) && <AlarmBanner />
+      )}
       <main
         id="main"
         ref={main}
         tabIndex={-1}
-        class={`page-${now.page} ${isWide ? "wide" : ""} ${isLost ? "lost" : ""}`}
+        class={`page-${activeRoute.page} ${isWide ? "wide" : ""} ${isDisconnected ? "lost" : ""}`}
       >
-        <Guard key={now.page}>
-          <View route={now} />
-        </Guard>
+        <ErrorBoundary key={activeRoute.page}>
+          <View route={activeRoute} />
+        </ErrorBoundary>
       </main>
       <nav class="tabs" aria-label="Pages">
         {entries.map(
-          ({ name, says, icon }) =>
+          ({ name, label, icon }) =>
             icon && (
-              <a key={name} href={to(name)} {...current(name)}>
+              <a key={name} href={pageUrl(name)} {...ariaCurrent(name)}>
                 {icon}
-                {says}
+                {label}
               </a>
             ),
         )}
         <button type="button" popovertarget="more" {...(isInMore && { "aria-current": "page" })}>
-          {MORE}More
+          {MORE_ICON}More
         </button>
         <div id="more" popover="auto" class="menu">
           {entries.map(
-            ({ name, says, icon }) =>
+            ({ name, label, icon }) =>
               !icon && (
                 <a
                   key={name}
-                  href={to(name)}
-                  {...current(name)}
+                  href={pageUrl(name)}
+                  {...ariaCurrent(name)}
                   onClick={() => document.getElementById("more")?.hidePopover()}
                 >
-                  {says}
+                  {label}
                 </a>
               ),
           )}
         </div>
       </nav>
-      <Keys />
+      <Shortcuts />
       <Login />
     </>
   );
 }
 
-/** Keeps a fault of one page from taking the others along. */
-class Guard extends Component<{ children: ComponentChildren }, { fault?: Error }> {
-  override componentDidCatch(fault: Error): void {
-    console.error(fault);
-    this.setState({ fault });
+/** Confines a rendering error to its page. */
+class ErrorBoundary extends Component<{ children: ComponentChildren }, { error?: Error }> {
+  override componentDidCatch(error: Error): void {
+    console.error(error);
+    this.setState({ error });
   }
 
   override render(): ComponentChildren {
-    const { fault } = this.state;
-    if (!fault) return this.props.children;
+    const { error } = this.state;
+    if (!error) return this.props.children;
     return (
-      <Empty
+      <EmptyState
         kind="failed"
-        says={`This page has a fault: ${fault.message}`}
+        message={`This page has a fault: ${error.message}`}
         retry={() => location.reload()}
       />
     );

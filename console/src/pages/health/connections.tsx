@@ -1,27 +1,27 @@
-// The agents that this one exchanges data with, and those that it does not hear.
+// The local agent's peers, including unresponsive ones.
 
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { Agent, Member } from "../../answers";
 import { api } from "../../api";
-import { Empty } from "../../components/empty";
-import { StateMark } from "../../components/mark";
+import { EmptyState } from "../../components/empty";
+import { StatusIcon } from "../../components/mark";
 import { Meter } from "../../components/meter";
-import { Says } from "../../components/says";
-import { Table, useSorted, type Column, type Sort } from "../../components/table";
-import { useAnswer } from "../../data";
+import { RichText } from "../../components/says";
+import { Table, useStableSort, type Column, type Sort } from "../../components/table";
+import { useQuery } from "../../data";
 import { machinesOf } from "../../fleet/model";
 import { agentName, displayName } from "../../fleet/names";
 import { useFleet } from "../../fleet/sources";
 import { machineLink } from "../../fleet/words";
-import { toMachine, toZone } from "../../router";
-import { list } from "../../text";
-import { bytes, span } from "../../units";
+import { machineUrl, zoneUrl } from "../../router";
+import { joinList } from "../../text";
+import { formatBytes, formatDuration } from "../../units";
 
 interface Peer extends Member {
   /** Undefined for agents of other regions, of which only the id is known. */
   name: string | undefined;
-  /** Packets go to it, but none come. */
+  /** Packets are sent to it, but none are received. */
   isBlocked: boolean;
   /** Bytes per second, in both directions. */
   rate: number | undefined;
@@ -29,94 +29,106 @@ interface Peer extends Member {
   share: number;
 }
 
-const keyOf = (it: Peer): string => it.id;
-const called = (it: Peer): string => displayName({ name: it.name ?? it.id.slice(0, 8) });
+const keyOf = (peer: Peer): string => peer.id;
+const peerName = (peer: Peer): string => displayName({ name: peer.name ?? peer.id.slice(0, 8) });
 const COLUMNS: readonly Column<Peer>[] = [
   {
     name: "name",
     title: "Agent",
-    value: called,
+    value: peerName,
     narrow: "first",
-    cell: (it) => (
+    cell: (peer) => (
       <>
-        <StateMark
-          kind={it.isBlocked ? "doubtful" : "up"}
-          {...(it.isBlocked && { label: "No reply" })}
+        <StatusIcon
+          kind={peer.isBlocked ? "doubtful" : "up"}
+          {...(peer.isBlocked && { label: "No reply" })}
         />{" "}
-        {called(it)}
+        {peerName(peer)}
       </>
     ),
   },
   {
     name: "region",
     title: "Region",
-    value: (it) => it.region,
+    value: (peer) => peer.region,
     narrow: "below",
-    cell: (it) => it.region,
+    cell: (peer) => peer.region,
   },
-  { name: "address", title: "Address", value: (it) => it.address, cell: (it) => it.address },
+  {
+    name: "address",
+    title: "Address",
+    value: (peer) => peer.address,
+    cell: (peer) => peer.address,
+  },
   {
     name: "rate",
     title: "Traffic",
-    value: (it) => it.rate,
+    value: (peer) => peer.rate,
     isNumber: true,
     narrow: "end",
-    cell: (it) =>
-      it.rate === undefined ? (
+    cell: (peer) =>
+      peer.rate === undefined ? (
         "–"
       ) : (
         <>
-          {bytes(it.rate)}/s <Meter value={it.share} />
+          {formatBytes(peer.rate)}/s <Meter value={peer.share} />
         </>
       ),
   },
   {
     name: "heard",
     title: "Last seen",
-    value: (it) => it.heard ?? Infinity,
+    value: (peer) => peer.heard ?? Infinity,
     isNumber: true,
     width: "90px",
     narrow: "below-end",
-    cell: (it) => (it.heard === null ? "never" : it.heard < 1 ? "now" : `${span(it.heard)} ago`),
+    cell: (peer) =>
+      peer.heard === null ? "never" : peer.heard < 1 ? "now" : `${formatDuration(peer.heard)} ago`,
   },
 ];
 
-const EVERY_MS = 2000;
-/** Rates are means over this number of answers. */
-const ANSWERS = 6;
-const total = (it: Member): number => it.sent_bytes + it.received_bytes;
+const INTERVAL_MS = 2000;
+/** Rates are averaged over this many responses. */
+const RATE_SAMPLES = 6;
+const totalBytes = (member: Member): number => member.sent_bytes + member.received_bytes;
 
-export function Connections({ told }: { told: Agent | undefined }): VNode {
+export function Connections({ agentInfo }: { agentInfo: Agent | undefined }): VNode {
   const fleet = useFleet();
-  const { value, error, at } = useAnswer(api.members, [], { everyMs: EVERY_MS });
+  const { value, error, updatedAt } = useQuery(api.members, [], { intervalMs: INTERVAL_MS });
   const [sort, setSort] = useState<Sort>();
-  const rateOf = useRates(value, at);
+  const rateOf = useRates(value, updatedAt);
   const { names, unheard } = useMemo(() => {
-    const near = fleet ? machinesOf(fleet).filter((it) => it.zone === told?.region) : [];
-    const own = near.find((it) => it.member === told?.id)?.attributes.unheard;
+    const local = fleet
+      ? machinesOf(fleet).filter((machine) => machine.zone === agentInfo?.region)
+      : [];
+    const own = local.find((machine) => machine.member === agentInfo?.id)?.attributes.unheard;
     return {
-      names: new Map(near.map((it) => [it.member, it.name])),
+      names: new Map(local.map((machine) => [machine.member, machine.name])),
       unheard: new Set(Array.isArray(own) ? own : []),
     };
-  }, [fleet, told]);
-  const members = (value ?? []).filter((it) => it.id !== told?.id && total(it) > 0);
-  const most = Math.max(1, ...members.map((it) => rateOf(it) ?? 0));
+  }, [fleet, agentInfo]);
+  const members = (value ?? []).filter(
+    (member) => member.id !== agentInfo?.id && totalBytes(member) > 0,
+  );
+  const maxRate = Math.max(1, ...members.map((member) => rateOf(member) ?? 0));
   const peers = members
-    .map((it): Peer => {
-      const [name, rate] = [names.get(it.id), rateOf(it)];
+    .map((member): Peer => {
+      const [name, rate] = [names.get(member.id), rateOf(member)];
       const isBlocked = name !== undefined && unheard.has(name);
-      return { ...it, name, isBlocked, rate, share: (rate ?? 0) / most };
+      return { ...member, name, isBlocked, rate, share: (rate ?? 0) / maxRate };
     })
     .sort((a, b) => Number(b.isBlocked) - Number(a.isBlocked));
-  const blocked = peers.filter((it) => it.isBlocked);
-  const rows = useSorted(peers, COLUMNS, sort, keyOf, String(blocked.length));
+  const blocked = peers.filter((peer) => peer.isBlocked);
+  const rows = useStableSort(peers, COLUMNS, sort, keyOf, String(blocked.length));
   return (
     <>
       {blocked.length > 0 && (
         <p class="blocked">
-          {agentName(told)} sends to{" "}
-          <Says
-            text={list(blocked.map((it) => machineLink({ name: called(it), zone: it.region })))}
+          {agentName(agentInfo)} sends to{" "}
+          <RichText
+            text={joinList(
+              blocked.map((peer) => machineLink({ name: peerName(peer), zone: peer.region })),
+            )}
           />
           , but receives nothing back. Does UDP get through in both directions?
         </p>
@@ -126,18 +138,20 @@ export function Connections({ told }: { told: Agent | undefined }): VNode {
         columns={COLUMNS}
         rows={rows}
         keyOf={keyOf}
-        hrefOf={(it) =>
-          it.name === undefined ? toZone(it.region) : toMachine({ name: it.name, zone: it.region })
+        hrefOf={(peer) =>
+          peer.name === undefined
+            ? zoneUrl(peer.region)
+            : machineUrl({ name: peer.name, zone: peer.region })
         }
         sort={sort}
         onSort={setSort}
         empty={
           value ? (
-            <Empty kind="none" says="This agent has no others to talk to." />
+            <EmptyState kind="none" message="This agent has no others to talk to." />
           ) : (
-            <Empty
+            <EmptyState
               kind={error ? "failed" : "loading"}
-              says={error?.message ?? "Connections are loading"}
+              message={error?.message ?? "Connections are loading"}
             />
           )
         }
@@ -146,21 +160,23 @@ export function Connections({ told }: { told: Agent | undefined }): VNode {
   );
 }
 
-/** Computes rates from the last answers, as the agent only counts. */
+/** Derives rates from recent responses, since the agent exposes only counters. */
 function useRates(
   members: readonly Member[] | undefined,
   at: Date | undefined,
 ): (member: Member) => number | undefined {
-  const past = useRef<{ at: Date; totals: Map<string, number> }[]>([]);
-  if (members && at && past.current.at(-1)?.at !== at) {
-    const totals = new Map(members.map((it) => [it.id, total(it)]));
-    past.current = [...past.current.slice(1 - ANSWERS), { at, totals }];
+  const history = useRef<{ at: Date; totals: Map<string, number> }[]>([]);
+  if (members && at && history.current.at(-1)?.at !== at) {
+    const totals = new Map(members.map((member) => [member.id, totalBytes(member)]));
+    history.current = [...history.current.slice(1 - RATE_SAMPLES), { at, totals }];
   }
-  const [first] = past.current;
+  const [first] = history.current;
   const seconds = first && at ? (at.getTime() - first.at.getTime()) / 1000 : 0;
-  return (it) => {
-    const then = first?.totals.get(it.id);
-    // A member that starts again counts from 0.
-    return then === undefined || seconds <= 0 ? undefined : Math.max(0, total(it) - then) / seconds;
+  return (member) => {
+    const baseline = first?.totals.get(member.id);
+    // Counters reset when a member restarts.
+    return baseline === undefined || seconds <= 0
+      ? undefined
+      : Math.max(0, totalBytes(member) - baseline) / seconds;
   };
 }

@@ -3,14 +3,14 @@
 import type { VNode } from "preact";
 import type { OrderedGroup } from "../../answers";
 import { InternalSwitch, showsInternal } from "../../components/internal";
-import { StateMark } from "../../components/mark";
+import { StatusIcon } from "../../components/mark";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
 import { useData } from "../../data";
 import { useMembers } from "../../fleet/members";
 import { displayName, isInternal } from "../../fleet/names";
 import { groups } from "../../fleet/sources";
-import { count } from "../../units";
+import { formatCount } from "../../units";
 
 interface Row extends OrderedGroup {
   /** The names of its keepers, the sequencer first. */
@@ -18,84 +18,88 @@ interface Row extends OrderedGroup {
 }
 
 const STORE = "&store";
-const PARTS = { member: "Member", follower: "Learner", lent: "Witness" };
-const keyOf = (it: Row): string => it.topic;
-const called = (it: OrderedGroup): string => (it.topic === STORE ? "The fleet's store" : it.topic);
-const isHidden = (it: OrderedGroup): boolean =>
-  isInternal(it.topic) && it.topic !== STORE && !it.paused;
+const ROLE_LABELS = { member: "Member", follower: "Learner", lent: "Witness" };
+const keyOf = (row: Row): string => row.topic;
+const groupName = (group: OrderedGroup): string =>
+  group.topic === STORE ? "The fleet's store" : group.topic;
+const isHidden = (group: OrderedGroup): boolean =>
+  isInternal(group.topic) && group.topic !== STORE && !group.paused;
 const COLUMNS: readonly Column<Row>[] = [
   {
     name: "topic",
     title: "Group",
-    value: called,
+    value: groupName,
     narrow: "first",
-    cell: (it) => (
+    cell: (row) => (
       <>
-        <StateMark kind={it.paused ? "doubtful" : "up"} {...(it.paused && { label: "Paused" })} />{" "}
-        {called(it)}
+        <StatusIcon
+          kind={row.paused ? "doubtful" : "up"}
+          {...(row.paused && { label: "Paused" })}
+        />{" "}
+        {groupName(row)}
       </>
     ),
   },
   {
     name: "keepers",
     title: "Kept by",
-    value: (it) => it.names.length,
+    value: (row) => row.names.length,
     narrow: "below",
-    cell: (it) => it.names.join(", "),
+    cell: (row) => row.names.join(", "),
   },
   {
     name: "part",
     title: "This agent",
-    value: (it) => it.part,
+    value: (row) => row.part,
     width: "120px",
-    cell: (it) => PARTS[it.part],
+    cell: (row) => ROLE_LABELS[row.part],
   },
   {
     name: "lag",
     title: "Lag",
-    value: (it) => it.lag,
+    value: (row) => row.lag,
     isNumber: true,
     width: "70px",
-    cell: (it) => count(it.lag),
+    cell: (row) => formatCount(row.lag),
   },
   {
     name: "members",
     title: "Members",
-    value: (it) => it.members.length,
+    value: (row) => row.members.length,
     isNumber: true,
     width: "90px",
-    cell: (it) => count(it.members.length),
+    cell: (row) => formatCount(row.members.length),
   },
   {
     name: "position",
     title: "Messages",
-    value: (it) => it.position,
+    value: (row) => row.position,
     isNumber: true,
     width: "110px",
     narrow: "end",
-    cell: (it) => count(it.position),
+    cell: (row) => formatCount(row.position),
   },
 ];
 
-/** Nothing while the agent is in no group. */
+/** Renders nothing if the agent is in no group. */
 export function Groups(): VNode | null {
   const { value } = useData(groups);
-  const find = useMembers(value?.flatMap((it) => [it.sequencer, ...it.keepers]) ?? []);
+  const find = useMembers(value?.flatMap((group) => [group.sequencer, ...group.keepers]) ?? []);
   if (!value?.length) return null;
   const nameOf = (member: string): string =>
     displayName(find(member) ?? { name: member.slice(0, 8) });
   const rows = value
-    .filter((it) => showsInternal() || !isHidden(it))
-    .map((it): Row => {
-      const others = it.keepers.filter((keeper) => keeper !== it.sequencer).map(nameOf);
-      return { ...it, names: [`${nameOf(it.sequencer)} (sequencer)`, ...others] };
+    .filter((group) => showsInternal() || !isHidden(group))
+    .map((group): Row => {
+      const others = group.keepers.filter((keeper) => keeper !== group.sequencer).map(nameOf);
+      return { ...group, names: [`${nameOf(group.sequencer)} (sequencer)`, ...others] };
     });
-  const paused = rows.filter((it) => it.paused);
+  const paused = rows.filter((row) => row.paused);
   return (
     <Panel id="groups" title="Ordered groups" actions={value.some(isHidden) && <InternalSwitch />}>
       {paused.length > 0 && (
         <p class="blocked">
-          {paused.map(called).join(", ")}: no quorum, since too few keepers reach each other.
+          {paused.map(groupName).join(", ")}: no quorum, since too few keepers reach each other.
         </p>
       )}
       <Table label="Ordered groups" columns={COLUMNS} rows={rows} keyOf={keyOf} />

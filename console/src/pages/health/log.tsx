@@ -1,132 +1,137 @@
-// What the agent saw, the newest first: all of it, or what happened around a time.
+// The agent's event log, newest first: in full, or around a selected time.
 
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { History } from "../../answers";
 import { api } from "../../api";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import { Panel } from "../../components/panel";
 import { Timeline } from "../../components/timeline";
 import { Source, useData } from "../../data";
 import { hostNames } from "../../fleet/names";
-import { entries, type Entry } from "../../fleet/words";
-import { change, to } from "../../router";
-import { clock } from "../../units";
-import { timeOf, written } from "./when";
+import { timelineEntries, type TimelineEntry } from "../../fleet/words";
+import { setParameters, pageUrl } from "../../router";
+import { formatClock } from "../../units";
+import { parseTimeParameter, formatTimeParameter } from "./when";
 
 const MINUTE_MS = 60_000;
 /** Events at most this long before or after the chosen minute are shown. */
-const AROUND_MS = 5 * MINUTE_MS;
-/** A restart takes the place of events in the two minutes before it; one more for rounding. */
-const REVISED_MS = 3 * MINUTE_MS;
-/** Entries that are shown at first. */
-const SHOWN = 60;
+const CONTEXT_MS = 5 * MINUTE_MS;
+/** A restart supersedes events of the previous two minutes; one more allows for rounding. */
+const REFETCH_OVERLAP_MS = 3 * MINUTE_MS;
+/** The number of entries revealed at a time. */
+const PAGE_SIZE = 60;
 
-/** The whole log. An event costs a request for the last minutes only. */
-export const log = new Source(loader(), { atOnce: ["history"] });
+/** The full log. A new event refetches only the last few minutes. */
+export const log = new Source(loader(), { urgentEvents: ["history"] });
 
-function loader(): (stop: AbortSignal) => Promise<History> {
-  let known: History | undefined;
-  return async (stop) => {
-    const last = known?.events.at(-1);
-    const since = last && Date.parse(last.at) - REVISED_MS;
+function loader(): (signal: AbortSignal) => Promise<History> {
+  let cached: History | undefined;
+  return async (signal) => {
+    const last = cached?.events.at(-1);
+    const since = last && Date.parse(last.at) - REFETCH_OVERLAP_MS;
     const { begins, events } = await api.history(
       since === undefined ? undefined : new Date(since),
-      stop,
+      signal,
     );
     const isKept = (at: number): boolean => at < (since ?? 0) && at >= Date.parse(begins);
-    const before = known?.events.filter((it) => isKept(Date.parse(it.at))) ?? [];
-    known = { begins, events: [...before, ...events] };
-    return known;
+    const retained = cached?.events.filter((event) => isKept(Date.parse(event.at))) ?? [];
+    cached = { begins, events: [...retained, ...events] };
+    return cached;
   };
 }
 
-/** Shows what happened at a time, or the whole log. */
-export function choose(at: Date | undefined): void {
-  change({ at: at && written(at), section: undefined });
+/** Selects a time in the log, or clears the selection. */
+export function selectTime(at: Date | undefined): void {
+  setParameters({ at: at && formatTimeParameter(at), section: undefined });
 }
 
 export function Log({ at }: { at: Date | undefined }): VNode {
   const { value, error } = useData(log);
-  const all = useMemo(() => entries(value?.events ?? []), [value, hostNames.value]);
+  const all = useMemo(() => timelineEntries(value?.events ?? []), [value, hostNames.value]);
   return (
     <Panel
       id="log"
       title="Log"
-      actions={at && <a href={to("health", [], { section: "log" })}>Show all</a>}
+      actions={at && <a href={pageUrl("health", [], { section: "log" })}>Show all</a>}
     >
       <label class="when">
         What happened at{" "}
         <input
           class="field"
           type="time"
-          value={at ? clock(at, at) : ""}
-          onInput={(event) => choose(timeOf(event.currentTarget.value, new Date()))}
+          value={at ? formatClock(at, at) : ""}
+          onInput={(event) => selectTime(parseTimeParameter(event.currentTarget.value, new Date()))}
         />
       </label>
       {!value ? (
-        <Empty kind={error ? "failed" : "loading"} says={error?.message ?? "The log is loading"} />
+        <EmptyState
+          kind={error ? "failed" : "loading"}
+          message={error?.message ?? "The log is loading"}
+        />
       ) : at ? (
-        <Around at={at} all={all} begins={new Date(value.begins)} />
+        <LogWindow at={at} all={all} begins={new Date(value.begins)} />
       ) : (
-        <All all={all} begins={new Date(value.begins)} />
+        <FullLog all={all} begins={new Date(value.begins)} />
       )}
     </Panel>
   );
 }
 
 interface Props {
-  all: readonly Entry[];
-  /** Nothing older is known. */
+  all: readonly TimelineEntry[];
+  /** The start of the retained history. */
   begins: Date;
 }
 
-function All({ all, begins }: Props): VNode {
-  const [most, setMost] = useState(SHOWN);
+function FullLog({ all, begins }: Props): VNode {
+  const [limit, setLimit] = useState(PAGE_SIZE);
   return (
     <div class="entries">
-      {all.length > 0 && <Timeline entries={all.slice(0, most)} />}
-      {all.length > most ? (
-        <button type="button" class="more" onClick={() => setMost(most + SHOWN)}>
+      {all.length > 0 && <Timeline entries={all.slice(0, limit)} />}
+      {all.length > limit ? (
+        <button type="button" class="more" onClick={() => setLimit(limit + PAGE_SIZE)}>
           Earlier events
         </button>
       ) : (
         <p class="second">
-          {all.length === 0 && "Nothing has happened. "}The log begins at {clock(begins)}.
+          {all.length === 0 && "Nothing has happened. "}The log begins at {formatClock(begins)}.
         </p>
       )}
     </div>
   );
 }
 
-/** What happened around a time, and links to what was before and after. */
-function Around({ at, all, begins }: Props & { at: Date }): VNode {
-  const [from, end] = [at.getTime() - AROUND_MS, at.getTime() + AROUND_MS + MINUTE_MS];
-  const found = all.filter((it) => it.at.getTime() >= from && it.at.getTime() < end);
-  const later = all.findLast((it) => it.at.getTime() >= end);
-  const earlier = all.find((it) => it.at.getTime() < from);
-  const [first, last] = [new Date(from), new Date(end - MINUTE_MS)].map((it) => clock(it, it));
+/** The events around a time, with links to earlier and later ones. */
+function LogWindow({ at, all, begins }: Props & { at: Date }): VNode {
+  const [from, end] = [at.getTime() - CONTEXT_MS, at.getTime() + CONTEXT_MS + MINUTE_MS];
+  const inWindow = all.filter((entry) => entry.at.getTime() >= from && entry.at.getTime() < end);
+  const later = all.findLast((entry) => entry.at.getTime() >= end);
+  const earlier = all.find((entry) => entry.at.getTime() < from);
+  const [first, last] = [new Date(from), new Date(end - MINUTE_MS)].map((date) =>
+    formatClock(date, date),
+  );
   const day = at.toDateString() === new Date().toDateString() ? "" : ` on ${at.toDateString()}`;
-  const link = (entry: Entry, says: string): VNode => (
-    <a class="more" href={to("health", [], { at: written(entry.at) })}>
-      {says}: {clock(entry.at)}
+  const link = (entry: TimelineEntry, label: string): VNode => (
+    <a class="more" href={pageUrl("health", [], { at: formatTimeParameter(entry.at) })}>
+      {label}: {formatClock(entry.at)}
     </a>
   );
   return (
     <div class="entries">
       {later && link(later, "Later")}
-      {found.length > 0 ? (
+      {inWindow.length > 0 ? (
         <>
           <p class="second">
             From {first} to {last}
             {day}
           </p>
-          <Timeline entries={found} />
+          <Timeline entries={inWindow} />
         </>
       ) : (
         <p class="second" role="status">
           {end <= begins.getTime()
-            ? `The log begins at ${clock(begins)}, after this time.`
+            ? `The log begins at ${formatClock(begins)}, after this time.`
             : `Nothing happened from ${first ?? ""} to ${last ?? ""}${day}.`}
         </p>
       )}

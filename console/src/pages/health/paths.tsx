@@ -6,13 +6,13 @@ import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
 import { useData } from "../../data";
 import { paths } from "../../fleet/sources";
-import { percent, quantity } from "../../units";
+import { formatPercent, formatQuantity } from "../../units";
 
-const keyOf = (it: Path): string => it.zone;
+const keyOf = (path: Path): string => path.zone;
 
 function rateOf({ rate, full }: Path): string {
   if (rate === null) return "no data";
-  return `${full ? "full at" : "at least"} ${quantity(rate, "bytes/s")}`;
+  return `${full ? "full at" : "at least"} ${formatQuantity(rate, "bytes/s")}`;
 }
 
 const COLUMNS: readonly Column<Path>[] = [
@@ -20,25 +20,25 @@ const COLUMNS: readonly Column<Path>[] = [
   {
     name: "rtt",
     title: "Round trip",
-    value: (it) => it.rtt ?? undefined,
+    value: (path) => path.rtt ?? undefined,
     isNumber: true,
     width: "110px",
     narrow: "end",
-    cell: (it) => (it.rtt === null ? "no answer" : `${(it.rtt * 1000).toFixed(1)} ms`),
+    cell: (path) => (path.rtt === null ? "no answer" : `${(path.rtt * 1000).toFixed(1)} ms`),
   },
   {
     name: "loss",
     title: "Loss",
-    value: (it) => it.loss,
+    value: (path) => path.loss,
     isNumber: true,
     width: "80px",
     narrow: "below",
-    cell: (it) => percent(it.loss),
+    cell: (path) => formatPercent(path.loss),
   },
   {
     name: "rate",
     title: "Rate",
-    value: (it) => it.rate ?? undefined,
+    value: (path) => path.rate ?? undefined,
     isNumber: true,
     width: "170px",
     narrow: "below-end",
@@ -46,7 +46,7 @@ const COLUMNS: readonly Column<Path>[] = [
   },
 ];
 
-/** Nothing while the fleet has one region. */
+/** Renders nothing if the fleet has one region. */
 export function Paths(): VNode | null {
   const { value } = useData(paths);
   if (!value?.length) return null;

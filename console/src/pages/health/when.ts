@@ -1,7 +1,7 @@
-// Times in addresses.
+// Times in URL parameters.
 
-/** Reads `14:05`, the last such time, or `2026-12-23T14:05Z`; undefined for anything else. */
-export function timeOf(text: string | undefined, now: Date): Date | undefined {
+/** Parses `14:05` (its latest occurrence) or `2026-12-23T14:05Z`; undefined if invalid. */
+export function parseTimeParameter(text: string | undefined, now: Date): Date | undefined {
   if (text === undefined) return undefined;
   const [, hours, minutes] = /^(\d{1,2}):(\d\d)$/.exec(text) ?? [];
   if (hours !== undefined && minutes !== undefined) {
@@ -15,7 +15,7 @@ export function timeOf(text: string | undefined, now: Date): Date | undefined {
   return Number.isNaN(at.getTime()) ? undefined : at;
 }
 
-/** Writes a minute so that it is the same one for every reader: `2026-12-23T14:05Z`. */
-export function written(at: Date): string {
+/** Formats a time in UTC, to the minute: `2026-12-23T14:05Z`. */
+export function formatTimeParameter(at: Date): string {
   return `${at.toISOString().slice(0, 16)}Z`;
 }

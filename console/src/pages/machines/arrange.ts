@@ -1,46 +1,50 @@
-// Puts together what agents find and what the page knows of the fleet: states, and machines of
-// which no agent has a row any more.
+// Merges query results with the fleet model, which adds states and machines that no longer have a
+// row.
 
 import { byState, type Machine, type State } from "../../fleet/model";
-import { keyOf, type Found } from "./listing";
+import { keyOf, type MachineRow } from "./listing";
 
-interface How {
-  /** Tests machines that no agent found; undefined if that can't be tested here. */
+interface MergeOptions {
+  /** Filters machines missing from the results; undefined if the filter cannot run locally. */
   matches: ((machine: Machine) => boolean) | undefined;
   state: State | undefined;
-  /** Whether the order is the user's. Otherwise machines that are not up come first. */
+  /** Whether the user chose a sort order. Otherwise unhealthy machines come first. */
   isSorted: boolean;
 }
 
-export function arrange(
-  found: readonly Found[],
+export function mergeRows(
+  queried: readonly MachineRow[],
   known: readonly Machine[],
-  { matches, state, isSorted }: How,
-): Found[] {
+  { matches, state, isSorted }: MergeOptions,
+): MachineRow[] {
   // Machines of the agent's own region have a member's id, and all attributes.
   const newer = new Map(
     known
-      .filter((it) => it.member !== undefined || it.state !== "up")
-      .map((it) => [keyOf(it), it] as const),
+      .filter((machine) => machine.member !== undefined || machine.state !== "up")
+      .map((machine) => [keyOf(machine), machine] as const),
   );
   // Pages may overlap if values have changed in between.
-  const rows = new Map<string, Found>();
-  for (const it of found) {
-    const key = keyOf(it);
-    const now = newer.get(key);
-    const isWhole = now?.member !== undefined;
+  const rows = new Map<string, MachineRow>();
+  for (const machine of queried) {
+    const key = keyOf(machine);
+    const current = newer.get(key);
+    const isComplete = current?.member !== undefined;
     rows.set(
       key,
-      !now || isWhole ? (now ?? it) : { ...it, state: now.state, unheardBy: now.unheardBy },
+      !current || isComplete
+        ? (current ?? machine)
+        : { ...machine, state: current.state, suspectedBy: current.suspectedBy },
     );
   }
-  for (const [key, it] of newer) {
-    if (it.state !== "up" && !rows.has(key) && matches?.(it)) rows.set(key, it);
+  for (const [key, machine] of newer) {
+    if (machine.state !== "up" && !rows.has(key) && matches?.(machine)) rows.set(key, machine);
   }
-  const wanted = [...rows.values()].filter((it) => state === undefined || it.state === state);
-  if (isSorted) return wanted;
+  const filtered = [...rows.values()].filter(
+    (machine) => state === undefined || machine.state === state,
+  );
+  if (isSorted) return filtered;
   return [
-    ...wanted.filter((it) => it.state !== "up").sort(byState),
-    ...wanted.filter((it) => it.state === "up"),
+    ...filtered.filter((machine) => machine.state !== "up").sort(byState),
+    ...filtered.filter((machine) => machine.state === "up"),
   ];
 }

@@ -1,30 +1,33 @@
-// Attributes as people read them: with a title, and with units.
+// Display titles and formatting for attributes.
 
 import type { Attributes, Json } from "../../answers";
-import { number } from "../../fleet/model";
-import { bytes, percent, shown, span } from "../../units";
+import { asNumber } from "../../fleet/model";
+import { formatBytes, formatPercent, formatValue, formatDuration } from "../../units";
 
-interface Known {
+interface AttributeFormat {
   title: string;
-  says?: (value: Json) => string;
+  format?: (value: Json) => string;
 }
 
-const inBytes = (value: Json): string => (typeof value === "number" ? bytes(value) : shown(value));
+const inBytes = (value: Json): string =>
+  typeof value === "number" ? formatBytes(value) : formatValue(value);
 
 /** Attributes that agents set themselves, in the order in which they are shown. */
-const KNOWN: Readonly<Record<string, Known>> = {
+const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
   cpus: { title: "CPUs" },
-  memory: { title: "Memory", says: inBytes },
+  memory: { title: "Memory", format: inBytes },
   booted: {
     title: "Started",
-    says: (value) =>
-      typeof value === "number" ? `${span(Date.now() / 1000 - value)} ago` : shown(value),
+    format: (value) =>
+      typeof value === "number"
+        ? `${formatDuration(Date.now() / 1000 - value)} ago`
+        : formatValue(value),
   },
-  agent: { title: "Version", says: (value) => shown(value).replace(/^spinglass /, "") },
+  agent: { title: "Version", format: (value) => formatValue(value).replace(/^spinglass /, "") },
   os: {
     title: "System",
-    says: (value) =>
-      shown(value)
+    format: (value) =>
+      formatValue(value)
         .replace(/^Linux \((.+)\)$/, "$1")
         .replace("GNU/Linux ", ""),
   },
@@ -35,53 +38,57 @@ const KNOWN: Readonly<Record<string, Known>> = {
   load: { title: "Load average" },
   memory_used: {
     title: "Memory in use",
-    says: (value) => (typeof value === "number" ? percent(value) : shown(value)),
+    format: (value) => (typeof value === "number" ? formatPercent(value) : formatValue(value)),
   },
   alarms: { title: "Alarms" },
-  capped: { title: "Receive limit", says: (value) => (value === 1 ? "yes" : shown(value)) },
+  capped: { title: "Receive limit", format: (value) => (value === 1 ? "yes" : formatValue(value)) },
 };
 
-/** Attributes that say nothing about a machine, or that the page shows elsewhere. */
-const ELSEWHERE: ReadonlySet<string> = new Set(["id", "zone", "depth", "nmembers", "unheard"]);
+/** Attributes that are uninformative or displayed elsewhere. */
+const HIDDEN: ReadonlySet<string> = new Set(["id", "zone", "depth", "nmembers", "unheard"]);
 const IN_CHARTS: ReadonlySet<string> = new Set(["load", "memory_used"]);
 
-/** A file that an attribute names by its hash and its size. */
+/** A reference to a file, by hash and size. */
 const OBJECT = /^object:[0-9a-f]{32}:(\d+)$/;
 
-/** Whether an attribute is one for people. */
-export function isForPeople(name: string): boolean {
-  return !name.startsWith("&") && !ELSEWHERE.has(name);
+/** Whether an attribute should be displayed. */
+export function isUserVisible(name: string): boolean {
+  return !name.startsWith("&") && !HIDDEN.has(name);
 }
 
-/** `cpus` as `CPUs`. Names that users chose stay. */
-export function titleOf(name: string): string {
-  return KNOWN[name]?.title ?? name;
+/** `cpus` as `CPUs`. Custom attributes keep their names. */
+export function attributeTitle(name: string): string {
+  return BUILT_IN[name]?.title ?? name;
 }
 
 /** An attribute's value with its unit. */
-export function valueOf(name: string, value: Json | undefined): string {
+export function formatAttribute(name: string, value: Json | undefined): string {
   if (value === undefined || value === null) return "";
-  const says = KNOWN[name]?.says;
-  if (says) return says(value);
-  const size = typeof value === "string" ? number(Number(OBJECT.exec(value)?.[1])) : undefined;
-  return size === undefined ? shown(value) : `file of ${bytes(size)}`;
+  const format = BUILT_IN[name]?.format;
+  if (format) return format(value);
+  const size = typeof value === "string" ? asNumber(Number(OBJECT.exec(value)?.[1])) : undefined;
+  return size === undefined ? formatValue(value) : `file of ${formatBytes(size)}`;
 }
 
-export interface Fact {
+export interface AttributeRow {
   name: string;
   title: string;
-  says: string;
+  value: string;
 }
 
-/** A machine's attributes: first those that users chose, then those that each agent has. */
-export function factsOf(attributes: Attributes): Fact[] {
-  const known = Object.keys(KNOWN);
-  const isNew = (name: string): boolean =>
-    isForPeople(name)
+/** A machine's attributes for display: custom ones first, then built-in ones. */
+export function attributeRows(attributes: Attributes): AttributeRow[] {
+  const builtIn = Object.keys(BUILT_IN);
+  const isListed = (name: string): boolean =>
+    isUserVisible(name)
     && !IN_CHARTS.has(name)
     && !(name === "hostname" && attributes.hostname === attributes.id);
   return Object.keys(attributes)
-    .filter(isNew)
-    .sort((a, b) => known.indexOf(a) - known.indexOf(b) || a.localeCompare(b))
-    .map((name) => ({ name, title: titleOf(name), says: valueOf(name, attributes[name]) }));
+    .filter(isListed)
+    .sort((a, b) => builtIn.indexOf(a) - builtIn.indexOf(b) || a.localeCompare(b))
+    .map((name) => ({
+      name,
+      title: attributeTitle(name),
+      value: formatAttribute(name, attributes[name]),
+    }));
 }

@@ -6,44 +6,46 @@ import type { Series } from "../../answers";
 import { Chart, type Line } from "../../components/chart";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
-import { number, type Machine } from "../../fleet/model";
+import { asNumber, type Machine } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
 import { agent, charts } from "../../fleet/sources";
 import { now } from "../../now";
-import { bytes, clock } from "../../units";
-import { EVERY_S, pastOf, remember } from "./past";
+import { formatBytes, formatClock } from "../../units";
+import { INTERVAL_S, usageHistory, recordUsage } from "./past";
 
 const HOUR_MS = 3_600_000;
-/** The time that a chart shows at least. */
-const LEAST_MS = 300_000;
+/** The charts' minimum time window. */
+const MIN_WINDOW_MS = 300_000;
 
 export function Charts({ machine }: { machine: Machine }): VNode | null {
-  const { value: told } = useData(agent);
+  const { value: agentInfo } = useData(agent);
   const { value: means } = useData(charts);
   const cursor = useSignal<Date | undefined>(undefined);
-  // A second call within the same step of time changes nothing.
-  remember([machine], { isOpen: true });
-  const past = pastOf(machine);
-  const region = told?.region === machine.zone ? means : undefined;
-  if (!past && !region) return null;
+  // Idempotent within a sampling interval.
+  recordUsage([machine], { isOpen: true });
+  const history = usageHistory(machine);
+  const region = agentInfo?.region === machine.zone ? means : undefined;
+  if (!history && !region) return null;
   const to = now.value;
-  const begins = past?.begins.getTime() ?? Infinity;
+  const begins = history?.begins.getTime() ?? Infinity;
   const hourAgo = to.getTime() - HOUR_MS;
   const from = new Date(
-    region ? hourAgo : Math.max(hourAgo, Math.min(begins, to.getTime() - LEAST_MS)),
+    region ? hourAgo : Math.max(hourAgo, Math.min(begins, to.getTime() - MIN_WINDOW_MS)),
   );
   const { since } = machine;
-  const cut = since && { at: since, says: `no data since ${clock(since, to)}` };
+  const cutoff = since && { at: since, label: `no data since ${formatClock(since, to)}` };
   const chart = (title: string, own: Samples | undefined, mean: Series): VNode => {
     const lines: Line[] = [
-      { name: displayName(machine), samples: own ?? { values: [], every: EVERY_S, ends: to } },
+      { name: displayName(machine), samples: own ?? { values: [], every: INTERVAL_S, ends: to } },
     ];
     const values = region?.series[mean];
     if (region && values) {
       const samples = { values, every: region.every, ends: new Date(region.ends) };
       lines.push({ name: "its region", samples, tone: "soft", isDashed: true });
     }
-    const isFull = lines.some((it) => it.samples.values.some((value) => (value ?? 0) > 1));
+    const isOverloaded = lines.some((line) =>
+      line.samples.values.some((value) => (value ?? 0) > 1),
+    );
     return (
       <Chart
         title={title}
@@ -53,25 +55,25 @@ export function Charts({ machine }: { machine: Machine }): VNode | null {
         to={to}
         height={112}
         cursor={cursor}
-        {...(!isFull && { max: 1 })}
-        {...(cut && { cut })}
+        {...(!isOverloaded && { max: 1 })}
+        {...(cutoff && { cutoff })}
       />
     );
   };
-  const memory = number(machine.attributes.memory);
+  const memory = asNumber(machine.attributes.memory);
   return (
     <div class="charts">
-      {chart("Load", past?.load, "load")}
+      {chart("Load", history?.load, "load")}
       {chart(
-        memory === undefined ? "Memory in use" : `Memory in use, of ${bytes(memory)}`,
-        past?.memory,
+        memory === undefined ? "Memory in use" : `Memory in use, of ${formatBytes(memory)}`,
+        history?.memory,
         "memory_used",
       )}
-      {begins > hourAgo + LEAST_MS && (
+      {begins > hourAgo + MIN_WINDOW_MS && (
         <p class="second">
           Agents keep no history of single machines.{" "}
-          {past
-            ? `This page has watched it since ${clock(past.begins, to)}.`
+          {history
+            ? `This page has watched it since ${formatClock(history.begins, to)}.`
             : "This page was opened after it went down."}
         </p>
       )}

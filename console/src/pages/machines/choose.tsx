@@ -1,33 +1,35 @@
-// The choice of the table's columns.
+// The table's column picker.
 
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import { attributeNames } from "../../fleet/sources";
-import { titleOf } from "./attributes";
-import { CHOICES, isAttribute, nameOfColumns, type MachineColumn } from "./columns";
+import { attributeTitle } from "./attributes";
+import { COLUMN_OPTIONS, isAttribute, formatColumns, type MachineColumn } from "./columns";
 
 interface Props {
   columns: readonly MachineColumn[];
-  /** Gets the columns as they stand in an address. */
+  /** Called with the new value of the `columns` URL parameter. */
   onChange: (parameter: string | undefined) => void;
 }
 
-export function ChooseColumns({ columns, onChange }: Props): VNode {
+export function ColumnPicker({ columns, onChange }: Props): VNode {
   const button = useRef<HTMLButtonElement>(null);
-  const chosen = columns.slice(1).map((it) => it.name);
-  const others = new Set([...attributeNames.value, ...chosen].filter(isAttribute));
-  const turn = (name: string, isOn: boolean): void => {
-    const names = isOn ? [...chosen, name] : chosen.filter((it) => it !== name);
-    // Usual columns keep their order.
-    const usual = CHOICES.map((it) => it.name).filter((it) => names.includes(it));
-    onChange(nameOfColumns([...usual, ...names.filter((it) => !usual.includes(it))]));
+  const selected = columns.slice(1).map((column) => column.name);
+  const others = new Set([...attributeNames.value, ...selected].filter(isAttribute));
+  const toggle = (name: string, isOn: boolean): void => {
+    const names = isOn ? [...selected, name] : selected.filter((entry) => entry !== name);
+    // Default columns keep their order.
+    const defaults = COLUMN_OPTIONS.map((entry) => entry.name).filter((entry) =>
+      names.includes(entry),
+    );
+    onChange(formatColumns([...defaults, ...names.filter((entry) => !defaults.includes(entry))]));
   };
   const item = ({ name, title }: { name: string; title: string }): VNode => (
     <label key={name}>
       <input
         type="checkbox"
-        checked={chosen.includes(name)}
-        onChange={(event) => turn(name, event.currentTarget.checked)}
+        checked={selected.includes(name)}
+        onChange={(event) => toggle(name, event.currentTarget.checked)}
       />
       {title}
     </label>
@@ -49,12 +51,12 @@ export function ChooseColumns({ columns, onChange }: Props): VNode {
       >
         <fieldset>
           <legend>Columns</legend>
-          {CHOICES.map(item)}
+          {COLUMN_OPTIONS.map(item)}
         </fieldset>
         {others.size > 0 && (
           <fieldset>
             <legend>Attributes</legend>
-            {[...others].map((name) => item({ name, title: titleOf(name) }))}
+            {[...others].map((name) => item({ name, title: attributeTitle(name) }))}
           </fieldset>
         )}
       </div>

@@ -1,20 +1,20 @@
-// The table's columns: usual ones, and any attributes that the user chooses.
+// The table's columns: the defaults, and any attributes that the user selects.
 
 import type { VNode } from "preact";
-import { StateMark } from "../../components/mark";
+import { StatusIcon } from "../../components/mark";
 import { Meter } from "../../components/meter";
 import type { Column, Sort } from "../../components/table";
 import type { Attributes, Json } from "../../answers";
-import { loadOf, number } from "../../fleet/model";
+import { loadOf, asNumber } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
-import { part, percent, shown, span } from "../../units";
-import { isForPeople, titleOf, valueOf } from "./attributes";
-import { quoted } from "./filter";
-import type { Found, Query } from "./listing";
+import { formatUsage, formatPercent, formatValue, formatDuration } from "../../units";
+import { isUserVisible, attributeTitle, formatAttribute } from "./attributes";
+import { quoteIdentifier } from "./filter";
+import type { MachineRow, Query } from "./listing";
 
-export interface MachineColumn extends Column<Found> {
+export interface MachineColumn extends Column<MachineRow> {
   /** The attributes that it shows. */
-  needs: readonly string[];
+  requiredAttributes: readonly string[];
   /** Its value in SQL. Without it, agents can't sort by it. */
   sql?: string;
 }
@@ -22,133 +22,136 @@ export interface MachineColumn extends Column<Found> {
 const NAME: MachineColumn = {
   name: "name",
   title: "Machine",
-  needs: ["hostname"],
+  requiredAttributes: ["hostname"],
   sql: "id",
   value: displayName,
   narrow: "first",
   width: "1.1fr",
-  cell: (it) => (
+  cell: (machine) => (
     <>
-      <StateMark kind={it.state} label={it.state} /> {displayName(it)}
+      <StatusIcon kind={machine.state} label={machine.state} /> {displayName(machine)}
     </>
   ),
 };
 
 /** The columns that are shown unless the user chooses others. */
-const USUAL: readonly MachineColumn[] = [
+const DEFAULT_COLUMNS: readonly MachineColumn[] = [
   {
     name: "zone",
     title: "Region",
-    needs: [],
+    requiredAttributes: [],
     sql: "zone",
-    value: (it) => it.zone,
+    value: (machine) => machine.zone,
     narrow: "below",
     width: "1.2fr",
-    cell: (it) => it.zone,
+    cell: (machine) => machine.zone,
   },
   {
     name: "load",
     title: "Load",
-    needs: ["load", "cpus"],
+    requiredAttributes: ["load", "cpus"],
     sql: "load * 1.0 / cpus",
-    value: (it) => (it.state === "down" ? undefined : loadOf(it)),
+    value: (machine) => (machine.state === "down" ? undefined : loadOf(machine)),
     isNumber: true,
     narrow: "end",
-    cell: load,
+    cell: loadCell,
   },
   {
     name: "memory",
     title: "Memory in use",
-    needs: ["memory", "memory_used"],
+    requiredAttributes: ["memory", "memory_used"],
     sql: "memory_used",
-    value: (it) => (it.state === "down" ? undefined : number(it.attributes.memory_used)),
+    value: (machine) =>
+      machine.state === "down" ? undefined : asNumber(machine.attributes.memory_used),
     isNumber: true,
     width: "1.3fr",
-    cell: memory,
+    cell: memoryCell,
   },
   {
     name: "heard",
     title: "Last seen",
-    needs: [],
+    requiredAttributes: [],
     isNumber: true,
     narrow: "below-end",
-    cell: (it) => <span class="soft">{heard(it)}</span>,
+    cell: (machine) => <span class="soft">{formatLastSeen(machine)}</span>,
   },
 ];
-const USUAL_NAMES = USUAL.map((it) => it.name);
-/** No attribute of these names can be a column: they stand in usual ones. */
-const TAKEN: ReadonlySet<string> = new Set([NAME.name, "memory_used", ...USUAL_NAMES]);
+const DEFAULT_NAMES = DEFAULT_COLUMNS.map((column) => column.name);
+/** Names used by the default columns, and so unavailable for attribute columns. */
+const RESERVED_NAMES: ReadonlySet<string> = new Set([NAME.name, "memory_used", ...DEFAULT_NAMES]);
 
-function load(machine: Found): VNode | string {
+function loadCell(machine: MachineRow): VNode | string {
   const value = machine.state === "down" ? undefined : loadOf(machine);
   if (value === undefined) return "–";
   const { load: busy, cpus } = machine.attributes;
   return (
-    <span title={`${shown(busy)} on ${shown(cpus)} CPUs`}>
-      {percent(value)} <Meter value={value} />
+    <span title={`${formatValue(busy)} on ${formatValue(cpus)} CPUs`}>
+      {formatPercent(value)} <Meter value={value} />
     </span>
   );
 }
 
-function memory({ state, attributes }: Found): string {
-  const [all, used] = [number(attributes.memory), number(attributes.memory_used)];
-  return state === "down" || all === undefined || used === undefined ? "–" : part(used * all, all);
+function memoryCell({ state, attributes }: MachineRow): string {
+  const [all, used] = [asNumber(attributes.memory), asNumber(attributes.memory_used)];
+  return state === "down" || all === undefined || used === undefined
+    ? "–"
+    : formatUsage(used * all, all);
 }
 
-/** Agents of the same region know when a machine was heard; of others they know a limit. */
-function heard({ since, age, within }: Found): string {
+/** The age is exact for the local region, and an upper bound for remote ones. */
+function formatLastSeen({ since, age, maxAge }: MachineRow): string {
   const seconds = since ? (Date.now() - since.getTime()) / 1000 : age;
-  if (seconds !== undefined) return seconds < 1 ? "now" : `${span(seconds)} ago`;
-  return within === undefined ? "–" : `within ${span(within)}`;
+  if (seconds !== undefined) return seconds < 1 ? "now" : `${formatDuration(seconds)} ago`;
+  return maxAge === undefined ? "–" : `within ${formatDuration(maxAge)}`;
 }
 
-function ofAttribute(name: string, isNumber: boolean): MachineColumn {
+function attributeColumn(name: string, isNumber: boolean): MachineColumn {
   return {
     name,
-    title: titleOf(name),
-    needs: [name],
-    sql: quoted(name),
+    title: attributeTitle(name),
+    requiredAttributes: [name],
+    sql: quoteIdentifier(name),
     isNumber,
     value: ({ attributes: { [name]: value } }) => sortable(value),
-    cell: ({ attributes }) => valueOf(name, attributes[name]) || "–",
+    cell: ({ attributes }) => formatAttribute(name, attributes[name]) || "–",
   };
 }
 
 function sortable(value: Json | undefined): string | number | undefined {
-  return typeof value === "number" ? value : shown(value) || undefined;
+  return typeof value === "number" ? value : formatValue(value) || undefined;
 }
 
-/**
- * Reads the chosen columns from an address: `zone,load,role`. Some machine's attributes tell which
- * are numbers.
- */
-export function columnsOf(parameter: string | undefined, sample: Attributes = {}): MachineColumn[] {
-  const names = parameter === undefined ? USUAL_NAMES : parameter.split(",");
-  const own = new Set(names.filter(isAttribute));
+/** Parses the URL parameter, such as `zone,load,role`. `sample` determines which are numeric. */
+export function parseColumns(
+  parameter: string | undefined,
+  sample: Attributes = {},
+): MachineColumn[] {
+  const names = parameter === undefined ? DEFAULT_NAMES : parameter.split(",");
+  const custom = new Set(names.filter(isAttribute));
   return [
     NAME,
-    ...USUAL.filter((it) => names.includes(it.name)),
-    ...[...own].map((name) => ofAttribute(name, typeof sample[name] === "number")),
+    ...DEFAULT_COLUMNS.filter((column) => names.includes(column.name)),
+    ...[...custom].map((name) => attributeColumn(name, typeof sample[name] === "number")),
   ];
 }
 
 /** Whether an attribute can be a column of its own. */
 export function isAttribute(name: string): boolean {
-  return /^[a-z0-9_.]+$/.test(name) && isForPeople(name) && !TAKEN.has(name);
+  return /^[a-z0-9_.]+$/.test(name) && isUserVisible(name) && !RESERVED_NAMES.has(name);
 }
 
-/** Writes columns for an address; undefined for the usual ones. */
-export function nameOfColumns(names: readonly string[]): string | undefined {
+/** Formats the URL parameter; undefined for the default columns. */
+export function formatColumns(names: readonly string[]): string | undefined {
   const text = names.join(",");
-  // An address has no empty parameters.
-  return text === USUAL_NAMES.join(",") ? undefined : text || NAME.name;
+  // An empty parameter would be dropped from the URL.
+  return text === DEFAULT_NAMES.join(",") ? undefined : text || NAME.name;
 }
 
-/** Usual columns to choose from. */
-export const CHOICES = USUAL.map(({ name, title }) => ({ name, title }));
+/** The default columns, as options for the picker. */
+export const COLUMN_OPTIONS = DEFAULT_COLUMNS.map(({ name, title }) => ({ name, title }));
 
-/** How agents sort by a column. */
+/** The server-side sort order for a column. */
 export function orderOf(sort: Sort | undefined, columns: readonly MachineColumn[]): Query["order"] {
-  const sql = columns.find((it) => it.name === sort?.column)?.sql;
-  return sort && sql !== undefined ? { sql, isDown: sort.isDown } : undefined;
+  const sql = columns.find((column) => column.name === sort?.column)?.sql;
+  return sort && sql !== undefined ? { sql, isDescending: sort.isDescending } : undefined;
 }

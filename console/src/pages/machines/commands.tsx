@@ -1,14 +1,14 @@
 // Commands about a machine, to copy.
 
 import type { VNode } from "preact";
-import { Command, shellQuoted } from "../../components/command";
+import { Command, shellQuote } from "../../components/command";
 import type { Machine } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
-import { factsOf } from "./attributes";
+import { attributeRows } from "./attributes";
 
 export function Commands({ machine }: { machine: Machine }): VNode {
   const { name, zone, state, attributes } = machine;
-  const [first] = factsOf(attributes);
+  const [first] = attributeRows(attributes);
   const attribute = first?.name ?? "load";
   return (
     <div class="commands">
@@ -22,7 +22,7 @@ export function Commands({ machine }: { machine: Machine }): VNode {
       ) : (
         <>
           <Command
-            text={`spinglass table get ${attribute} --zone ${zone} --of ${shellQuoted(name)}`}
+            text={`spinglass table get ${attribute} --zone ${zone} --of ${shellQuote(name)}`}
           />
           <p class="second">On {displayName(machine)} itself:</p>
           <Command text="spinglass doctor" />

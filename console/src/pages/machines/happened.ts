@@ -3,43 +3,46 @@
 import type { HistoryEvent } from "../../answers";
 import { api } from "../../api";
 import { Source } from "../../data";
-import { brief, zoneLink, type Entry, type Kind } from "../../fleet/words";
-import { sentence, type Text } from "../../text";
+import { alarmTitle, zoneLink, type TimelineEntry, type StatusKind } from "../../fleet/words";
+import { toSentence, type Text } from "../../text";
 
-/** Maximum number of events that are kept: as many as an agent does. */
+/** Maximum number of cached events; matches the agent's limit. */
 const EVENTS_MAX = 4096;
-let known: readonly HistoryEvent[] = [];
+let cached: readonly HistoryEvent[] = [];
 
-/** All events that the agent knows. Only new ones are asked for again. */
+/** The agent's event log, fetched incrementally. */
 export const log = new Source(
-  async (stop): Promise<readonly HistoryEvent[]> => {
-    const last = known.at(-1)?.at;
-    const { events } = await api.history(last === undefined ? undefined : new Date(last), stop);
-    // Those of the last moment come again.
-    const before = events.length ? known.filter((it) => it.at < (events[0]?.at ?? "")) : known;
-    known = [...before, ...events].slice(-EVENTS_MAX);
-    return known;
+  async (signal): Promise<readonly HistoryEvent[]> => {
+    const last = cached.at(-1)?.at;
+    const { events } = await api.history(last === undefined ? undefined : new Date(last), signal);
+    // Events with the latest timestamp are returned again.
+    const retained = events.length
+      ? cached.filter((event) => event.at < (events[0]?.at ?? ""))
+      : cached;
+    cached = [...retained, ...events].slice(-EVENTS_MAX);
+    return cached;
   },
-  { atOnce: ["history"] },
+  { urgentEvents: ["history"] },
 );
 
 /** Events of a machine, the newest first. */
-export function happenedTo(
+export function machineTimeline(
   { name, zone }: { name: string; zone: string },
   events: readonly HistoryEvent[],
-): Entry[] {
+): TimelineEntry[] {
   return events
-    .filter((it) => it.name === name && it.zone === zone)
-    .map((it): Entry => {
-      const [kind, title] = told(it);
-      const isAlarm = it.kind === "alarm" || it.kind === "alarm_over";
-      const detail = isAlarm || !it.detail ? undefined : sentence(it.detail).replace(/\.$/, "");
-      return { at: new Date(it.at), kind, title, zone, ...(detail !== undefined && { detail }) };
+    .filter((event) => event.name === name && event.zone === zone)
+    .map((event): TimelineEntry => {
+      const [kind, title] = describeEvent(event);
+      const isAlarm = event.kind === "alarm" || event.kind === "alarm_over";
+      const detail =
+        isAlarm || !event.detail ? undefined : toSentence(event.detail).replace(/\.$/, "");
+      return { at: new Date(event.at), kind, title, zone, ...(detail !== undefined && { detail }) };
     })
     .reverse();
 }
 
-function told({ kind, zone, detail = "" }: HistoryEvent): [Kind, Text] {
+function describeEvent({ kind, zone, detail = "" }: HistoryEvent): [StatusKind, Text] {
   switch (kind) {
     case "failed":
       return ["down", ["Went down"]];
@@ -58,8 +61,8 @@ function told({ kind, zone, detail = "" }: HistoryEvent): [Kind, Text] {
     case "false_summary":
       return ["alarm", ["Sent a false summary of ", zoneLink(zone)]];
     case "alarm":
-      return ["alarm", [`Alarm: ${brief(detail)}`]];
+      return ["alarm", [`Alarm: ${alarmTitle(detail)}`]];
     case "alarm_over":
-      return ["up", [`Alarm is over: ${brief(detail)}`]];
+      return ["up", [`Alarm is over: ${alarmTitle(detail)}`]];
   }
 }

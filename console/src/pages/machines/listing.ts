@@ -1,27 +1,34 @@
-// Machines anywhere, found by bounded queries: each continues after the last machine of the one
-// before, so that machines which come or go do not shift the others.
+// Fleet-wide machine listing with keyset pagination, so that machines joining or leaving do not
+// shift the pages.
 
 import type { Attributes, Json } from "../../answers";
 import { api } from "../../api";
 import { Source } from "../../data";
-import { machine, machinesOf, regionsOf, text, type Machine, type Zone } from "../../fleet/model";
-import { literal, quoted } from "./filter";
+import {
+  runningMachine,
+  machinesOf,
+  regionsOf,
+  asText,
+  type Machine,
+  type Zone,
+} from "../../fleet/model";
+import { sqlLiteral, quoteIdentifier } from "./filter";
 
 /** Maximum number of machines in a page. */
-export const PAGE = 1000;
-/** The same if every region has to send as many, and most of them for nothing. */
-const PAGE_OF_ALL = 200;
-/** Maximum number of doubtful machines that are asked for by name. */
+export const PAGE_SIZE = 1000;
+/** The page size when every region must return a full page, most of which is discarded. */
+const FAN_OUT_PAGE_SIZE = 200;
+/** Maximum number of doubtful machines fetched by name. */
 const DOUBTFUL_MAX = 8;
 /** Maximum length of a query, in bytes. */
 const SQL_MAX = 768;
-/** The output with the value by which agents sort. */
-const KEY = "&key";
+/** The alias of the sort key column. */
+const SORT_KEY = "&key";
 
 /** A running machine that a query found. */
-export interface Found extends Machine {
-  /** The last news of it came within this number of seconds. */
-  within?: number;
+export interface MachineRow extends Machine {
+  /** An upper bound on the seconds since its last update. */
+  maxAge?: number;
 }
 
 export interface Query {
@@ -30,178 +37,182 @@ export interface Query {
   /** A condition in SQL. */
   condition?: string | undefined;
   /** An expression in SQL to sort by; without one, machines are sorted by region and name. */
-  order?: { sql: string; isDown: boolean } | undefined;
-  /** Attributes to ask for. */
+  order?: { sql: string; isDescending: boolean } | undefined;
+  /** Attributes to select. */
   attributes: readonly string[];
 }
 
 /** Where a page begins: at a region, or after a machine there. */
-interface Place {
+interface Cursor {
   zone: string;
   name?: string;
-  /** The machine's value of the expression to sort by. */
+  /** The machine's sort key. */
   key?: Json;
 }
 
 interface Page {
-  machines: Found[];
+  machines: MachineRow[];
   /** Undefined if this is the last page. */
-  next: Place | undefined;
+  next: Cursor | undefined;
   /** Regions that did not answer. */
   silent: number;
 }
 
-export interface Listed {
-  machines: readonly Found[];
-  /** Whether there are no more. */
-  isWhole: boolean;
+export interface ListingResult {
+  machines: readonly MachineRow[];
+  /** Whether all pages are loaded. */
+  isComplete: boolean;
   silent: number;
 }
 
 export const keyOf = ({ zone, name }: { zone: string; name: string }): string => `${zone}/${name}`;
 
 export class Listing {
-  /** The machines so far. The page in sight stays fresh. */
-  readonly source: Source<Listed>;
+  /** The machines loaded so far. Only the visible page is refreshed. */
+  readonly source: Source<ListingResult>;
   private readonly pages: Page[] = [];
   /** Doubtful machines, which the table shows first, whatever their page. */
-  private doubtful: readonly Found[] = [];
-  private inSight = 0;
-  private isMoreWanted = true;
+  private doubtful: readonly MachineRow[] = [];
+  private visiblePage = 0;
+  private needsNextPage = true;
 
-  /** The fleet tells how many machines each region has. */
+  /** `fleet` supplies each region's machine count. */
   constructor(
     private readonly query: Query,
     private readonly fleet: () => Zone | undefined,
   ) {
-    this.source = new Source((stop) => this.load(stop), { everyMs: 15_000, atOnce: ["history"] });
+    this.source = new Source((signal) => this.load(signal), {
+      intervalMs: 15_000,
+      urgentEvents: ["history"],
+    });
   }
 
   /** Loads the next page, if there is one. */
-  more(): void {
-    if (this.isMoreWanted || !this.pages.at(-1)?.next) return;
-    this.isMoreWanted = true;
+  loadMore(): void {
+    if (this.needsNextPage || !this.pages.at(-1)?.next) return;
+    this.needsNextPage = true;
     void this.source.reload();
   }
 
-  /** Tells the number of the machine in the middle of what the user sees. */
-  look(at: number): void {
-    let left = at;
-    const found = this.pages.findIndex((page) => (left -= page.machines.length) < 0);
-    this.inSight = found < 0 ? Infinity : found;
+  /** Sets the index of the row in the middle of the viewport. */
+  setVisibleRow(index: number): void {
+    let remaining = index;
+    const pageIndex = this.pages.findIndex((page) => (remaining -= page.machines.length) < 0);
+    this.visiblePage = pageIndex < 0 ? Infinity : pageIndex;
   }
 
-  private async load(stop: AbortSignal): Promise<Listed> {
+  private async load(signal: AbortSignal): Promise<ListingResult> {
     const { length } = this.pages;
-    const at = this.isMoreWanted ? length : Math.min(this.inSight, length - 1);
-    const page = await this.ask(this.pages[at - 1]?.next, stop);
-    this.doubtful = await this.askDoubtful(stop);
-    stop.throwIfAborted();
-    const former = this.pages[at];
-    if (former && this.query.order) keepOrder(page.machines, former.machines);
-    this.pages.splice(at, page.next ? 1 : Infinity, page);
-    this.isMoreWanted = false;
+    const index = this.needsNextPage ? length : Math.min(this.visiblePage, length - 1);
+    const page = await this.fetchPage(this.pages[index - 1]?.next, signal);
+    this.doubtful = await this.fetchDoubtful(signal);
+    signal.throwIfAborted();
+    const previous = this.pages[index];
+    if (previous && this.query.order) keepOrder(page.machines, previous.machines);
+    this.pages.splice(index, page.next ? 1 : Infinity, page);
+    this.needsNextPage = false;
     return {
-      machines: [...this.doubtful, ...this.pages.flatMap((it) => it.machines)],
-      isWhole: !this.pages.at(-1)?.next,
-      silent: Math.max(...this.pages.map((it) => it.silent)),
+      machines: [...this.doubtful, ...this.pages.flatMap((item) => item.machines)],
+      isComplete: !this.pages.at(-1)?.next,
+      silent: Math.max(...this.pages.map((item) => item.silent)),
     };
   }
 
-  private async ask(from: Place | undefined, stop: AbortSignal): Promise<Page> {
+  private async fetchPage(from: Cursor | undefined, signal: AbortSignal): Promise<Page> {
     const { zone, condition, order, attributes } = this.query;
     const fleet = this.fleet();
-    const isByPlace = condition === undefined && !order;
-    const end = isByPlace && fleet ? endOfPage(fleet, from?.zone ?? "") : undefined;
-    const limit = isByPlace || (fleet?.total ?? 0) <= PAGE ? PAGE : PAGE_OF_ALL;
+    const isRangeScan = condition === undefined && !order;
+    const end = isRangeScan && fleet ? endOfPage(fleet, from?.zone ?? "") : undefined;
+    const limit = isRangeScan || (fleet?.total ?? 0) <= PAGE_SIZE ? PAGE_SIZE : FAN_OUT_PAGE_SIZE;
     const where = [
       condition,
-      from && after(from, order),
-      end === undefined ? undefined : `zone < ${literal(end)}`,
-    ].filter((it) => it !== undefined);
-    const columns = columnsOf(attributes);
+      from && afterCursor(from, order),
+      end === undefined ? undefined : `zone < ${sqlLiteral(end)}`,
+    ].filter((item) => item !== undefined);
+    const columns = selectList(attributes);
     const sql = [
-      `SELECT ${columns}${order ? `, ${order.sql} AS "${KEY}"` : ""} FROM hosts`,
+      `SELECT ${columns}${order ? `, ${order.sql} AS "${SORT_KEY}"` : ""} FROM hosts`,
       where.length ? `WHERE ${where.join(" AND ")}` : "",
-      `ORDER BY ${order ? `${inOrder(order)}, ` : ""}zone, id LIMIT ${limit}`,
+      `ORDER BY ${order ? `${orderByClause(order)}, ` : ""}zone, id LIMIT ${limit}`,
     ].join(" ");
-    const { rows, cut, silent, age } = await api.hosts(sql, { zone }, stop);
+    const { rows, cut, silent, age } = await api.hosts(sql, { zone }, signal);
     const last = rows.at(-1);
     const next =
       last && (cut || rows.length >= limit)
-        ? placeOf(last)
+        ? cursorOf(last)
         : end === undefined
           ? undefined
           : { zone: end };
     // All machines of these regions may be gone.
-    if (!rows.length && next) return this.ask(next, stop);
-    return { machines: rows.map((row) => found(row, age)), next, silent };
+    if (!rows.length && next) return this.fetchPage(next, signal);
+    return { machines: rows.map((row) => toMachineRow(row, age)), next, silent };
   }
 
-  /** Those of the agent's own region are known already. */
-  private async askDoubtful(stop: AbortSignal): Promise<Found[]> {
+  /** Fetches remote doubtful machines; local ones are already loaded. */
+  private async fetchDoubtful(signal: AbortSignal): Promise<MachineRow[]> {
     const { zone, condition, order, attributes } = this.query;
     const fleet = this.fleet();
     const names = (fleet && !order ? machinesOf(fleet) : [])
-      .filter((it) => it.state === "doubtful" && it.member === undefined)
+      .filter((machine) => machine.state === "doubtful" && machine.member === undefined)
       .slice(0, DOUBTFUL_MAX)
-      .map((it) => `zone = ${literal(it.zone)} AND id = ${literal(it.name)}`);
+      .map((machine) => `zone = ${sqlLiteral(machine.zone)} AND id = ${sqlLiteral(machine.name)}`);
     const where = [`(${names.join(" OR ")})`, ...(condition === undefined ? [] : [condition])];
-    const sql = `SELECT ${columnsOf(attributes)} FROM hosts WHERE ${where.join(" AND ")}`;
+    const sql = `SELECT ${selectList(attributes)} FROM hosts WHERE ${where.join(" AND ")}`;
     if (!names.length || sql.length > SQL_MAX) return [];
-    const { rows, age } = await api.hosts(sql, { zone }, stop);
-    return rows.map((row) => found(row, age));
+    const { rows, age } = await api.hosts(sql, { zone }, signal);
+    return rows.map((row) => toMachineRow(row, age));
   }
 }
 
-function columnsOf(attributes: readonly string[]): string {
-  return ["id", "zone", ...attributes].map(quoted).join(", ");
+function selectList(attributes: readonly string[]): string {
+  return ["id", "zone", ...attributes].map(quoteIdentifier).join(", ");
 }
 
-/** The answer's age is that of its oldest row. */
-function found(row: Attributes, age: number): Found {
-  return { ...machine(text(row.zone) ?? "", row), within: Math.ceil(age) };
+/** `age` is that of the stalest row in the response. */
+function toMachineRow(row: Attributes, age: number): MachineRow {
+  return { ...runningMachine(asText(row.zone) ?? "", row), maxAge: Math.ceil(age) };
 }
 
-function placeOf(row: Attributes): Place {
-  return { zone: text(row.zone) ?? "", name: text(row.id) ?? "", key: row[KEY] ?? null };
+function cursorOf(row: Attributes): Cursor {
+  return { zone: asText(row.zone) ?? "", name: asText(row.id) ?? "", key: row[SORT_KEY] ?? null };
 }
 
 /** Machines without a value come last. */
-function inOrder({ sql, isDown }: { sql: string; isDown: boolean }): string {
-  return isDown ? `${sql} DESC` : `${sql} IS NULL, ${sql}`;
+function orderByClause({ sql, isDescending }: { sql: string; isDescending: boolean }): string {
+  return isDescending ? `${sql} DESC` : `${sql} IS NULL, ${sql}`;
 }
 
-/** The condition for all machines after a place. */
-function after({ zone, name, key = null }: Place, order: Query["order"]): string {
-  const there = literal(zone);
-  // Alone, the first comparison tells agents which regions to leave out.
+/** The SQL condition for all machines after a cursor. */
+function afterCursor({ zone, name, key = null }: Cursor, order: Query["order"]): string {
+  const zoneLiteral = sqlLiteral(zone);
+  // The separate first comparison lets agents prune regions.
   const isLater =
     name === undefined
-      ? `zone >= ${there}`
-      : `zone >= ${there} AND (zone > ${there} OR id > ${literal(name)})`;
+      ? `zone >= ${zoneLiteral}`
+      : `zone >= ${zoneLiteral} AND (zone > ${zoneLiteral} OR id > ${sqlLiteral(name)})`;
   if (!order) return isLater;
-  const { sql, isDown } = order;
+  const { sql, isDescending } = order;
   if (key === null) return `${sql} IS NULL AND ${isLater}`;
-  const value = literal(key);
-  return `(${sql} ${isDown ? "<" : ">"} ${value} OR ${sql} IS NULL OR ${sql} = ${value} AND ${isLater})`;
+  const value = sqlLiteral(key);
+  return `(${sql} ${isDescending ? "<" : ">"} ${value} OR ${sql} IS NULL OR ${sql} = ${value} AND ${isLater})`;
 }
 
 /**
- * The region at which a page ends that begins at `from`, so that no farther ones are asked.
- * Undefined if all the rest fits into it.
+ * The exclusive end region of a page that starts at `from`, so that later regions are not queried.
+ * Undefined if all remaining regions fit.
  */
 export function endOfPage(fleet: Zone, from: string): string | undefined {
   const regions = regionsOf(fleet)
-    .filter((it) => it.path >= from)
+    .filter((zone) => zone.path >= from)
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   let sum = 0;
-  return regions.find((it, at) => (sum += it.total) > PAGE && at > 0)?.path;
+  return regions.find((zone, index) => (sum += zone.total) > PAGE_SIZE && index > 0)?.path;
 }
 
-/** Leaves machines where they were, so that nothing moves under the pointer. New ones follow. */
-function keepOrder(machines: Found[], former: readonly Found[]): void {
-  const places = new Map(former.map((it, at) => [keyOf(it), at]));
-  const placeIn = (it: Found): number => places.get(keyOf(it)) ?? former.length;
-  machines.sort((a, b) => placeIn(a) - placeIn(b));
+/** Preserves the previous order, so that nothing moves under the pointer. New machines go last. */
+function keepOrder(machines: MachineRow[], previous: readonly MachineRow[]): void {
+  const positions = new Map(previous.map((machine, index) => [keyOf(machine), index]));
+  const positionOf = (machine: MachineRow): number =>
+    positions.get(keyOf(machine)) ?? previous.length;
+  machines.sort((a, b) => positionOf(a) - positionOf(b));
 }

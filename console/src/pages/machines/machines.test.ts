@@ -1,29 +1,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Fleet } from "../../../dev/fleet";
-import { SqlError, hosts } from "../../../dev/sql";
-import { shellQuoted } from "../../components/command";
-import { machine, text, type Machine, type Zone } from "../../fleet/model";
-import { arrange } from "./arrange";
-import { factsOf, valueOf } from "./attributes";
-import { conditionOf } from "./filter";
-import { happenedTo } from "./happened";
+import { SqlError, queryHosts } from "../../../dev/sql";
+import { shellQuote } from "../../components/command";
+import { runningMachine, asText, type Machine, type Zone } from "../../fleet/model";
+import { mergeRows } from "./arrange";
+import { attributeRows, formatAttribute } from "./attributes";
+import { parseFilter } from "./filter";
+import { machineTimeline } from "./happened";
 import { endOfPage } from "./listing";
-import { pastOf, remember } from "./past";
+import { usageHistory, recordUsage } from "./past";
 
 const fleet = new Fleet(1000);
-const ALL = fleet.within("/").map((it) => it.attributes);
-const machines = ALL.map((row) => machine(text(row.zone) ?? "", row));
+const ALL = fleet.hostsIn("/").map((host) => host.attributes);
+const machines = ALL.map((row) => runningMachine(asText(row.zone) ?? "", row));
 
-/** Names of the machines that agents find. */
-function found(typed: string): unknown[] {
-  const { sql } = conditionOf(typed);
+/** The names matched by the filter's SQL. */
+function queryNames(input: string): unknown[] {
+  const { sql } = parseFilter(input);
   const where = sql === undefined ? "" : ` WHERE ${sql}`;
-  return hosts(`SELECT id FROM hosts${where}`, ALL).rows.map((row) => row.id);
+  return queryHosts(`SELECT id FROM hosts${where}`, ALL).rows.map((row) => row.id);
 }
 
-test("agents and the page understand words and comparisons alike", () => {
-  for (const [typed, least] of [
+test("server-side and client-side filters agree", () => {
+  for (const [input, min] of [
     ["", 998],
     ["FRA-0", 70],
     ["fra tokyo", 0],
@@ -37,18 +37,24 @@ test("agents and the page understand words and comparisons alike", () => {
     ["nothing=here", 0],
     ["nothing!=here", 998],
   ] as const) {
-    const { matches } = conditionOf(typed);
-    const here = machines.filter((it) => matches?.(it)).map((it) => it.name);
-    assert.deepEqual(found(typed), here, typed);
-    assert.ok(here.length >= least && (least > 0 || here.length === 0), `${typed}: ${here.length}`);
+    const { matches } = parseFilter(input);
+    const localMatches = machines
+      .filter((machine) => matches?.(machine))
+      .map((machine) => machine.name);
+    assert.deepEqual(queryNames(input), localMatches, input);
+    assert.ok(
+      localMatches.length >= min && (min > 0 || localMatches.length === 0),
+      `${input}: ${localMatches.length}`,
+    );
   }
 });
 
 test("anything else is a condition in SQL", () => {
-  assert.ok(found("role = 'db' AND cpus > 8").length > 50);
-  assert.equal(found("load > cpus").length, 0);
-  for (const typed of ["load >", "it's", "load > 4)"]) assert.throws(() => found(typed), SqlError);
-  const { sql, matches } = conditionOf("load > 4 AND up -- and a comment");
+  assert.ok(queryNames("role = 'db' AND cpus > 8").length > 50);
+  assert.equal(queryNames("load > cpus").length, 0);
+  for (const input of ["load >", "it's", "load > 4)"])
+    assert.throws(() => queryNames(input), SqlError);
+  const { sql, matches } = parseFilter("load > 4 AND up -- and a comment");
   assert.equal(sql, "(load > 4 AND up -- and a comment\n)");
   assert.equal(matches, undefined, "only agents understand it");
 });
@@ -58,40 +64,40 @@ test("machines that are not up come first, and each once", () => {
   assert.ok(a && b && c);
   const down: Machine = { ...b, state: "down", member: "1" };
   const gone: Machine = { ...c, name: "gone", state: "down", member: "2" };
-  const how = { matches: () => true, state: undefined, isSorted: false };
-  const names = (all: readonly Machine[]): string[] => all.map((it) => it.name);
-  assert.deepEqual(names(arrange([a, b, c, a], [down, gone], how)), [
+  const options = { matches: () => true, state: undefined, isSorted: false };
+  const names = (all: readonly Machine[]): string[] => all.map((machine) => machine.name);
+  assert.deepEqual(names(mergeRows([a, b, c, a], [down, gone], options)), [
     b.name,
     "gone",
     a.name,
     c.name,
   ]);
-  assert.deepEqual(names(arrange([a, b], [down, gone], { ...how, matches: undefined })), [
+  assert.deepEqual(names(mergeRows([a, b], [down, gone], { ...options, matches: undefined })), [
     b.name,
     a.name,
   ]);
-  assert.deepEqual(names(arrange([a, b], [down], { ...how, state: "up" })), [a.name]);
+  assert.deepEqual(names(mergeRows([a, b], [down], { ...options, state: "up" })), [a.name]);
 });
 
 test("attributes have titles and units", () => {
-  const facts = factsOf({ ...ALL[0], load: 3, "&topics": "x'00'", tags: ["a", "b"] });
-  const says = Object.fromEntries(facts.map((it) => [it.title, it.says]));
-  assert.deepEqual(Object.keys(says).slice(0, 4), ["rack", "role", "tags", "CPUs"]);
-  assert.equal(says.System, "Debian 12");
-  assert.equal(says.tags, "a, b");
-  assert.match(says.Memory ?? "", /^\d+\.5\u00a0GiB$/);
-  assert.equal(valueOf("doc", `object:${"0a".repeat(16)}:2048`), "file of 2.0\u00a0KiB");
-  assert.equal(valueOf("doc", "object:none"), "object:none");
+  const rows = attributeRows({ ...ALL[0], load: 3, "&topics": "x'00'", tags: ["a", "b"] });
+  const values = Object.fromEntries(rows.map((row) => [row.title, row.value]));
+  assert.deepEqual(Object.keys(values).slice(0, 4), ["rack", "role", "tags", "CPUs"]);
+  assert.equal(values.System, "Debian 12");
+  assert.equal(values.tags, "a, b");
+  assert.match(values.Memory ?? "", /^\d+\.5\u00a0GiB$/);
+  assert.equal(formatAttribute("doc", `object:${"0a".repeat(16)}:2048`), "file of 2.0\u00a0KiB");
+  assert.equal(formatAttribute("doc", "object:none"), "object:none");
 });
 
-test("the names of others stay one word of a command", () => {
-  assert.equal(shellQuoted("fra-017"), "fra-017");
-  assert.equal(shellQuoted("it's; rm -rf ~"), "'it'\\''s; rm -rf ~'");
-  assert.equal(shellQuoted("-x"), "'-x'");
+test("untrusted names are quoted as one shell argument", () => {
+  assert.equal(shellQuote("fra-017"), "fra-017");
+  assert.equal(shellQuote("it's; rm -rf ~"), "'it'\\''s; rm -rf ~'");
+  assert.equal(shellQuote("-x"), "'-x'");
 });
 
-test("a machine's events are told without its name", () => {
-  const [last, first] = happenedTo({ name: "fra-017", zone: "/eu/frankfurt" }, [
+test("a machine's timeline omits its name", () => {
+  const [last, first] = machineTimeline({ name: "fra-017", zone: "/eu/frankfurt" }, [
     { at: "2026-12-24T13:00:00Z", kind: "restarted", zone: "/eu/frankfurt", name: "fra-017" },
     { at: "2026-12-24T13:30:00Z", kind: "failed", zone: "/eu/frankfurt", name: "fra-018" },
     {
@@ -106,23 +112,23 @@ test("a machine's events are told without its name", () => {
   assert.deepEqual([first?.title, first?.detail], [["Restarted"], undefined]);
 });
 
-test("the past of a machine has a value for each step, and gaps", () => {
-  const [one] = machines;
-  assert.ok(one);
-  const at = (seconds: number, load: number): void =>
-    remember([{ ...one, attributes: { load, cpus: 2, memory_used: 0.5 } }], {
+test("a machine's usage history has a value for each step, and gaps", () => {
+  const [machine] = machines;
+  assert.ok(machine);
+  const recordAt = (seconds: number, load: number): void =>
+    recordUsage([{ ...machine, attributes: { load, cpus: 2, memory_used: 0.5 } }], {
       now: new Date(1_800_000_000_000 + 1000 * seconds),
     });
-  assert.equal(pastOf(one), undefined);
-  at(0, 1);
-  at(3, 2);
-  at(20, 2);
-  at(100, 0);
-  const past = pastOf(one);
-  assert.deepEqual(past?.load.values, [0.5, 0.5, 1, 1, 1, 1, 1, 1, null, null, 0]);
-  assert.equal(past.load.ends.getTime(), 1_800_000_100_000);
-  at(10_000, 1);
-  assert.deepEqual(pastOf(one)?.memory.values, [0.5], "an hour is kept");
+  assert.equal(usageHistory(machine), undefined);
+  recordAt(0, 1);
+  recordAt(3, 2);
+  recordAt(20, 2);
+  recordAt(100, 0);
+  const history = usageHistory(machine);
+  assert.deepEqual(history?.load.values, [0.5, 0.5, 1, 1, 1, 1, 1, 1, null, null, 0]);
+  assert.equal(history.load.ends.getTime(), 1_800_000_100_000);
+  recordAt(10_000, 1);
+  assert.deepEqual(usageHistory(machine)?.memory.values, [0.5], "an hour is kept");
 });
 
 test("a page ends where the next region no longer fits", () => {
@@ -132,7 +138,7 @@ test("a page ends where the next region no longer fits", () => {
     name: "",
     isRegion: true,
     counts: { up: total, doubtful: 0, down: 0 },
-    isTold: true,
+    reportsFailures: true,
     alarms: 0,
     zones: [],
     machines: [],

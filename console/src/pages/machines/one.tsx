@@ -1,114 +1,117 @@
-// One machine: how it is, what it has, and commands about it.
+// The machine detail panel: status, attributes and commands.
 
 import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { api } from "../../api";
 import { CopyButton } from "../../components/command";
-import { Empty } from "../../components/empty";
-import { CLOSE } from "../../components/icons";
-import { StateMark } from "../../components/mark";
-import { Says } from "../../components/says";
+import { EmptyState } from "../../components/empty";
+import { CLOSE_ICON } from "../../components/icons";
+import { StatusIcon } from "../../components/mark";
+import { RichText } from "../../components/says";
 import { Timeline } from "../../components/timeline";
-import { useAnswer, useData, type Data } from "../../data";
-import { machine as ofRow, text, withDoubts, type Machine, type Zone } from "../../fleet/model";
+import { useQuery, useData, type Data } from "../../data";
+import { runningMachine, asText, markDoubtful, type Machine, type Zone } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
 import { agent, topics } from "../../fleet/sources";
-import { to, toZone } from "../../router";
-import { list, type Text } from "../../text";
-import { factsOf } from "./attributes";
+import { pageUrl, zoneUrl } from "../../router";
+import { joinList, type Text } from "../../text";
+import { attributeRows } from "./attributes";
 import { Charts } from "./charts";
 import { Commands } from "./commands";
-import { literal } from "./filter";
-import { happenedTo, log } from "./happened";
+import { sqlLiteral } from "./filter";
+import { machineTimeline, log } from "./happened";
 import { SetAttribute } from "./set";
-import { Condition, Hearing } from "./state";
+import { StatusNotice, Reachability } from "./state";
 
 interface Props {
   name: string;
   /** Its region, or a zone that contains it. */
   zone: string;
-  /** What the table knows of it, if it is there. */
+  /** The machine's table row, if loaded. */
   machine: Machine | undefined;
   fleet: Zone;
   onClose: () => void;
 }
 
-/** As in machines.css: the panel takes the table's place. */
-const NARROW = "(max-width: 1000px)";
+/** As in machines.css: the panel replaces the table. */
+const NARROW_QUERY = "(max-width: 1000px)";
 
-export function OneMachine({ name, zone, machine, fleet, onClose }: Props): VNode {
-  const place = useRef<HTMLElement>(null);
+export function MachineDetail({ name, zone, machine, fleet, onClose }: Props): VNode {
+  const containerRef = useRef<HTMLElement>(null);
   // The agent's own region is always known in full.
-  const isNear = machine?.member !== undefined;
-  const { value: row, error } = useRow(name, machine?.zone ?? zone, isNear);
-  const shown = isNear || !row ? machine : { ...row, state: machine?.state ?? row.state };
-  const title = displayName(shown ?? { name });
+  const isLocal = machine?.member !== undefined;
+  const { value: row, error } = useRow(name, machine?.zone ?? zone, isLocal);
+  const resolved = isLocal || !row ? machine : { ...row, state: machine?.state ?? row.state };
+  const title = displayName(resolved ?? { name });
   useEffect(() => {
-    if (!matchMedia(NARROW).matches) return;
+    if (!matchMedia(NARROW_QUERY).matches) return;
     scrollTo(0, 0);
-    place.current?.focus({ preventScroll: true });
+    containerRef.current?.focus({ preventScroll: true });
   }, [name]);
   return (
-    <section ref={place} tabIndex={-1} class="panel one" aria-label={title}>
+    <section ref={containerRef} tabIndex={-1} class="panel one" aria-label={title}>
       <button type="button" class="back" onClick={onClose}>
         ‹ Machines
       </button>
       <header>
         <div class="grow">
           <h2>
-            {shown && <StateMark kind={shown.state} size={16} label={shown.state} />} {title}
+            {resolved && <StatusIcon kind={resolved.state} size={16} label={resolved.state} />}{" "}
+            {title}
           </h2>
-          {shown && <Path zone={shown.zone} />}
+          {resolved && <Breadcrumbs zone={resolved.zone} />}
         </div>
-        <CopyButton text={location.href} says="Copy link" />
+        <CopyButton text={location.href} label="Copy link" />
         <button type="button" class="button closes" aria-label="Close" onClick={onClose}>
-          {CLOSE}
+          {CLOSE_ICON}
         </button>
       </header>
-      {shown ? (
-        <Details machine={shown} fleet={fleet} />
+      {resolved ? (
+        <Details machine={resolved} fleet={fleet} />
       ) : error ? (
-        <Empty kind="failed" says={error.message} />
+        <EmptyState kind="failed" message={error.message} />
       ) : row === null ? (
-        <Empty kind="none" says={`No agent knows ${name}. It may have left.`} />
+        <EmptyState kind="none" message={`No agent knows ${name}. It may have left.`} />
       ) : (
-        <Empty kind="loading" says={`${name} is loading`} />
+        <EmptyState kind="loading" message={`${name} is loading`} />
       )}
     </section>
   );
 }
 
-/** Maximum number of machines that are asked for because they do not hear it. */
-const DEAF_MAX = 8;
+/** Maximum number of peers fetched because they suspect this machine. */
+const REPORTERS_MAX = 8;
 
-/** Asks agents of its region for a machine's row; null if there is none. */
-function useRow(name: string, zone: string, isNear: boolean): Data<Machine | null> {
-  return useAnswer(
-    async (stop) => {
-      if (isNear) return null;
-      const wanted = literal(name);
+/** Fetches a machine's row from its region; null if there is none. */
+function useRow(name: string, zone: string, isLocal: boolean): Data<Machine | null> {
+  return useQuery(
+    async (signal) => {
+      if (isLocal) return null;
+      const nameLiteral = sqlLiteral(name);
       const sql =
-        `SELECT * FROM hosts WHERE id = ${wanted} OR CONTAINS(unheard, ${wanted}) `
-        + `ORDER BY id = ${wanted} DESC LIMIT ${DEAF_MAX + 1}`;
-      const { rows } = await api.hosts(sql, { zone }, stop);
-      const found = rows.map((it) => ofRow(text(it.zone) ?? zone, it));
-      return withDoubts(found, false).find((it) => it.name === name) ?? null;
+        `SELECT * FROM hosts WHERE id = ${nameLiteral} OR CONTAINS(unheard, ${nameLiteral}) `
+        + `ORDER BY id = ${nameLiteral} DESC LIMIT ${REPORTERS_MAX + 1}`;
+      const { rows } = await api.hosts(sql, { zone }, signal);
+      const machines = rows.map((attributes) =>
+        runningMachine(asText(attributes.zone) ?? zone, attributes),
+      );
+      return markDoubtful(machines, false).find((machine) => machine.name === name) ?? null;
     },
-    [name, zone, isNear],
-    { everyMs: 15_000, atOnce: ["history"] },
+    [name, zone, isLocal],
+    { intervalMs: 15_000, urgentEvents: ["history"] },
   );
 }
 
-/** A region's path, each part of which leads to the map there. */
-function Path({ zone }: { zone: string }): VNode {
+/** A region's path, with each segment linking to the map. */
+function Breadcrumbs({ zone }: { zone: string }): VNode {
   const parts = zone.split("/").slice(1);
   return (
     <nav aria-label="Region">
-      {parts.map((part, at) => (
-        <span key={at}>
-          {at > 0 && " / "}
-          <a href={toZone(`/${parts.slice(0, at + 1).join("/")}`)}>
-            {at === 0 && "/"}
+      {parts.map((part, index) => (
+        <span key={index}>
+          {index > 0 && " / "}
+          <a href={zoneUrl(`/${parts.slice(0, index + 1).join("/")}`)}>
+            {index === 0 && "/"}
             {part}
           </a>
         </span>
@@ -119,37 +122,37 @@ function Path({ zone }: { zone: string }): VNode {
 
 function Details({ machine, fleet }: { machine: Machine; fleet: Zone }): VNode {
   const { name, zone, attributes } = machine;
-  const { value: told } = useData(agent);
+  const { value: agentInfo } = useData(agent);
   const { value: events = [] } = useData(log);
-  const happened = happenedTo(machine, events);
-  const isOwn = told?.name === name && told.region === zone;
-  const facts = factsOf(attributes);
+  const timeline = machineTimeline(machine, events);
+  const isOwn = agentInfo?.name === name && agentInfo.region === zone;
+  const rows = attributeRows(attributes);
   return (
     <>
-      <Condition machine={machine} fleet={fleet} />
+      <StatusNotice machine={machine} fleet={fleet} />
       <Charts machine={machine} />
       <div>
         <h3>What happened</h3>
-        {happened.length > 0 ? (
-          <Timeline entries={happened} />
+        {timeline.length > 0 ? (
+          <Timeline entries={timeline} />
         ) : (
           <p class="second">
-            {told?.region === zone
-              ? `The log of ${displayName(told)} has nothing about it.`
+            {agentInfo?.region === zone
+              ? `The log of ${displayName(agentInfo)} has nothing about it.`
               : `Only agents in ${zone} keep a log of it.`}
           </p>
         )}
       </div>
-      {machine.state !== "down" && <Hearing machine={machine} fleet={fleet} />}
+      {machine.state !== "down" && <Reachability machine={machine} fleet={fleet} />}
       {isOwn && <Topics />}
-      {facts.length > 0 && (
+      {rows.length > 0 && (
         <div>
           <h3>Attributes</h3>
           <dl class="facts">
-            {facts.map((it) => (
-              <div key={it.name}>
-                <dt title={it.name}>{it.title}</dt>
-                <dd>{it.says}</dd>
+            {rows.map((row) => (
+              <div key={row.name}>
+                <dt title={row.name}>{row.title}</dt>
+                <dd>{row.value}</dd>
               </div>
             ))}
           </dl>
@@ -161,25 +164,25 @@ function Details({ machine, fleet }: { machine: Machine; fleet: Zone }): VNode {
   );
 }
 
-/** Topics of the agent that serves the page: of others only their number is known. */
+/** The local agent's topics. For other agents only the count is known. */
 function Topics(): VNode | null {
   const { value: all = [] } = useData(topics);
   const link = ({ topic }: { topic: string }): { text: string; href: string } => ({
     text: topic,
-    href: to("topics", [topic]),
+    href: pageUrl("topics", [topic]),
   });
-  const taken = all.filter((it) => it.subscribed).map(link);
-  const published = all.filter((it) => it.messages_published > 0).map(link);
-  const says: Text = [
-    ...(taken.length ? ["It subscribes to ", ...list(taken, 8), ". "] : []),
-    ...(published.length ? ["It has published on ", ...list(published, 8), "."] : []),
+  const subscribed = all.filter((topic) => topic.subscribed).map(link);
+  const published = all.filter((topic) => topic.messages_published > 0).map(link);
+  const description: Text = [
+    ...(subscribed.length ? ["It subscribes to ", ...joinList(subscribed, 8), ". "] : []),
+    ...(published.length ? ["It has published on ", ...joinList(published, 8), "."] : []),
   ];
-  if (!says.length) return null;
+  if (!description.length) return null;
   return (
     <div>
       <h3>Topics</h3>
       <p>
-        <Says text={says} />
+        <RichText text={description} />
       </p>
     </div>
   );

@@ -1,73 +1,73 @@
 // Load and memory of single machines since the page was opened: agents keep no such history.
 
 import type { Samples } from "../../components/sparkline";
-import { loadOf, number, type Machine } from "../../fleet/model";
+import { loadOf, asNumber, type Machine } from "../../fleet/model";
 import { keyOf } from "./listing";
 
-export const EVERY_S = 10;
-/** Maximum number of values of a machine: an hour. */
+export const INTERVAL_S = 10;
+/** Maximum number of samples per machine: one hour. */
 const VALUES_MAX = 360;
-/** Maximum number of machines. Open ones take the place of others. */
+/** Maximum number of tracked machines. Opening another one evicts the oldest. */
 const MACHINES_MAX = 500;
-/** Steps for which a value stands if no newer one comes. */
-const HOLDS = 6;
+/** The number of steps for which a sample is carried forward. */
+const HOLD_STEPS = 6;
 
-interface Moment {
+interface DataPoint {
   /** The time, in steps. */
-  at: number;
+  step: number;
   load: number | undefined;
   memory: number | undefined;
 }
-const past = new Map<string, Moment[]>();
+const history = new Map<string, DataPoint[]>();
 
-/** Keeps the current values of machines, one for each step of time. */
-export function remember(
+/** Records the machines' current usage, at most once per step. */
+export function recordUsage(
   machines: readonly Machine[],
   { now = new Date(), isOpen = false } = {},
 ): void {
-  const at = Math.floor(now.getTime() / 1000 / EVERY_S);
-  for (const [key, moments] of past) {
-    if ((moments.at(-1)?.at ?? 0) <= at - VALUES_MAX) past.delete(key);
+  const step = Math.floor(now.getTime() / 1000 / INTERVAL_S);
+  for (const [key, points] of history) {
+    if ((points.at(-1)?.step ?? 0) <= step - VALUES_MAX) history.delete(key);
   }
   for (const machine of machines) {
     if (machine.state === "down") continue;
     const load = loadOf(machine);
-    const memory = number(machine.attributes.memory_used);
+    const memory = asNumber(machine.attributes.memory_used);
     if (load === undefined && memory === undefined) continue;
     const key = keyOf(machine);
-    const moments = past.get(key) ?? [];
-    if (moments.at(-1)?.at === at) continue;
-    if (!moments.length && past.size >= MACHINES_MAX) {
-      const [other] = past.keys();
-      if (!isOpen || other === undefined) continue;
-      past.delete(other);
+    const points = history.get(key) ?? [];
+    if (points.at(-1)?.step === step) continue;
+    if (!points.length && history.size >= MACHINES_MAX) {
+      const [oldest] = history.keys();
+      if (!isOpen || oldest === undefined) continue;
+      history.delete(oldest);
     }
-    moments.push({ at, load, memory });
-    if (moments.length > VALUES_MAX) moments.shift();
-    past.set(key, moments);
+    points.push({ step, load, memory });
+    if (points.length > VALUES_MAX) points.shift();
+    history.set(key, points);
   }
 }
 
-/** What is known of a machine; undefined if it is nothing. */
-export function pastOf(machine: {
+/** A machine's recorded usage, if any. */
+export function usageHistory(machine: {
   zone: string;
   name: string;
 }): { begins: Date; load: Samples; memory: Samples } | undefined {
-  const moments = past.get(keyOf(machine));
-  const [first, last] = [moments?.[0], moments?.at(-1)];
-  if (!moments || !first || !last) return undefined;
-  const timeOf = (at: number): Date => new Date(at * EVERY_S * 1000);
-  const samples = (of: (moment: Moment) => number | undefined): Samples => {
-    const values = Array<number | null>(last.at - first.at + 1).fill(null);
-    moments.forEach((moment, index) => {
-      const end = Math.min(moment.at + HOLDS, moments[index + 1]?.at ?? Infinity);
-      values.fill(of(moment) ?? null, moment.at - first.at, end - first.at);
+  const points = history.get(keyOf(machine));
+  const [first, last] = [points?.[0], points?.at(-1)];
+  if (!points || !first || !last) return undefined;
+  const timeOf = (step: number): Date => new Date(step * INTERVAL_S * 1000);
+  const samples = (select: (point: DataPoint) => number | undefined): Samples => {
+    const values = Array<number | null>(last.step - first.step + 1).fill(null);
+    points.forEach((point, index) => {
+      const end = Math.min(point.step + HOLD_STEPS, points[index + 1]?.step ?? Infinity);
+      values.fill(select(point) ?? null, point.step - first.step, end - first.step);
     });
-    return { values, every: EVERY_S, ends: timeOf(last.at) };
+    return { values, every: INTERVAL_S, ends: timeOf(last.step) };
   };
   return {
-    begins: timeOf(first.at),
-    load: samples((it) => it.load),
-    memory: samples((it) => it.memory),
+    begins: timeOf(first.step),
+    load: samples((sample) => sample.load),
+    memory: samples((sample) => sample.memory),
   };
 }

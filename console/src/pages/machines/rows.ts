@@ -1,83 +1,94 @@
-// The table's rows: what agents find for the filter, in the order that the user wants.
+// The table's rows: filtered and sorted query results.
 
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import { sortOf, useSorted } from "../../components/table";
+import { parseSort, useStableSort } from "../../components/table";
 import { useData } from "../../data";
-import { byState, find, machinesOf, type State, type Zone } from "../../fleet/model";
+import { byState, findZone, machinesOf, type State, type Zone } from "../../fleet/model";
 import type { Parameters } from "../../router";
-import { arrange } from "./arrange";
+import { mergeRows } from "./arrange";
 import { orderOf, type MachineColumn } from "./columns";
-import { conditionOf } from "./filter";
-import { Listing, PAGE, keyOf, type Found, type Listed, type Query } from "./listing";
+import { parseFilter } from "./filter";
+import {
+  Listing,
+  PAGE_SIZE,
+  keyOf,
+  type MachineRow,
+  type ListingResult,
+  type Query,
+} from "./listing";
 
-const NONE: readonly Found[] = [];
+const NONE: readonly MachineRow[] = [];
 
 export interface Rows {
-  rows: readonly Found[];
-  /** Whether more of them come with the next page. */
+  rows: readonly MachineRow[];
+  /** Whether more pages remain. */
   isPartial: boolean;
-  /** The filter is one that only agents understand, so machines that are down are left out. */
+  /** The filter is raw SQL, which cannot match machines that are down. */
   isRunningOnly: boolean;
-  /** Undefined until the first answer. */
-  listed?: Listed;
+  /** Undefined until the first response. */
+  loaded?: ListingResult;
   listing: Listing;
   error?: Error;
 }
 
 export function useRows(
   fleet: Zone,
-  { q = "", zone = "/", state, sort: by }: Parameters,
+  { q = "", zone = "/", state, sort: sortParameter }: Parameters,
   columns: readonly MachineColumn[],
 ): Rows {
-  const within = find(fleet, zone);
-  const isLong = (within?.total ?? 0) > PAGE;
-  const sort = sortOf(by);
-  const condition = useMemo(() => conditionOf(q), [q]);
-  const found = useListing(
+  const scope = findZone(fleet, zone);
+  const isPaginated = (scope?.total ?? 0) > PAGE_SIZE;
+  const sort = parseSort(sortParameter);
+  const condition = useMemo(() => parseFilter(q), [q]);
+  const result = useListing(
     {
       zone,
       condition: condition.sql,
-      // Short lists are sorted here.
-      order: isLong ? orderOf(sort, columns) : undefined,
-      attributes: [...new Set(columns.flatMap((it) => it.needs))],
+      // Short lists are sorted client-side.
+      order: isPaginated ? orderOf(sort, columns) : undefined,
+      attributes: [...new Set(columns.flatMap((column) => column.requiredAttributes))],
     },
-    within,
+    scope,
   );
-  const { listed, listing } = found;
+  const { loaded, listing } = result;
   useEffect(() => {
-    // The listing asks for doubtful machines by name.
-    if (listed) void listing.source.reload();
-  }, [within?.counts.doubtful]);
-  const arranged = useMemo(() => {
-    if (!listed) return NONE;
-    const all = arrange(listed.machines, within ? machinesOf(within) : [], {
+    // The listing fetches doubtful machines by name.
+    if (loaded) void listing.source.reload();
+  }, [scope?.counts.doubtful]);
+  const merged = useMemo(() => {
+    if (!loaded) return NONE;
+    const all = mergeRows(loaded.machines, scope ? machinesOf(scope) : [], {
       matches: condition.matches,
       state: state as State | undefined,
-      isSorted: by !== undefined,
+      isSorted: sortParameter !== undefined,
     });
-    return isLong ? all : all.sort(byState);
-  }, [listed, within, condition, state, by]);
-  const why = JSON.stringify(within?.counts);
-  const sorted = useSorted(isLong ? NONE : arranged, columns, sort, keyOf, why);
+    return isPaginated ? all : all.sort(byState);
+  }, [loaded, scope, condition, state, sortParameter]);
+  const resetKey = JSON.stringify(scope?.counts);
+  const sorted = useStableSort(isPaginated ? NONE : merged, columns, sort, keyOf, resetKey);
   return {
-    ...found,
-    rows: isLong ? arranged : sorted,
-    // Only running machines come in pages.
-    isPartial: listed?.isWhole === false && (state === undefined || state === "up"),
+    ...result,
+    rows: isPaginated ? merged : sorted,
+    // Only running machines are paginated.
+    isPartial: loaded?.isComplete === false && (state === undefined || state === "up"),
     isRunningOnly: condition.matches === undefined,
   };
 }
 
-/** The machines of the last good query stay until the next one has an answer. */
+/** Keeps the last successful result until the next query responds. */
 function useListing(
   query: Query,
-  within: Zone | undefined,
-): Pick<Rows, "listing" | "listed" | "error"> {
-  const latest = useRef(within);
-  latest.current = within;
+  scope: Zone | undefined,
+): Pick<Rows, "listing" | "loaded" | "error"> {
+  const latest = useRef(scope);
+  latest.current = scope;
   const listing = useMemo(() => new Listing(query, () => latest.current), [JSON.stringify(query)]);
   const { value, error } = useData(listing.source);
-  const good = useRef<Listed>(undefined);
-  if (value) good.current = value;
-  return { listing, ...(good.current && { listed: good.current }), ...(error && { error }) };
+  const lastGood = useRef<ListingResult>(undefined);
+  if (value) lastGood.current = value;
+  return {
+    listing,
+    ...(lastGood.current && { loaded: lastGood.current }),
+    ...(error && { error }),
+  };
 }

@@ -5,17 +5,17 @@ import { useState } from "preact/hooks";
 import type { Json } from "../../answers";
 import { api } from "../../api";
 
-/** Other agents allow it only to programs on their own machines. */
+/** Only for the local agent: others accept this only from their own machines. */
 export function SetAttribute(): VNode {
-  const [outcome, setOutcome] = useState<{ isGood: boolean; says: string }>();
-  const set = async (form: HTMLFormElement): Promise<void> => {
-    const typed = new FormData(form);
-    const [key, value] = [typed.get("name") as string, typed.get("value") as string];
+  const [outcome, setOutcome] = useState<{ isSuccess: boolean; message: string }>();
+  const submit = async (form: HTMLFormElement): Promise<void> => {
+    const formData = new FormData(form);
+    const [key, value] = [formData.get("name") as string, formData.get("value") as string];
     try {
-      await api.set({ [key]: parsed(value) });
-      setOutcome({ isGood: true, says: `${key} is set` });
+      await api.setAttributes({ [key]: parseValue(value) });
+      setOutcome({ isSuccess: true, message: `${key} is set` });
     } catch (error) {
-      setOutcome({ isGood: false, says: error instanceof Error ? error.message : "failed" });
+      setOutcome({ isSuccess: false, message: error instanceof Error ? error.message : "failed" });
     }
   };
   return (
@@ -23,7 +23,7 @@ export function SetAttribute(): VNode {
       class="line"
       onSubmit={(event) => {
         event.preventDefault();
-        void set(event.currentTarget);
+        void submit(event.currentTarget);
       }}
     >
       <label class="named grow">
@@ -34,20 +34,20 @@ export function SetAttribute(): VNode {
       </label>
       <button class="button">Set at this agent</button>
       {outcome && (
-        <p role="status" class={outcome.isGood ? "good" : "bad"}>
-          {outcome.says}
+        <p role="status" class={outcome.isSuccess ? "good" : "bad"}>
+          {outcome.message}
         </p>
       )}
     </form>
   );
 }
 
-/** A number, list or truth value as such, any other text as text, and nothing as null. */
-function parsed(typed: string): Json {
-  if (typed === "") return null;
+/** Parses the input as JSON, falling back to a string. Empty input becomes null. */
+function parseValue(input: string): Json {
+  if (input === "") return null;
   try {
-    return JSON.parse(typed) as Json;
+    return JSON.parse(input) as Json;
   } catch {
-    return typed;
+    return input;
   }
 }

@@ -1,116 +1,116 @@
-// Why a machine is not up, and which others hear it.
+// A machine's failure status and reachability.
 
 import type { VNode } from "preact";
-import { Says } from "../../components/says";
-import { find, machinesOf, type Machine, type Zone } from "../../fleet/model";
+import { RichText } from "../../components/says";
+import { findZone, machinesOf, type Machine, type Zone } from "../../fleet/model";
 import { machineLink, portOf, zoneLink } from "../../fleet/words";
 import { now } from "../../now";
-import { list, type Piece, type Text } from "../../text";
-import { clock, count, fullTime, span } from "../../units";
+import { joinList, type Segment, type Text } from "../../text";
+import { formatClock, formatCount, formatDateTime, formatDuration } from "../../units";
 
-/** Machines that failed at most this long one after the other probably have one cause. */
-const TOGETHER_MS = 10_000;
+/** Failures at most this far apart probably share a cause. */
+const CORRELATION_WINDOW_MS = 10_000;
 
 interface Props {
   machine: Machine;
   fleet: Zone;
 }
 
-/** Says since when a machine is not up, and what to check. */
-export function Condition({ machine, fleet }: Props): VNode | null {
-  const { state, since, unheardBy, zone } = machine;
+/** Shows why a machine is not up, since when, and what to check. */
+export function StatusNotice({ machine, fleet }: Props): VNode | null {
+  const { state, since, suspectedBy, zone } = machine;
   if (state === "up") return null;
   const port = portOf(machine);
-  const passes = `${port === undefined ? "UDP" : `UDP port ${port}`} get through`;
+  const portCheck = `${port === undefined ? "UDP" : `UDP port ${port}`} get through`;
   if (state === "doubtful")
     return (
       <div class="state doubtful">
         <p>
-          <strong>Doubtful.</strong> <Says text={deaf(unheardBy, zone)} />. Does {passes} between
-          them?
+          <strong>Doubtful.</strong> <RichText text={describeReporters(suspectedBy, zone)} />. Does{" "}
+          {portCheck} between them?
         </p>
       </div>
     );
-  const others = since ? failedWith(machine, since, fleet) : [];
+  const others = since ? correlatedFailures(machine, since, fleet) : [];
   return (
     <div class="state down">
       <p>
-        <strong {...(since && { title: fullTime(since) })}>
-          Down{since && ` since ${clock(since, now.value)}`}
+        <strong {...(since && { title: formatDateTime(since) })}>
+          Down{since && ` since ${formatClock(since, now.value)}`}
         </strong>
-        {since && `, for ${span((now.value.getTime() - since.getTime()) / 1000)}`}. No machine hears
-        it.
+        {since && `, for ${formatDuration((now.value.getTime() - since.getTime()) / 1000)}`}. No
+        machine hears it.
       </p>
       <p>
         {others.length > 0 && (
           <>
-            <Says text={list(others.map(machineLink))} /> failed at the same time.{" "}
+            <RichText text={joinList(others.map(machineLink))} /> failed at the same time.{" "}
           </>
         )}
-        Does the machine run? Does {passes}?
+        Does the machine run? Does {portCheck}?
       </p>
     </div>
   );
 }
 
-function failedWith(machine: Machine, since: Date, fleet: Zone): Machine[] {
-  const region = find(fleet, machine.zone);
+function correlatedFailures(machine: Machine, since: Date, fleet: Zone): Machine[] {
+  const region = findZone(fleet, machine.zone);
   return (region ? machinesOf(region) : []).filter(
-    (it) =>
-      it.state === "down"
-      && it.name !== machine.name
-      && Math.abs((it.since?.getTime() ?? 0) - since.getTime()) <= TOGETHER_MS,
+    (candidate) =>
+      candidate.state === "down"
+      && candidate.name !== machine.name
+      && Math.abs((candidate.since?.getTime() ?? 0) - since.getTime()) <= CORRELATION_WINDOW_MS,
   );
 }
 
 /** `a and b do not hear it`. */
-function deaf(names: readonly string[], zone: string): Text {
-  const links = names.map((name): Piece => machineLink({ name, zone }));
-  return [...list(links, 8), names.length === 1 ? " does not hear it" : " do not hear it"];
+function describeReporters(names: readonly string[], zone: string): Text {
+  const links = names.map((name): Segment => machineLink({ name, zone }));
+  return [...joinList(links, 8), names.length === 1 ? " does not hear it" : " do not hear it"];
 }
 
-/** Which machines of its region hear a running one, and which it hears. */
-export function Hearing({ machine, fleet }: Props): VNode {
-  const { zone, state, unheardBy, attributes } = machine;
-  const region = find(fleet, zone);
+/** Reachability between a running machine and its region, in both directions. */
+export function Reachability({ machine, fleet }: Props): VNode {
+  const { zone, state, suspectedBy, attributes } = machine;
+  const region = findZone(fleet, zone);
   const others = region && region.total - region.counts.down - 1;
-  const unheard = Array.isArray(attributes.unheard)
-    ? attributes.unheard.filter((it) => typeof it === "string")
+  const unreachable = Array.isArray(attributes.unheard)
+    ? attributes.unheard.filter((item) => typeof item === "string")
     : [];
-  const place = zoneLink(zone);
-  let heard: Text;
-  if (unheardBy.length && others !== undefined)
-    heard = [
-      `${count(others - unheardBy.length)} of ${count(others)} others in `,
-      place,
+  const regionLink = zoneLink(zone);
+  let summary: Text;
+  if (suspectedBy.length && others !== undefined)
+    summary = [
+      `${formatCount(others - suspectedBy.length)} of ${formatCount(others)} others in `,
+      regionLink,
       " hear it",
     ];
-  else if (others === 0) heard = ["No other machine runs in ", place];
-  else if (others === 1) heard = ["The other machine in ", place, " hears it"];
+  else if (others === 0) summary = ["No other machine runs in ", regionLink];
+  else if (others === 1) summary = ["The other machine in ", regionLink, " hears it"];
   else
-    heard = [
-      others === undefined ? "All others in " : `All ${count(others)} others in `,
-      place,
+    summary = [
+      others === undefined ? "All others in " : `All ${formatCount(others)} others in `,
+      regionLink,
       " hear it",
     ];
   return (
     <div>
       <h3>Reachability</h3>
       <p>
-        <Says text={heard} />.{/* A doubtful machine's state names them already. */}
-        {unheardBy.length > 0 && state !== "doubtful" && (
+        <RichText text={summary} />.{/* StatusNotice already lists them for a doubtful machine. */}
+        {suspectedBy.length > 0 && state !== "doubtful" && (
           <>
             {" "}
-            <Says text={deaf(unheardBy, zone)} />.
+            <RichText text={describeReporters(suspectedBy, zone)} />.
           </>
         )}
-        {unheard.length > 0 && (
+        {unreachable.length > 0 && (
           <>
             {" "}
             It does not hear{" "}
-            <Says
-              text={list(
-                unheard.map((name) => machineLink({ name, zone })),
+            <RichText
+              text={joinList(
+                unreachable.map((name) => machineLink({ name, zone })),
                 8,
               )}
             />

@@ -2,61 +2,69 @@
 
 import type { VNode } from "preact";
 import type { Agent, Series } from "../../answers";
-import { Figure } from "../../components/figure";
+import { Stat } from "../../components/figure";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
-import { find, type Zone } from "../../fleet/model";
+import { findZone, type Zone } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
 import { charts } from "../../fleet/sources";
-import { bytes, count, percent } from "../../units";
+import { formatBytes, formatCount, formatPercent } from "../../units";
 
-export function Figures({ fleet, told }: { fleet: Zone; told: Agent | undefined }): VNode | null {
-  const { value: known } = useData(charts);
-  if (!known || !told) return null;
-  const region = find(fleet, told.region);
+export function Stats({
+  fleet,
+  agentInfo,
+}: {
+  fleet: Zone;
+  agentInfo: Agent | undefined;
+}): VNode | null {
+  const { value: chartData } = useData(charts);
+  if (!chartData || !agentInfo) return null;
+  const region = findZone(fleet, agentInfo.region);
   // The agent has the history of its own region.
-  const isAll = region?.total === fleet.total;
-  const of = (name: Series): Samples => ({
-    values: known.series[name] ?? [],
-    every: known.every,
-    ends: new Date(known.ends),
+  const isOnlyRegion = region?.total === fleet.total;
+  const samplesOf = (name: Series): Samples => ({
+    values: chartData.series[name] ?? [],
+    every: chartData.every,
+    ends: new Date(chartData.ends),
   });
   const [published, delivered, load, memory] = [
-    of("messages_published"),
-    of("messages_delivered"),
-    of("load"),
-    of("memory_used"),
+    samplesOf("messages_published"),
+    samplesOf("messages_delivered"),
+    samplesOf("load"),
+    samplesOf("memory_used"),
   ];
   const messages = {
     ...delivered,
-    values: delivered.values.map((it, at) => add(it, published.values[at])),
+    values: delivered.values.map((value, index) => add(value, published.values[index])),
   };
   const last = ({ values }: Samples): number | undefined =>
-    values.findLast((it) => it !== null) ?? undefined;
+    values.findLast((value) => value !== null) ?? undefined;
   const [rate, busy, used] = [last(messages), last(load), last(memory)];
   // A new agent has no sample yet.
   if ((rate ?? busy ?? used) === undefined) return null;
-  const where = isAll ? "" : ` in ${region?.name ?? told.region}`;
+  const where = isOnlyRegion ? "" : ` in ${region?.name ?? agentInfo.region}`;
   const cores =
-    region?.cpus === undefined ? "of all cores" : `of ${isAll ? "all" : count(region.cpus)} cores`;
+    region?.cpus === undefined
+      ? "of all cores"
+      : `of ${isOnlyRegion ? "all" : formatCount(region.cpus)} cores`;
   return (
     <dl class="panel figures">
       {rate !== undefined && (
-        <Figure
-          title={`Messages at ${displayName(told)}`}
-          value={count(rate)}
-          of="per second"
+        <Stat
+          title={`Messages at ${displayName(agentInfo)}`}
+          value={formatCount(rate)}
+          caption="per second"
           history={messages}
         />
       )}
       {busy !== undefined && (
-        <Figure title={`Load${where}`} value={percent(busy)} of={cores} history={load} />
+        <Stat title={`Load${where}`} value={formatPercent(busy)} caption={cores} history={load} />
       )}
       {used !== undefined && (
-        <Figure
+        <Stat
           title={`Memory in use${where}`}
-          value={percent(used)}
-          of={region?.memory === undefined ? "" : `of ${bytes(region.memory)}`}
+          value={formatPercent(used)}
+          caption={region?.memory === undefined ? "" : `of ${formatBytes(region.memory)}`}
           history={memory}
         />
       )}

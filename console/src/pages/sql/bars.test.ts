@@ -13,7 +13,7 @@ const ROWS: Attributes[] = [
 
 test("single rows keep their order, groups have their mean", () => {
   assert.deepEqual(
-    barsOf(ROWS, "id", "load").map((it) => it.name),
+    barsOf(ROWS, "id", "load").map((bar) => bar.name),
     ["a1", "b1", "a2", "c1"],
   );
   assert.deepEqual(barsOf(ROWS, "zone", "load"), [
@@ -22,7 +22,7 @@ test("single rows keep their order, groups have their mean", () => {
     { name: "/a", value: 1.5, rows: 2 },
   ]);
   assert.deepEqual(
-    barsOf(ROWS, "zone", MACHINES).map((it) => it.value),
+    barsOf(ROWS, "zone", MACHINES).map((bar) => bar.value),
     [2, 2, 1],
   );
 });

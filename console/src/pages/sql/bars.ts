@@ -1,35 +1,35 @@
 // A query's rows as the bars of a chart.
 
 import type { Attributes } from "../../answers";
-import { shown } from "../../units";
+import { formatValue } from "../../units";
 
 export interface Bar {
   name: string;
   value: number;
-  /** The number of rows that it stands for. */
+  /** The number of rows aggregated. */
   rows: number;
 }
 
-/** Stands for the number of machines, in place of a column. */
+/** A pseudo-column that counts rows. */
 export const MACHINES = "machines";
 
 /**
- * Groups rows by a column. A bar is the mean of another column, or the number of rows. Bars of single
- * rows keep their order, others begin with the highest.
+ * Groups rows by a column. A bar is the mean of another column, or the row count. Bars are sorted
+ * descending, unless each is a single row.
  */
-export function barsOf(rows: readonly Attributes[], by: string, of: string): Bar[] {
+export function barsOf(rows: readonly Attributes[], groupBy: string, measure: string): Bar[] {
   const groups = new Map<string, { sum: number; rows: number }>();
   for (const row of rows) {
-    const value = of === MACHINES ? 1 : row[of];
+    const value = measure === MACHINES ? 1 : row[measure];
     if (typeof value !== "number") continue;
-    const name = shown(row[by]) || `no ${by}`;
-    const { sum, rows: before } = groups.get(name) ?? { sum: 0, rows: 0 };
-    groups.set(name, { sum: sum + value, rows: before + 1 });
+    const name = formatValue(row[groupBy]) || `no ${groupBy}`;
+    const { sum, rows: count } = groups.get(name) ?? { sum: 0, rows: 0 };
+    groups.set(name, { sum: sum + value, rows: count + 1 });
   }
-  const bars = [...groups].map(([name, { sum, rows: number }]) => ({
+  const bars = [...groups].map(([name, { sum, rows: count }]) => ({
     name,
-    value: of === MACHINES ? number : sum / number,
-    rows: number,
+    value: measure === MACHINES ? count : sum / count,
+    rows: count,
   }));
-  return bars.some((it) => it.rows > 1) ? bars.sort((a, b) => b.value - a.value) : bars;
+  return bars.some((bar) => bar.rows > 1) ? bars.sort((a, b) => b.value - a.value) : bars;
 }

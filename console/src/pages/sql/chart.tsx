@@ -3,36 +3,36 @@
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Attributes } from "../../answers";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import { Meter } from "../../components/meter";
-import { several, shown } from "../../units";
+import { pluralise, formatValue } from "../../units";
 import { MACHINES, barsOf } from "./bars";
 
-/** More bars say less than a table. */
-const MOST = 200;
+/** Beyond this many bars, a table is more readable. */
+const BARS_MAX = 200;
 
 interface Props {
   columns: readonly string[];
   rows: readonly Attributes[];
   /** What a row is. */
   noun: string;
-  /** The column whose values have a bar each, and the one that gives their length. */
+  /** The columns to group by and to measure. */
   by: string | undefined;
   of: string | undefined;
-  onChange: (chosen: { by?: string; of?: string }) => void;
+  onChange: (selected: { by?: string; of?: string }) => void;
 }
 
 export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): VNode {
   const numbers = columns.filter((name) => rows.some((row) => typeof row[name] === "number"));
   const names = columns.filter((name) => !numbers.includes(name));
-  const known = (name: string | undefined): string | undefined =>
+  const validColumn = (name: string | undefined): string | undefined =>
     name !== undefined && columns.includes(name) ? name : undefined;
-  const group = known(by) ?? names[0] ?? columns[0] ?? "";
-  const length = of === MACHINES ? of : (known(of) ?? numbers[0] ?? MACHINES);
-  const bars = useMemo(() => barsOf(rows, group, length), [rows, group, length]);
-  const shownBars = bars.slice(0, MOST);
-  const top = Math.max(...bars.map((it) => it.value), 0) || 1;
-  const isMean = length !== MACHINES && bars.some((it) => it.rows > 1);
+  const group = validColumn(by) ?? names[0] ?? columns[0] ?? "";
+  const measure = of === MACHINES ? of : (validColumn(of) ?? numbers[0] ?? MACHINES);
+  const bars = useMemo(() => barsOf(rows, group, measure), [rows, group, measure]);
+  const visibleBars = bars.slice(0, BARS_MAX);
+  const top = Math.max(...bars.map((bar) => bar.value), 0) || 1;
+  const isMean = measure !== MACHINES && bars.some((bar) => bar.rows > 1);
   return (
     <section class="panel result-chart" aria-label="Chart">
       <header>
@@ -40,7 +40,7 @@ export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): V
           {isMean ? "Mean of" : "Show"}{" "}
           <select
             class="field"
-            value={length}
+            value={measure}
             onChange={(event) => onChange({ of: event.currentTarget.value })}
           >
             {numbers.map((name) => (
@@ -62,19 +62,19 @@ export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): V
           </select>
         </label>
       </header>
-      {bars.length === 0 && <Empty kind="filtered" says={`No ${noun} has such a value.`} />}
+      {bars.length === 0 && <EmptyState kind="filtered" message={`No ${noun} has such a value.`} />}
       <ol>
-        {shownBars.map(({ name, value, rows: number }) => (
-          <li key={name} title={isMean ? `${name}: ${several(number, noun)}` : name}>
+        {visibleBars.map(({ name, value, rows: count }) => (
+          <li key={name} title={isMean ? `${name}: ${pluralise(count, noun)}` : name}>
             <span class="cut">{name}</span>
             <Meter value={value} max={top} />
-            <b>{shown(value)}</b>
+            <b>{formatValue(value)}</b>
           </li>
         ))}
       </ol>
-      {bars.length > MOST && (
+      {bars.length > BARS_MAX && (
         <p class="second">
-          The first {MOST} of {several(bars.length, "bar")}.
+          The first {BARS_MAX} of {pluralise(bars.length, "bar")}.
         </p>
       )}
     </section>

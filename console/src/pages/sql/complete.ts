@@ -1,13 +1,13 @@
-// Suggestions for a query, while one types it.
+// SQL autocompletion.
 
 import type { Attributes } from "../../answers";
-import { shown } from "../../units";
+import { formatValue } from "../../units";
 
 export interface Suggestion {
   /** What is inserted. */
   text: string;
-  /** What it is, or an example. */
-  says: string;
+  /** A description or an example. */
+  hint: string;
 }
 
 export interface Completion {
@@ -20,17 +20,17 @@ export interface Completion {
 /** The names of columns, by table. */
 export type Schema = ReadonlyMap<string, readonly string[]>;
 
-const MOST = 50;
+const SUGGESTIONS_MAX = 50;
 const EXAMPLE_MAX = 40;
-const TABLES: readonly Suggestion[] = [{ text: "hosts", says: "all machines" }];
-/** Words that are columns only in quotes. */
+const TABLES: readonly Suggestion[] = [{ text: "hosts", hint: "all machines" }];
+/** Keywords that must be quoted when used as column names. */
 const RESERVED = new Set(
   (
     "all and as asc between by case desc distinct else end from group having in is join like limit "
     + "not or order select then union when where"
   ).split(" "),
 );
-const WORDS: readonly Suggestion[] = [
+const KEYWORDS: readonly Suggestion[] = [
   ["SELECT", "columns to show"],
   ["FROM hosts", "all machines"],
   ["FROM", "any table"],
@@ -62,7 +62,7 @@ const WORDS: readonly Suggestion[] = [
   ["STARTS_WITH(", "whether a text begins so"],
   ["SUBSTR(", "a part of a text"],
   ["UPPER(", "in capital letters"],
-].map(([text = "", says = ""]) => ({ text, says }));
+].map(([text = "", hint = ""]) => ({ text, hint }));
 
 /** A name, in quotes if it needs them. */
 export function identifier(name: string): string {
@@ -72,16 +72,21 @@ export function identifier(name: string): string {
 /** The columns of the tables that a query names; those of `hosts` until it names one. */
 function columnsIn(
   sql: string,
-  ofHosts: readonly Suggestion[],
+  hostColumns: readonly Suggestion[],
   schema: Schema,
 ): readonly Suggestion[] {
-  const found = [...sql.toLowerCase().matchAll(/\b(?:from|join)\s+"?([\w/.-]+)/g)].flatMap(
+  const matches = [...sql.toLowerCase().matchAll(/\b(?:from|join)\s+"?([\w/.-]+)/g)].flatMap(
     ([, table = ""]) =>
       table === "hosts"
-        ? ofHosts
-        : (schema.get(table) ?? []).map((it) => ({ text: identifier(it), says: `in ${table}` })),
+        ? hostColumns
+        : (schema.get(table) ?? []).map((column) => ({
+            text: identifier(column),
+            hint: `in ${table}`,
+          })),
   );
-  return found.length ? [...new Map(found.map((it) => [it.text, it])).values()] : ofHosts;
+  return matches.length
+    ? [...new Map(matches.map((column) => [column.text, column])).values()]
+    : hostColumns;
 }
 
 function tablesOf(schema: Schema): Suggestion[] {
@@ -90,65 +95,68 @@ function tablesOf(schema: Schema): Suggestion[] {
     ...TABLES,
     ...others.map(([table, names]) => ({
       text: identifier(table),
-      says: names.slice(0, 3).join(", "),
+      hint: names.slice(0, 3).join(", "),
     })),
   ];
 }
 
-/** Columns of `hosts` with a value that one of these rows has. */
+/** The columns of `hosts`, with example values from these rows. */
 export function columnsOf(rows: readonly Attributes[]): Suggestion[] {
   const examples = new Map<string, string>();
   for (const row of rows) {
     for (const [name, value] of Object.entries(row)) {
-      if (!name.startsWith("&") && !examples.has(name)) examples.set(name, shown(value));
+      if (!name.startsWith("&") && !examples.has(name)) examples.set(name, formatValue(value));
     }
   }
   return [...examples]
     .sort(([a], [b]) => a.localeCompare(b))
     .map(([name, example]) => ({
       text: identifier(name),
-      says: `such as ${example.slice(0, EXAMPLE_MAX)}`,
+      hint: `such as ${example.slice(0, EXAMPLE_MAX)}`,
     }));
 }
 
 /**
- * Suggests how the word before the caret may go on; `isAsked` also without a word. Nothing is
- * suggested within words, texts and comments.
+ * Completes the word before the caret, which may be empty if `isExplicit`. Nothing is suggested
+ * inside words, strings or comments.
  */
 export function complete(
   sql: string,
   caret: number,
-  ofHosts: readonly Suggestion[],
-  isAsked = false,
+  hostColumns: readonly Suggestion[],
+  isExplicit = false,
   schema: Schema = new Map(),
 ): Completion | undefined {
   const before = sql
     .slice(0, caret)
-    .replace(/'(?:[^']|'')*'|"[^"]*"|--.*\n|\/\*[^]*?\*\//g, (it) => " ".repeat(it.length));
+    .replace(/'(?:[^']|'')*'|"[^"]*"|--.*\n|\/\*[^]*?\*\//g, (item) => " ".repeat(item.length));
   if (/'|--|\/\*/.test(before) || /^\w/.test(sql.slice(caret))) return undefined;
-  const [typed = ""] = /"?[\w.]*$/.exec(before) ?? [];
-  if ((typed === "" && !isAsked) || /^\d/.test(typed)) return undefined;
-  const from = caret - typed.length;
-  const [former = ""] = /\w*\s*$/.exec(before.slice(0, from)) ?? [];
-  const after = former.trim().toUpperCase();
+  const [prefix = ""] = /"?[\w.]*$/.exec(before) ?? [];
+  if ((prefix === "" && !isExplicit) || /^\d/.test(prefix)) return undefined;
+  const from = caret - prefix.length;
+  const [previous = ""] = /\w*\s*$/.exec(before.slice(0, from)) ?? [];
+  const keyword = previous.trim().toUpperCase();
   // A new name follows, or a number.
-  if (after === "AS" || after === "LIMIT") return undefined;
-  const columns = columnsIn(sql, ofHosts, schema);
-  const known =
-    after === "FROM" || after === "JOIN"
+  if (keyword === "AS" || keyword === "LIMIT") return undefined;
+  const columns = columnsIn(sql, hostColumns, schema);
+  const candidates =
+    keyword === "FROM" || keyword === "JOIN"
       ? tablesOf(schema)
-      : typed.startsWith('"')
+      : prefix.startsWith('"')
         ? columns
-        : [...columns, ...WORDS];
-  const bare = (text: string): string => text.toLowerCase().replaceAll('"', "");
-  const word = bare(typed);
-  // Parts of words are found only in columns, which people know less well.
-  const found = known
-    .map((it) => ({ it, at: bare(it.text).indexOf(word) }))
-    .filter(({ it, at }) => at === 0 || (at > 0 && word.length > 1 && columns.includes(it)))
-    .sort((a, b) => Math.min(1, a.at) - Math.min(1, b.at))
-    .map(({ it }) => it);
-  // A whole word is done: Enter then begins a new line.
-  if (!found.length || found.some(({ text }) => bare(text) === word)) return undefined;
-  return { from, to: caret, suggestions: found.slice(0, MOST) };
+        : [...columns, ...KEYWORDS];
+  const normalise = (text: string): string => text.toLowerCase().replaceAll('"', "");
+  const word = normalise(prefix);
+  // Substring matching applies only to columns, whose names are less familiar.
+  const matches = candidates
+    .map((suggestion) => ({ suggestion, index: normalise(suggestion.text).indexOf(word) }))
+    .filter(
+      ({ suggestion, index }) =>
+        index === 0 || (index > 0 && word.length > 1 && columns.includes(suggestion)),
+    )
+    .sort((a, b) => Math.min(1, a.index) - Math.min(1, b.index))
+    .map(({ suggestion }) => suggestion);
+  // No suggestions for a complete word, so that Enter inserts a newline.
+  if (!matches.length || matches.some(({ text }) => normalise(text) === word)) return undefined;
+  return { from, to: caret, suggestions: matches.slice(0, SUGGESTIONS_MAX) };
 }

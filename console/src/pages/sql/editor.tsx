@@ -1,4 +1,4 @@
-// The field for a query. It grows with the text, and suggests how a word may go on.
+// An auto-growing query editor with autocompletion.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -19,60 +19,62 @@ export function Editor({ value, columns, schema, onChange, onRun }: Props): VNod
   const field = useRef<HTMLTextAreaElement>(null);
   const mark = useRef<HTMLSpanElement>(null);
   const list = useRef<HTMLDivElement>(null);
-  const [open, setOpen] = useState<Completion>();
-  const [chosen, choose] = useState(0);
-  const suggest = (isAsked = false): void => {
+  const [completion, setCompletion] = useState<Completion>();
+  const [selected, setSelected] = useState(0);
+  const suggest = (isExplicit = false): void => {
     const { current } = field;
     if (!current) return;
-    const isOne = current.selectionStart === current.selectionEnd;
-    setOpen(
-      isOne ? complete(current.value, current.selectionStart, columns, isAsked, schema) : undefined,
+    const isCollapsed = current.selectionStart === current.selectionEnd;
+    setCompletion(
+      isCollapsed
+        ? complete(current.value, current.selectionStart, columns, isExplicit, schema)
+        : undefined,
     );
-    choose(0);
+    setSelected(0);
   };
   const accept = ({ text }: Suggestion): void => {
     const { current } = field;
-    if (!current || !open) return;
-    current.setRangeText(text, open.from, open.to, "end");
+    if (!current || !completion) return;
+    current.setRangeText(text, completion.from, completion.to, "end");
     current.focus();
     onChange(current.value);
-    setOpen(undefined);
+    setCompletion(undefined);
   };
   useLayoutEffect(() => {
-    const at = mark.current;
+    const anchor = mark.current;
     const { current } = list;
-    if (!at || !current) return;
+    if (!anchor || !current) return;
     // Below the word, but within the field.
-    const most = (field.current?.clientWidth ?? 0) - current.offsetWidth;
-    current.style.left = `${Math.max(0, Math.min(at.offsetLeft, most))}px`;
-    current.style.top = `${at.offsetTop + at.offsetHeight + 4}px`;
+    const maxLeft = (field.current?.clientWidth ?? 0) - current.offsetWidth;
+    current.style.left = `${Math.max(0, Math.min(anchor.offsetLeft, maxLeft))}px`;
+    current.style.top = `${anchor.offsetTop + anchor.offsetHeight + 4}px`;
     current.querySelector("[aria-selected=true]")?.scrollIntoView({ block: "nearest" });
-  }, [open, chosen]);
-  const pressed = (event: KeyboardEvent): void => {
+  }, [completion, selected]);
+  const handleKeyDown = (event: KeyboardEvent): void => {
     if ((event.ctrlKey || event.metaKey) && event.key === "Enter") {
-      setOpen(undefined);
+      setCompletion(undefined);
       onRun();
     } else if (event.ctrlKey && event.key === " ") suggest(true);
-    else if (!open || event.ctrlKey || event.altKey || event.shiftKey) return;
+    else if (!completion || event.ctrlKey || event.altKey || event.shiftKey) return;
     else {
-      const number = open.suggestions.length;
-      const taken = open.suggestions[chosen];
-      if (event.key === "ArrowDown") choose((chosen + 1) % number);
-      else if (event.key === "ArrowUp") choose((chosen + number - 1) % number);
-      else if (event.key === "Escape") setOpen(undefined);
-      else if ((event.key === "Enter" || event.key === "Tab") && taken) accept(taken);
+      const count = completion.suggestions.length;
+      const suggestion = completion.suggestions[selected];
+      if (event.key === "ArrowDown") setSelected((selected + 1) % count);
+      else if (event.key === "ArrowUp") setSelected((selected + count - 1) % count);
+      else if (event.key === "Escape") setCompletion(undefined);
+      else if ((event.key === "Enter" || event.key === "Tab") && suggestion) accept(suggestion);
       else return;
     }
     event.preventDefault();
   };
-  const from = open?.from ?? 0;
+  const from = completion?.from ?? 0;
   return (
     <div class="editor">
-      {/* The same text as in the field: it gives the field its height, and the list its place. */}
+      {/* A mirror of the text, which sizes the field and positions the suggestions. */}
       <pre aria-hidden="true" class="field code">
         {value.slice(0, from)}
-        <span ref={mark}>{value.slice(from, open?.to ?? 0)}</span>
-        {value.slice(open?.to ?? 0)}{" "}
+        <span ref={mark}>{value.slice(from, completion?.to ?? 0)}</span>
+        {value.slice(completion?.to ?? 0)}{" "}
       </pre>
       <textarea
         ref={field}
@@ -80,7 +82,10 @@ export function Editor({ value, columns, schema, onChange, onRun }: Props): VNod
         aria-label="Query"
         aria-autocomplete="list"
         aria-describedby="editor-keys"
-        {...(open && { "aria-controls": "suggestions", "aria-activedescendant": `way-${chosen}` })}
+        {...(completion && {
+          "aria-controls": "suggestions",
+          "aria-activedescendant": `way-${selected}`,
+        })}
         maxLength={LENGTH_MAX}
         spellcheck={false}
         autocomplete="off"
@@ -90,30 +95,30 @@ export function Editor({ value, columns, schema, onChange, onRun }: Props): VNod
           onChange(event.currentTarget.value);
           suggest();
         }}
-        onKeyDown={pressed}
-        onPointerDown={() => setOpen(undefined)}
-        onBlur={() => setOpen(undefined)}
+        onKeyDown={handleKeyDown}
+        onPointerDown={() => setCompletion(undefined)}
+        onBlur={() => setCompletion(undefined)}
       />
-      {open && (
+      {completion && (
         <div
           ref={list}
           id="suggestions"
           class="suggestions"
           role="listbox"
           aria-label="Suggestions"
-          // The field keeps the focus, or the list would close first.
+          // Keep the focus in the field, or blur would close the list before the click.
           onPointerDown={(event) => event.preventDefault()}
         >
-          {open.suggestions.map((it, at) => (
+          {completion.suggestions.map((suggestion, index) => (
             <div
-              key={it.text}
-              id={`way-${at}`}
+              key={suggestion.text}
+              id={`way-${index}`}
               role="option"
-              aria-selected={at === chosen}
-              onClick={() => accept(it)}
+              aria-selected={index === selected}
+              onClick={() => accept(suggestion)}
             >
-              <code>{it.text}</code>
-              <span class="second cut">{it.says}</span>
+              <code>{suggestion.text}</code>
+              <span class="second cut">{suggestion.hint}</span>
             </div>
           ))}
         </div>

@@ -1,14 +1,16 @@
-// Queries that the user ran, which the browser keeps.
+// Query history, persisted in localStorage.
 
 import { signal } from "@preact/signals";
 
-const KEY = "queries";
-const KEPT = 30;
+const STORAGE_KEY = "queries";
+const HISTORY_MAX = 30;
 
 function read(): string[] {
   try {
-    const kept: unknown = JSON.parse(localStorage.getItem(KEY) ?? "[]");
-    return Array.isArray(kept) ? kept.filter((it) => typeof it === "string").slice(0, KEPT) : [];
+    const stored: unknown = JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "[]");
+    return Array.isArray(stored)
+      ? stored.filter((item) => typeof item === "string").slice(0, HISTORY_MAX)
+      : [];
   } catch {
     return [];
   }
@@ -17,16 +19,17 @@ function read(): string[] {
 /** The newest first. */
 export const queries = signal<readonly string[]>(read());
 
-function keep(all: readonly string[]): void {
+function save(all: readonly string[]): void {
   queries.value = all;
-  localStorage.setItem(KEY, JSON.stringify(all));
+  localStorage.setItem(STORAGE_KEY, JSON.stringify(all));
 }
 
-export function remember(sql: string): void {
+export function addToHistory(sql: string): void {
   // Another tab may have added some.
-  if (read()[0] !== sql) keep([sql, ...read().filter((it) => it !== sql)].slice(0, KEPT));
+  if (read()[0] !== sql)
+    save([sql, ...read().filter((item) => item !== sql)].slice(0, HISTORY_MAX));
 }
 
-export function forget(): void {
-  keep([]);
+export function clearHistory(): void {
+  save([]);
 }

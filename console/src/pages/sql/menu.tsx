@@ -18,11 +18,11 @@ export function Menu({ id, title, children }: Props): VNode {
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLDivElement>(null);
   /** Below the button, but within the window. */
-  const place = (): void => {
+  const positionMenu = (): void => {
     if (!button.current || !list.current) return;
     const { left, bottom } = button.current.getBoundingClientRect();
-    const most = document.documentElement.clientWidth - WIDTH - MARGIN;
-    list.current.style.left = `${Math.max(MARGIN, Math.min(left, most))}px`;
+    const maxLeft = document.documentElement.clientWidth - WIDTH - MARGIN;
+    list.current.style.left = `${Math.max(MARGIN, Math.min(left, maxLeft))}px`;
     list.current.style.top = `${bottom + 4}px`;
   };
   return (
@@ -37,7 +37,7 @@ export function Menu({ id, title, children }: Props): VNode {
         class="queries"
         aria-label={title}
         role="group"
-        onBeforeToggle={place}
+        onBeforeToggle={positionMenu}
         onKeyDown={(event) => moveFocus(event, "button")}
         onClick={(event) => {
           if (event.target instanceof Element && event.target.closest("button"))

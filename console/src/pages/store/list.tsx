@@ -4,26 +4,26 @@ import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import type { KeyPreview } from "../../answers";
 import { api } from "../../api";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import { Filter } from "../../components/filter";
 import { InternalSwitch, showsInternal } from "../../components/internal";
 import { Table, type Column } from "../../components/table";
 import { Source, useData } from "../../data";
-import { change, to, type Parameters } from "../../router";
-import { bytes, count, several, span } from "../../units";
+import { setParameters, pageUrl, type Parameters } from "../../router";
+import { formatBytes, formatCount, pluralise, formatDuration } from "../../units";
 
 const REFRESH_MS = 3000;
 /** Each listing makes the agent scan all matching keys, so longer ones refresh only on request. */
 const REFRESH_KEYS_MAX = 10_000;
 
-const keyOf = (it: KeyPreview): string => it.key;
+const keyOf = (entry: KeyPreview): string => entry.key;
 const COLUMNS: readonly Column<KeyPreview>[] = [
   { name: "key", title: "Key", narrow: "first", cell: keyOf },
   {
     name: "value",
     title: "Value",
     narrow: "below",
-    cell: (it) => it.text ?? <span class="second">binary: {it.hex}</span>,
+    cell: (entry) => entry.text ?? <span class="second">binary: {entry.hex}</span>,
   },
   {
     name: "size",
@@ -31,15 +31,21 @@ const COLUMNS: readonly Column<KeyPreview>[] = [
     isNumber: true,
     width: "90px",
     narrow: "end",
-    cell: (it) => bytes(it.bytes),
+    cell: (entry) => formatBytes(entry.bytes),
   },
-  { name: "revision", title: "Revision", isNumber: true, width: "90px", cell: (it) => it.revision },
+  {
+    name: "revision",
+    title: "Revision",
+    isNumber: true,
+    width: "90px",
+    cell: (entry) => entry.revision,
+  },
   {
     name: "ttl",
     title: "TTL",
     isNumber: true,
     width: "70px",
-    cell: (it) => (it.ttl === undefined ? "–" : span(it.ttl)),
+    cell: (entry) => (entry.ttl === undefined ? "–" : formatDuration(entry.ttl)),
   },
 ];
 
@@ -54,25 +60,25 @@ export function KeyList({ parameters, selected, hasReplica }: Props): VNode {
   const { q: prefix = "", after = "" } = parameters;
   const internal = showsInternal();
   const source = useMemo(
-    () => new Source((stop) => api.keys({ prefix, after, internal }, stop)),
+    () => new Source((signal) => api.keys({ prefix, after, internal }, signal)),
     [prefix, after, internal],
   );
   const { value: page, error } = useData(source);
   const isLive = hasReplica && (page?.total ?? 0) <= REFRESH_KEYS_MAX;
   const refresh = (): void => {
-    if (!document.hidden) void source.foresee();
+    if (!document.hidden) void source.prefetch();
   };
   useEffect(() => {
     const timer = isLive ? setInterval(refresh, REFRESH_MS) : undefined;
     return () => clearInterval(timer);
   }, [source, isLive]);
-  const pageAfter = (key?: string): string => to("store", [], { ...parameters, after: key });
+  const pageAfter = (key?: string): string => pageUrl("store", [], { ...parameters, after: key });
   return (
     <div class="part all">
       <Filter
         value={prefix}
         placeholder="Key prefix"
-        onChange={(q) => change({ q, after: undefined })}
+        onChange={(q) => setParameters({ q, after: undefined })}
       >
         <InternalSwitch />
       </Filter>
@@ -82,18 +88,18 @@ export function KeyList({ parameters, selected, hasReplica }: Props): VNode {
         rows={page && !error ? page.keys : []}
         keyOf={keyOf}
         selected={selected}
-        hrefOf={(it) => to("store", [it.key], parameters)}
+        hrefOf={(entry) => pageUrl("store", [entry.key], parameters)}
         empty={
           error ? (
-            <Empty kind="failed" says={error.message} retry={refresh} />
+            <EmptyState kind="failed" message={error.message} retry={refresh} />
           ) : !page ? (
-            <Empty kind="loading" says="Keys are loading" />
+            <EmptyState kind="loading" message="Keys are loading" />
           ) : prefix || after ? (
-            <Empty kind="filtered" says="No key matches." />
+            <EmptyState kind="filtered" message="No key matches." />
           ) : (
-            <Empty
+            <EmptyState
               kind="none"
-              says="No keys yet. This sets one:"
+              message="No keys yet. This sets one:"
               command="spinglass kv set greeting hello"
             />
           )
@@ -102,7 +108,7 @@ export function KeyList({ parameters, selected, hasReplica }: Props): VNode {
       {page && (
         <p class="paging">
           <span class="second grow">
-            {count(page.keys.length)} of {several(page.total, "key")}
+            {formatCount(page.keys.length)} of {pluralise(page.total, "key")}
           </span>
           {!isLive && (
             <button type="button" class="button" onClick={refresh}>

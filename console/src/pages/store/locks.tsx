@@ -3,20 +3,20 @@
 import type { VNode } from "preact";
 import type { Lock } from "../../answers";
 import { api } from "../../api";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import { showsInternal } from "../../components/internal";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
-import { useAnswer } from "../../data";
+import { useQuery } from "../../data";
 import { useMembers, type KnownMember } from "../../fleet/members";
 import { displayName, isInternal } from "../../fleet/names";
-import { toMachine } from "../../router";
+import { machineUrl } from "../../router";
 
 interface Row extends Lock {
   machine: KnownMember | undefined;
 }
 
-const keyOf = (it: Row): string => it.name;
+const keyOf = (row: Row): string => row.name;
 const COLUMNS: readonly Column<Row>[] = [
   { name: "lock", title: "Lock", narrow: "first", cell: keyOf },
   {
@@ -25,33 +25,33 @@ const COLUMNS: readonly Column<Row>[] = [
     narrow: "below",
     cell: ({ holder, machine }) => (
       <span title={holder}>
-        {machine ? <a href={toMachine(machine)}>{displayName(machine)}</a> : holder.slice(0, 8)}
+        {machine ? <a href={machineUrl(machine)}>{displayName(machine)}</a> : holder.slice(0, 8)}
       </span>
     ),
   },
-  { name: "fence", title: "Fence", isNumber: true, width: "80px", cell: (it) => it.fence },
-  { name: "waiting", title: "Waiting", isNumber: true, width: "80px", cell: (it) => it.waiting },
+  { name: "fence", title: "Fence", isNumber: true, width: "80px", cell: (row) => row.fence },
+  { name: "waiting", title: "Waiting", isNumber: true, width: "80px", cell: (row) => row.waiting },
 ];
 
 export function Locks(): VNode {
-  const { value, error } = useAnswer(api.locks, [], { everyMs: 3000 });
+  const { value, error } = useQuery(api.locks, [], { intervalMs: 3000 });
   const locks =
-    value && !error ? value.filter((it) => showsInternal() || !isInternal(it.name)) : [];
-  const find = useMembers(locks.map((it) => it.holder));
+    value && !error ? value.filter((lock) => showsInternal() || !isInternal(lock.name)) : [];
+  const find = useMembers(locks.map((lock) => lock.holder));
   return (
     <Panel title="Locks">
       <Table
         label="Locks"
         columns={COLUMNS}
-        rows={locks.map((it) => ({ ...it, machine: find(it.holder) }))}
+        rows={locks.map((lock) => ({ ...lock, machine: find(lock.holder) }))}
         keyOf={keyOf}
         empty={
           error ? (
-            <Empty kind="failed" says={error.message} />
+            <EmptyState kind="failed" message={error.message} />
           ) : value ? (
-            <Empty kind="none" says="No lock is held." />
+            <EmptyState kind="none" message="No lock is held." />
           ) : (
-            <Empty kind="loading" says="Locks are loading" />
+            <EmptyState kind="loading" message="Locks are loading" />
           )
         }
       />

@@ -1,22 +1,22 @@
 // The value of one key, as text or in hex.
 
 import type { VNode } from "preact";
-import { api, addressOf, keyPath } from "../../api";
-import { Empty } from "../../components/empty";
+import { api, apiUrl, keyPath } from "../../api";
+import { EmptyState } from "../../components/empty";
 import { Panel } from "../../components/panel";
-import { useAnswer } from "../../data";
-import { bytes } from "../../units";
+import { useQuery } from "../../data";
+import { formatBytes } from "../../units";
 
-/** Longer values are cut; the download has all of them. */
-const SHOWN_BYTES = 16_384;
+/** Longer values are truncated; the download is complete. */
+const PREVIEW_BYTES = 16_384;
 
 function decode(buffer: ArrayBuffer): { text: string; size: number; isBinary: boolean } {
   const size = buffer.byteLength;
-  const start = new Uint8Array(buffer).subarray(0, SHOWN_BYTES);
+  const start = new Uint8Array(buffer).subarray(0, PREVIEW_BYTES);
   try {
     // Streaming accepts a character that is cut at the end.
     const text = new TextDecoder("utf-8", { fatal: true }).decode(start, {
-      stream: size > SHOWN_BYTES,
+      stream: size > PREVIEW_BYTES,
     });
     if (!text.includes("\0")) return { text, size, isBinary: false };
   } catch {
@@ -27,9 +27,11 @@ function decode(buffer: ArrayBuffer): { text: string; size: number; isBinary: bo
 }
 
 export function Value({ name, onClose }: { name: string; onClose: () => void }): VNode {
-  const { value, error } = useAnswer(async (stop) => decode(await api.value(name, stop)), [name], {
-    everyMs: 5000,
-  });
+  const { value, error } = useQuery(
+    async (signal) => decode(await api.value(name, signal)),
+    [name],
+    { intervalMs: 5000 },
+  );
   return (
     <Panel
       title={name}
@@ -41,9 +43,9 @@ export function Value({ name, onClose }: { name: string; onClose: () => void }):
       }
     >
       {error ? (
-        <Empty kind="failed" says={error.message} />
+        <EmptyState kind="failed" message={error.message} />
       ) : !value ? (
-        <Empty kind="loading" says="The value is loading" />
+        <EmptyState kind="loading" message="The value is loading" />
       ) : (
         <div class="part">
           <pre tabIndex={0} role="group" aria-label="Value">
@@ -51,10 +53,10 @@ export function Value({ name, onClose }: { name: string; onClose: () => void }):
           </pre>
           <p class="paging">
             <span class="second grow">
-              {value.isBinary ? "Binary" : "Text"}, {bytes(value.size)}
-              {value.size > SHOWN_BYTES && `; the first ${bytes(SHOWN_BYTES)} are shown`}
+              {value.isBinary ? "Binary" : "Text"}, {formatBytes(value.size)}
+              {value.size > PREVIEW_BYTES && `; the first ${formatBytes(PREVIEW_BYTES)} are shown`}
             </span>
-            <a class="button" href={addressOf(keyPath(name))} download={name}>
+            <a class="button" href={apiUrl(keyPath(name))} download={name}>
               Download
             </a>
           </p>

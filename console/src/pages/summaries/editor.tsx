@@ -1,55 +1,55 @@
-// A function as one writes it: its result on the current rows and its cost follow each change.
+// The summary function editor, with a live preview of result and cost.
 
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Explained, Summary } from "../../answers";
+import type { ExplainResponse, Summary } from "../../answers";
 import { api } from "../../api";
 import { CopyButton } from "../../components/command";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import { Meter } from "../../components/meter";
 import { Panel } from "../../components/panel";
-import { useAnswer } from "../../data";
-import { change } from "../../router";
-import { count, several } from "../../units";
-import { origin } from "./functions";
-import { Question } from "./question";
+import { useQuery } from "../../data";
+import { setParameters } from "../../router";
+import { formatCount, pluralise } from "../../units";
+import { describeOrigin } from "./functions";
+import { ConfirmDialog } from "./question";
 import { Values } from "./values";
 
-/** The text of a new function. Rows of machines and of zones have its input. */
-const FIRST = "SELECT SUM(nmembers) AS machines FROM zone";
-/** A pause in typing, after which the function is tried. */
-const PAUSE_MS = 250;
+/** The template for a new function. Its input exists in both machine and zone rows. */
+const DEFAULT_SQL = "SELECT SUM(nmembers) AS machines FROM zone";
+/** The delay between the last keystroke and updating the preview. */
+const DEBOUNCE_MS = 250;
 
 interface Props {
   zone: string;
   /** Whether the zone's rows are machines. */
   isRegion: boolean;
-  /** The function to begin with; undefined for a new one. */
+  /** The function to edit; undefined for a new one. */
   summary: Summary | undefined;
-  /** A text from the address, which is not installed yet. */
+  /** Draft SQL from the URL, not installed yet. */
   draft: string | undefined;
   onInstall: (name: string, sql: string) => void;
   onRemove: (summary: Summary) => void;
 }
 
 export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: Props): VNode {
-  const begin = summary?.sql ?? FIRST;
-  const [sql, setSql] = useState(draft ?? begin);
-  const [tried, setTried] = useState(sql);
+  const initialSql = summary?.sql ?? DEFAULT_SQL;
+  const [sql, setSql] = useState(draft ?? initialSql);
+  const [previewSql, setPreviewSql] = useState(sql);
   const [name, setName] = useState(summary?.name ?? "");
-  const [isAsking, ask] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   useEffect(() => {
-    if (sql === tried) return;
+    if (sql === previewSql) return;
     const timer = setTimeout(() => {
-      setTried(sql);
-      change({ sql: sql === begin ? undefined : sql });
-    }, PAUSE_MS);
+      setPreviewSql(sql);
+      setParameters({ sql: sql === initialSql ? undefined : sql });
+    }, DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [sql]);
   return (
     <Panel
       title={summary?.name ?? "New function"}
-      actions={summary && <span class="second">{origin(summary)}</span>}
+      actions={summary && <span class="second">{describeOrigin(summary)}</span>}
     >
       <form
         class="inside"
@@ -82,7 +82,7 @@ export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: 
             onInput={(event) => setSql(event.currentTarget.value)}
           />
         </label>
-        <Trial zone={zone} isRegion={isRegion} sql={tried} />
+        <Preview zone={zone} isRegion={isRegion} sql={previewSql} />
         {summary?.zone === null && (
           <p class="second">
             It is built in. Agents find each other by its values, so a function that replaces it has
@@ -94,78 +94,80 @@ export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: 
             {zone === "/" ? "Install everywhere" : `Install in ${zone} and below`}
           </button>
           {summary && summary.zone !== null && (
-            <button type="button" class="button" onClick={() => ask(true)}>
+            <button type="button" class="button" onClick={() => setConfirming(true)}>
               Remove…
             </button>
           )}
-          {name !== "" && <CopyButton text={command(name, sql, zone)} says="Copy as command" />}
+          {name !== "" && <CopyButton text={command(name, sql, zone)} label="Copy as command" />}
         </p>
       </form>
-      {isAsking && summary && (
-        <Question
+      {isConfirming && summary && (
+        <ConfirmDialog
           title={`Remove ${summary.name}?`}
-          yes="Remove it"
-          no="Keep it"
-          onNo={() => ask(false)}
-          onYes={() => {
-            ask(false);
+          confirmLabel="Remove it"
+          cancelLabel="Keep it"
+          onCancel={() => setConfirming(false)}
+          onConfirm={() => {
+            setConfirming(false);
             onRemove(summary);
           }}
         >
           {summary.zone === "/" ? "All zones" : `${summary.zone ?? ""} and the zones below it`} lose
           its values.
-        </Question>
+        </ConfirmDialog>
       )}
     </Panel>
   );
 }
 
-/** Writes the command that installs a function. */
+/** Builds the command that installs a function. */
 function command(name: string, sql: string, zone: string): string {
   const quoted = `'${sql.replaceAll("'", String.raw`'\''`)}'`;
   return `spinglass summary install ${name} ${quoted}${zone === "/" ? "" : ` --zone ${zone}`}`;
 }
 
-/** The function's result and cost. While a text is wrong, those of the last good one stay. */
-function Trial({ zone, isRegion, sql }: { zone: string; isRegion: boolean; sql: string }): VNode {
-  const { value, error } = useAnswer((stop) => api.explain(zone, sql, stop), [zone, sql], {
-    on: ["table"],
-    leastMs: 5000,
+/** The function's result and cost. Keeps the last valid result while the SQL is invalid. */
+function Preview({ zone, isRegion, sql }: { zone: string; isRegion: boolean; sql: string }): VNode {
+  const { value, error } = useQuery((signal) => api.explain(zone, sql, signal), [zone, sql], {
+    events: ["table"],
+    throttleMs: 5000,
   });
-  const last = useRef<Explained | undefined>(undefined);
+  const last = useRef<ExplainResponse | undefined>(undefined);
   if (value) last.current = value;
-  const { current: told } = last;
+  const { current: result } = last;
   return (
     <div class="trial">
       <p role="status" class="bad">
         {error?.message}
       </p>
-      {told ? (
+      {result ? (
         <>
           <h3>
-            {error ? "Before, on" : "On"} the {several(told.rows, isRegion ? "machine" : "zone")}
+            {error ? "Before, on" : "On"} the{" "}
+            {pluralise(result.rows, isRegion ? "machine" : "zone")}
             {zone === "/" ? " at the top" : ` of ${zone}`}
           </h3>
-          <Values names={told.outputs} values={told.yields} />
-          {!isRegion && told.outputs.every((it) => (told.yields[it] ?? null) === null) && (
-            <p class="second">
-              These zones do not have its inputs yet. Once it is installed, each zone gets a value
-              from those below it.
-            </p>
-          )}
-          {told.errors.map((it) => (
-            <p key={it} class="bad">
-              {it}
+          <Values names={result.outputs} values={result.yields} />
+          {!isRegion
+            && result.outputs.every((output) => (result.yields[output] ?? null) === null) && (
+              <p class="second">
+                These zones do not have its inputs yet. Once it is installed, each zone gets a value
+                from those below it.
+              </p>
+            )}
+          {result.errors.map((item) => (
+            <p key={item} class="bad">
+              {item}
             </p>
           ))}
           <h3>Cost</h3>
           <dl class="cost">
-            <Cost title="Steps" value={told.steps} max={told.steps_max} />
-            <Cost title="Bytes" value={told.bytes} max={told.bytes_max} />
+            <Cost title="Steps" value={result.steps} max={result.steps_max} />
+            <Cost title="Bytes" value={result.bytes} max={result.bytes_max} />
           </dl>
         </>
       ) : (
-        !error && <Empty kind="loading" says="The result is loading" />
+        !error && <EmptyState kind="loading" message="The result is loading" />
       )}
     </div>
   );
@@ -178,7 +180,7 @@ function Cost({ title, value, max }: { title: string; value: number; max: number
       <dd>
         <Meter value={value} max={max} />
         <span>
-          {count(value)} of {count(max)}
+          {formatCount(value)} of {formatCount(max)}
         </span>
       </dd>
     </div>

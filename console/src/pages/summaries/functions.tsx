@@ -1,71 +1,74 @@
-// The functions in force in a zone, and what the zone's row has from each.
+// A zone's active summary functions and their values.
 
 import type { VNode } from "preact";
-import type { Summary, ZoneAnswer } from "../../answers";
-import { api, Problem } from "../../api";
+import type { Summary, ZoneResponse } from "../../answers";
+import { api, ApiError } from "../../api";
 import { Source } from "../../data";
 import { moveFocus } from "../../keys";
-import { span } from "../../units";
+import { formatDuration } from "../../units";
 import { Values } from "./values";
 
-/** A function with the names of the attributes that it gives. */
-export interface InForce extends Summary {
+/** A function with the names of its output attributes. */
+export interface ActiveFunction extends Summary {
   outputs: string[];
 }
 
 /** The functions of a zone. Agents evaluate at most 64. */
-export function functionsIn(zone: string): Source<InForce[]> {
-  let known: InForce[] = [];
-  const outputsOf = async (sql: string, stop: AbortSignal): Promise<string[]> => {
-    const before = known.find((it) => it.sql === sql);
-    if (before) return before.outputs;
+export function functionsIn(zone: string): Source<ActiveFunction[]> {
+  let cache: ActiveFunction[] = [];
+  const outputsOf = async (sql: string, signal: AbortSignal): Promise<string[]> => {
+    const cached = cache.find((summary) => summary.sql === sql);
+    if (cached) return cached.outputs;
     try {
-      return (await api.explain(zone, sql, stop)).outputs;
+      return (await api.explain(zone, sql, signal)).outputs;
     } catch (error) {
-      if (error instanceof Problem) return [];
+      if (error instanceof ApiError) return [];
       throw error;
     }
   };
-  const load = async (stop: AbortSignal): Promise<InForce[]> => {
-    const all = await api.summaries(zone, stop);
-    known = await Promise.all(
-      all.map(async (it) => ({ ...it, outputs: await outputsOf(it.sql, stop) })),
+  const load = async (signal: AbortSignal): Promise<ActiveFunction[]> => {
+    const all = await api.summaries(zone, signal);
+    cache = await Promise.all(
+      all.map(async (summary) => ({ ...summary, outputs: await outputsOf(summary.sql, signal) })),
     );
-    return known;
+    return cache;
   };
-  return new Source(load, { everyMs: 30_000 });
+  return new Source(load, { intervalMs: 30_000 });
 }
 
-/** Says where a function comes from, and for how long. */
-export function origin({ zone, seconds_left: left }: Summary): string {
+/** Describes where a function is installed, and when it expires. */
+export function describeOrigin({ zone, seconds_left: left }: Summary): string {
   if (zone === null) return "built in";
-  return `from ${zone}${left === null ? "" : `, ends in ${span(left)}`}`;
+  return `from ${zone}${left === null ? "" : `, ends in ${formatDuration(left)}`}`;
 }
 
 interface Props {
-  functions: readonly InForce[];
-  /** The zone, as soon as it is known. */
-  told: ZoneAnswer | undefined;
+  functions: readonly ActiveFunction[];
+  /** The zone, once loaded. */
+  zoneData: ZoneResponse | undefined;
   hrefOf: (name: string) => string;
-  /** The name of the open one. */
+  /** The name of the selected function. */
   open: string | undefined;
 }
 
-export function Functions({ functions, told, hrefOf, open }: Props): VNode {
+export function Functions({ functions, zoneData, hrefOf, open }: Props): VNode {
   return (
     <ul onKeyDown={(event) => moveFocus(event, "a")}>
-      {functions.map((it) => (
-        <li key={it.name} class={it.name === open ? "open" : ""}>
-          <a href={hrefOf(it.name)} {...(it.name === open && { "aria-current": "true" as const })}>
-            {it.name}
+      {functions.map((summary) => (
+        <li key={summary.name} class={summary.name === open ? "open" : ""}>
+          <a
+            href={hrefOf(summary.name)}
+            {...(summary.name === open && { "aria-current": "true" as const })}
+          >
+            {summary.name}
           </a>
-          <span class="second">{origin(it)}</span>
-          {told && <Values names={it.outputs} values={told.summary} />}
-          {told?.errors
-            .filter((error) => error.startsWith(`${it.name}: `))
+          <span class="second">{describeOrigin(summary)}</span>
+          {zoneData && <Values names={summary.outputs} values={zoneData.summary} />}
+          {zoneData?.errors
+            .filter((error) => error.startsWith(`${summary.name}: `))
             .map((error) => (
               <p key={error} class="bad">
-                {error.slice(it.name.length + 2)}
+                {error.slice(summary.name.length + 2)}
               </p>
             ))}
         </li>

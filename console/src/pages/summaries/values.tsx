@@ -1,14 +1,14 @@
-// The values that a function gives.
+// A summary function's output values.
 
 import type { VNode } from "preact";
 import type { Attributes, Json } from "../../answers";
-import { bytes, percent, shown } from "../../units";
+import { formatBytes, formatPercent, formatValue } from "../../units";
 
-/** Writes the usual attributes of machines and zones in their units. */
-function says(name: string, value: Json): string {
-  if (typeof value !== "number") return shown(value);
-  if (/(^|_)memory$/.test(name)) return bytes(value);
-  return /(^|_)memory_used$/.test(name) ? percent(value) : shown(value);
+/** Formats well-known attributes with their units. */
+function formatOutput(name: string, value: Json): string {
+  if (typeof value !== "number") return formatValue(value);
+  if (/(^|_)memory$/.test(name)) return formatBytes(value);
+  return /(^|_)memory_used$/.test(name) ? formatPercent(value) : formatValue(value);
 }
 
 export function Values({
@@ -27,7 +27,7 @@ export function Values({
           <div key={name}>
             <dt>{name}</dt>
             <dd class={value === null ? "soft" : ""}>
-              {value === null ? "no value" : says(name, value)}
+              {value === null ? "no value" : formatOutput(name, value)}
             </dd>
           </div>
         );

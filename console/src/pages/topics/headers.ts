@@ -1,28 +1,28 @@
-// Headers of a message as people type them: `price=12.5 symbol=IBM note="two words"`.
+// Parses message headers: `price=12.5 symbol=IBM note="two words"`.
 
 import type { Json } from "../../answers";
 
 const HEADER = /\s*([\w.]{1,63})=("(?:[^"\\]|\\.)*"|[^\s"]*)(?=\s|$)/y;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
-/** Numbers and truth values are such only without quotes. */
-function valueOf(typed: string): Json {
-  if (typed === "true" || typed === "false") return typed === "true";
-  if (NUMBER.test(typed)) return Number(typed);
-  return typed.startsWith('"') ? typed.slice(1, -1).replace(/\\(.)/g, "$1") : typed;
+/** Quoted numbers and booleans stay strings. */
+function parseValue(input: string): Json {
+  if (input === "true" || input === "false") return input === "true";
+  if (NUMBER.test(input)) return Number(input);
+  return input.startsWith('"') ? input.slice(1, -1).replace(/\\(.)/g, "$1") : input;
 }
 
-/** Fails with a text that says what can't be read. */
-export function headersOf(typed: string): Record<string, Json> {
-  const text = typed.trim();
-  const found: Record<string, Json> = {};
+/** Throws an error that quotes the invalid part. */
+export function parseHeaders(input: string): Record<string, Json> {
+  const text = input.trim();
+  const headers: Record<string, Json> = {};
   HEADER.lastIndex = 0;
   while (HEADER.lastIndex < text.length) {
-    const at = HEADER.lastIndex;
+    const offset = HEADER.lastIndex;
     const [, name, value] = HEADER.exec(text) ?? [];
     if (name === undefined || value === undefined)
-      throw new Error(`Headers are written as name=value, not as ${text.slice(at).trim()}`);
-    found[name] = valueOf(value);
+      throw new Error(`Headers are written as name=value, not as ${text.slice(offset).trim()}`);
+    headers[name] = parseValue(value);
   }
-  return found;
+  return headers;
 }

@@ -1,21 +1,21 @@
 // The messages of a topic, the newest first, and who publishes them.
 
 import { displayName } from "../../fleet/names";
-import { exactTime } from "../../formats";
+import { exactTimeFormat } from "../../formats";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { Empty } from "../../components/empty";
-import { StateMark } from "../../components/mark";
-import { useTyped } from "../../components/typed";
-import { toMachine } from "../../router";
-import { clock, count, fullTime, several, shown } from "../../units";
-import { Messages, type Line } from "./messages";
+import { EmptyState } from "../../components/empty";
+import { StatusIcon } from "../../components/mark";
+import { useDebouncedInput } from "../../components/typed";
+import { machineUrl } from "../../router";
+import { formatClock, formatCount, formatDateTime, pluralise, formatValue } from "../../units";
+import { MessageStream, type Line } from "./messages";
 import { useMembers, type KnownMember } from "../../fleet/members";
 
-/** A pause in typing, after which the condition applies. */
-const PAUSE_MS = 400;
-/** Publishers that are named. */
-const NAMED_MAX = 8;
+/** The delay between the last keystroke and applying the condition. */
+const DEBOUNCE_MS = 400;
+/** Maximum number of publishers listed by name. */
+const PUBLISHERS_MAX = 8;
 
 interface Props {
   topic: string;
@@ -26,35 +26,37 @@ interface Props {
   onWhere: (where: string) => void;
 }
 
-export function Live({ topic, isPattern, where, onWhere }: Props): VNode {
-  const messages = useMemo(() => new Messages(topic), [topic]);
+export function LiveMessages({ topic, isPattern, where, onWhere }: Props): VNode {
+  const messages = useMemo(() => new MessageStream(topic), [topic]);
   useEffect(() => () => messages.close(), [messages]);
-  useEffect(() => messages.listen(where), [messages, where]);
-  /** What was there when the user stopped the list. */
-  const [held, setHeld] = useState<readonly Line[]>();
-  useEffect(() => setHeld(undefined), [where]);
+  useEffect(() => messages.subscribe(where), [messages, where]);
+  /** A snapshot of the lines while the list is paused. */
+  const [frozenLines, setFrozenLines] = useState<readonly Line[]>();
+  useEffect(() => setFrozenLines(undefined), [where]);
   const { value: lines } = messages.lines;
   const { value: senders } = messages.senders;
   const { value: since } = messages.since;
   const find = useMembers([...senders.keys()]);
-  const newest = held?.[0]?.id ?? 0;
-  const waiting = held ? lines.filter((it) => it.id > newest && it.message).length : 0;
+  const newest = frozenLines?.[0]?.id ?? 0;
+  const newCount = frozenLines
+    ? lines.filter((line) => line.id > newest && line.message).length
+    : 0;
   return (
     <section class="live" aria-label="Live">
       <header>
         <h3>Live</h3>
-        <Where value={where} fault={messages.fault.value} onChange={onWhere} />
+        <HeaderFilter value={where} error={messages.error.value} onChange={onWhere} />
         <button
           type="button"
           class="button"
-          disabled={!held && !lines.length}
-          onClick={() => setHeld(held ? undefined : lines)}
+          disabled={!frozenLines && !lines.length}
+          onClick={() => setFrozenLines(frozenLines ? undefined : lines)}
         >
-          {held ? `Go on${waiting ? `: ${count(waiting)} new` : ""}` : "Pause"}
+          {frozenLines ? `Go on${newCount ? `: ${formatCount(newCount)} new` : ""}` : "Pause"}
         </button>
       </header>
       <Publishers senders={senders} find={find} />
-      {/* Read aloud, a busy topic would drown all else. */}
+      {/* Not announced: a busy topic would overwhelm a screen reader. */}
       <div
         class="messages"
         role="log"
@@ -63,16 +65,16 @@ export function Live({ topic, isPattern, where, onWhere }: Props): VNode {
         tabIndex={0}
       >
         <ol>
-          {(held ?? lines).map((line) => (
+          {(frozenLines ?? lines).map((line) => (
             <Entry key={line.id} line={line} isPattern={isPattern} find={find} />
           ))}
         </ol>
         {!lines.length && (
-          <Empty
+          <EmptyState
             kind={since ? "none" : "loading"}
-            says={
+            message={
               since
-                ? `No message ${where && "with such headers "}since ${clock(since)}.`
+                ? `No message ${where && "with such headers "}since ${formatClock(since)}.`
                 : "Connecting"
             }
           />
@@ -82,16 +84,16 @@ export function Live({ topic, isPattern, where, onWhere }: Props): VNode {
   );
 }
 
-function Where({
+function HeaderFilter({
   value,
-  fault,
+  error,
   onChange,
 }: {
   value: string;
-  fault: string | undefined;
+  error: string | undefined;
   onChange: (where: string) => void;
 }): VNode {
-  const [typed, setTyped] = useTyped(value, onChange, PAUSE_MS);
+  const [input, setInput] = useDebouncedInput(value, onChange, DEBOUNCE_MS);
   return (
     <div class="where">
       <input
@@ -99,26 +101,26 @@ function Where({
         class="field"
         aria-label="Only with headers"
         placeholder="Headers, such as price > 10"
-        value={typed}
+        value={input}
         spellcheck={false}
         autocomplete="off"
-        aria-invalid={fault !== undefined}
+        aria-invalid={error !== undefined}
         aria-describedby="where-fault"
-        onInput={(event) => setTyped(event.currentTarget.value)}
+        onInput={(event) => setInput(event.currentTarget.value)}
       />
       <p id="where-fault" role="status" class="bad">
-        {fault}
+        {error}
       </p>
     </div>
   );
 }
 
-type Find = (id: string) => KnownMember | undefined;
+type MemberLookup = (id: string) => KnownMember | undefined;
 
 /** An agent with a link, or the beginning of its id. */
 function Agent({ id, publisher }: { id: string; publisher: KnownMember | undefined }): VNode {
   return publisher ? (
-    <a href={toMachine(publisher)}>{displayName(publisher)}</a>
+    <a href={machineUrl(publisher)}>{displayName(publisher)}</a>
   ) : (
     <span title={id}>{id.slice(0, 8)}</span>
   );
@@ -129,64 +131,77 @@ function Publishers({
   find,
 }: {
   senders: ReadonlyMap<string, number>;
-  find: Find;
+  find: MemberLookup;
 }): VNode | null {
   if (!senders.size) return null;
-  // In the order in which they were heard, so that none moves.
-  const named = [...senders].slice(0, NAMED_MAX);
+  // In order of first message, so that the list is stable.
+  const named = [...senders].slice(0, PUBLISHERS_MAX);
   const more = senders.size - named.length;
   return (
     <p class="publishers">
       Published by{" "}
-      {named.map(([id, messages], at) => (
+      {named.map(([id, messages], index) => (
         <span key={id}>
-          {at > 0 && ", "}
-          <Agent id={id} publisher={find(id)} /> <span class="second">{count(messages)}</span>
+          {index > 0 && ", "}
+          <Agent id={id} publisher={find(id)} /> <span class="second">{formatCount(messages)}</span>
         </span>
       ))}
-      {more > 0 && ` and ${several(more, "other")}`}
+      {more > 0 && ` and ${pluralise(more, "other")}`}
     </p>
   );
 }
 
-function Entry({ line, isPattern, find }: { line: Line; isPattern: boolean; find: Find }): VNode {
+function Entry({
+  line,
+  isPattern,
+  find,
+}: {
+  line: Line;
+  isPattern: boolean;
+  find: MemberLookup;
+}): VNode {
   const publisher = line.message && find(line.message.from);
-  // Lines do not change, and there are many: a line that is the same is not drawn again.
-  return useMemo(() => drawn(line, isPattern, publisher), [line, publisher?.name, publisher?.zone]);
+  // Lines are immutable and numerous, so they are memoised.
+  return useMemo(
+    () => renderLine(line, isPattern, publisher),
+    [line, publisher?.name, publisher?.zone],
+  );
 }
 
-function drawn(
-  { at, message, says }: Line,
+function renderLine(
+  { at, message, notice }: Line,
   isPattern: boolean,
   publisher: KnownMember | undefined,
 ): VNode {
-  const when = (
-    <time dateTime={at.toISOString()} title={`Came ${fullTime(at)}`}>
-      {exactTime().format(at)}
+  const timestamp = (
+    <time dateTime={at.toISOString()} title={`Came ${formatDateTime(at)}`}>
+      {exactTimeFormat().format(at)}
     </time>
   );
   if (!message)
     return (
       <li class="missing">
-        {when}
-        <StateMark kind="doubtful" />
-        <span>{says}</span>
+        {timestamp}
+        <StatusIcon kind="doubtful" />
+        <span>{notice}</span>
       </li>
     );
-  const { from, topic, text, isHex, more, headers } = message;
-  const told = Object.entries(headers).map(([name, value]) => `${name}=${shown(value)}`);
+  const { from, topic, text, isHex, omitted, headers } = message;
+  const headerPairs = Object.entries(headers).map(
+    ([name, value]) => `${name}=${formatValue(value)}`,
+  );
   return (
     <li>
-      {when}
+      {timestamp}
       <span class="cut">
         <Agent id={from} publisher={publisher} />
       </span>
       <div>
         {isPattern && <p class="second">{topic ?? "a topic without a known name"}</p>}
         <code>{text}</code>
-        {more > 0 && <span class="second"> … and {several(more, "more character")}</span>}
+        {omitted > 0 && <span class="second"> … and {pluralise(omitted, "more character")}</span>}
         {isHex && <p class="second">Bytes, in hex</p>}
-        {told.length > 0 && <p class="second">{told.join(", ")}</p>}
+        {headerPairs.length > 0 && <p class="second">{headerPairs.join(", ")}</p>}
       </div>
     </li>
   );

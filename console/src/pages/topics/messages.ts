@@ -1,23 +1,23 @@
-// The messages of a topic as they come.
+// A topic's live message stream.
 
 import { signal } from "@preact/signals";
 import type { Attributes, Message } from "../../answers";
-import { messagesOf } from "../../api";
+import { messageStreamUrl } from "../../api";
 
-/** Older lines are forgotten. */
-const KEPT = 500;
-/** Characters of a message that are kept. */
+/** Older lines are dropped. */
+const LINES_MAX = 500;
+/** Messages are truncated to this many characters. */
 const TEXT_MAX = 4000;
-/** Publishers whose messages are counted. */
+/** Maximum number of publishers tracked. */
 const SENDERS_MAX = 1000;
-/** Lines appear together after this time, since there may be thousands a second. */
-const PACE_MS = 100;
-const AGAIN_MS = 2000;
+/** Updates are batched at this interval, since there may be thousands per second. */
+const FLUSH_MS = 100;
+const RETRY_MS = 2000;
 
 export interface Line {
   id: number;
   at: Date;
-  /** A message; without one the line tells of messages that are missing. */
+  /** Absent if the line reports missed messages. */
   message?: {
     from: string;
     topic: string | null;
@@ -25,143 +25,143 @@ export interface Line {
     /** Whether the text is the beginning of the message's bytes in hex. */
     isHex: boolean;
     /** The number of characters that are left out. */
-    more: number;
+    omitted: number;
     headers: Attributes;
   };
   /** Why messages are missing. */
-  says?: string;
+  notice?: string;
 }
 
 function lineOf({ from, topic, text, hex = "", headers }: Message): Omit<Line, "id" | "at"> {
-  const whole = text ?? hex;
+  const payload = text ?? hex;
   return {
     message: {
       from,
       topic,
       headers,
-      text: whole.slice(0, TEXT_MAX),
+      text: payload.slice(0, TEXT_MAX),
       isHex: text === undefined,
-      more: Math.max(0, whole.length - TEXT_MAX),
+      omitted: Math.max(0, payload.length - TEXT_MAX),
     },
   };
 }
 
-/** Asks why the agent refuses a stream: the browser tells only that it does. */
-async function refusal(address: string): Promise<string | undefined> {
-  const stop = new AbortController();
+/** Fetches the reason why a stream was rejected, which EventSource does not expose. */
+async function fetchStreamError(url: string): Promise<string | undefined> {
+  const controller = new AbortController();
   try {
-    const answer = await fetch(address, { signal: stop.signal });
-    if (answer.ok || answer.status === 502) return undefined;
-    const { detail } = (await answer.json()) as { detail?: string };
-    return detail ?? answer.statusText;
+    const response = await fetch(url, { signal: controller.signal });
+    if (response.ok || response.status === 502) return undefined;
+    const { detail } = (await response.json()) as { detail?: string };
+    return detail ?? response.statusText;
   } catch {
-    // It does not answer, which the whole page tells.
+    // The agent is unreachable, which a global banner reports.
     return undefined;
   } finally {
-    stop.abort();
+    controller.abort();
   }
 }
 
-/** Listens to a topic, or to all that a pattern matches, until it is closed. */
-export class Messages {
+/** Subscribes to a topic or pattern until closed. */
+export class MessageStream {
   /** The newest first. */
   readonly lines = signal<readonly Line[]>([]);
-  /** Messages so far, by the ids of their publishers. */
+  /** Message counts by publisher id. */
   readonly senders = signal<ReadonlyMap<string, number>>(new Map());
-  /** Since when messages come, if they do. */
+  /** When the stream connected; undefined while disconnected. */
   readonly since = signal<Date | undefined>(undefined);
-  /** Why the agent refuses the last condition. The messages of the one before go on. */
-  readonly fault = signal<string | undefined>(undefined);
+  /** Why the agent rejected the last condition. The previous stream stays open. */
+  readonly error = signal<string | undefined>(undefined);
 
-  private ids = 0;
-  /** What the signals do not have yet. */
-  private waiting: Line[] = [];
-  private counted = new Map<string, number>();
-  private pace: ReturnType<typeof setTimeout> | undefined;
-  private again: ReturnType<typeof setTimeout> | undefined;
+  private lastId = 0;
+  /** Updates not yet flushed to the signals. */
+  private pending: Line[] = [];
+  private senderCounts = new Map<string, number>();
+  private flushTimer: ReturnType<typeof setTimeout> | undefined;
+  private retryTimer: ReturnType<typeof setTimeout> | undefined;
   private stream: EventSource | undefined;
   /** A stream that the agent has not accepted yet. */
-  private next: EventSource | undefined;
+  private connecting: EventSource | undefined;
   private attempts = 0;
   private isClosed = false;
 
   constructor(private readonly topic: string) {}
 
   /** Shows only messages whose headers fulfil the condition; all if it is empty. */
-  listen(where: string): void {
+  subscribe(where: string): void {
     this.open(where, true);
   }
 
   close(): void {
     this.isClosed = true;
     this.stream?.close();
-    this.next?.close();
-    clearTimeout(this.again);
-    clearTimeout(this.pace);
+    this.connecting?.close();
+    clearTimeout(this.retryTimer);
+    clearTimeout(this.flushTimer);
   }
 
-  /** Begins anew, or goes on after a broken connection. */
+  /** Starts a new subscription, or resumes after a disconnect. */
   private open(where: string, isNew: boolean): void {
     this.attempts++;
-    this.next?.close();
-    clearTimeout(this.again);
-    // The messages that a topic keeps come with each request that asks for them.
-    const address = messagesOf(this.topic, { where, buffered: isNew });
-    const stream = (this.next = new EventSource(address));
+    this.connecting?.close();
+    clearTimeout(this.retryTimer);
+    // Request retained messages only once, or a reconnect would repeat them.
+    const url = messageStreamUrl(this.topic, { where, buffered: isNew });
+    const stream = (this.connecting = new EventSource(url));
     stream.onopen = () => {
       this.stream?.close();
       this.stream = stream;
-      this.next = undefined;
-      this.fault.value = undefined;
+      this.connecting = undefined;
+      this.error.value = undefined;
       this.since.value = new Date();
       if (!isNew) return;
-      this.waiting = [];
-      this.counted.clear();
+      this.pending = [];
+      this.senderCounts.clear();
       this.lines.value = [];
       this.senders.value = new Map();
     };
     stream.onmessage = ({ data }: MessageEvent<string>) => {
       const message = JSON.parse(data) as Message;
-      const before = this.counted.get(message.from);
-      if (before !== undefined || this.counted.size < SENDERS_MAX)
-        this.counted.set(message.from, (before ?? 0) + 1);
+      const count = this.senderCounts.get(message.from);
+      if (count !== undefined || this.senderCounts.size < SENDERS_MAX)
+        this.senderCounts.set(message.from, (count ?? 0) + 1);
       this.add(lineOf(message));
     };
     stream.addEventListener("missed", ({ data }: MessageEvent<string>) =>
-      this.add({ says: `${data} missed` }),
+      this.add({ notice: `${data} missed` }),
     );
-    // The browser would connect again by itself, and get all kept messages once more.
+    // Prevent the automatic reconnect, which would repeat the retained messages.
     stream.onerror = () => {
       stream.close();
       if (stream === this.stream) {
         this.stream = undefined;
         this.since.value = undefined;
-        this.add({ says: "The connection broke: messages may be missing" });
-        if (!this.next) void this.retry(where, false, address);
-      } else if (stream === this.next) void this.retry(where, isNew, address);
+        this.add({ notice: "The connection broke: messages may be missing" });
+        if (!this.connecting) void this.retry(where, false, url);
+      } else if (stream === this.connecting) void this.retry(where, isNew, url);
     };
   }
 
-  /** Connects again, unless the agent refuses the request. */
-  private async retry(where: string, isNew: boolean, address: string): Promise<void> {
+  /** Reconnects, unless the agent rejects the request. */
+  private async retry(where: string, isNew: boolean, url: string): Promise<void> {
     const { attempts } = this;
-    const reason = await refusal(address);
-    // Meanwhile another condition may have been asked for.
+    const reason = await fetchStreamError(url);
+    // The condition may have changed in the meantime.
     if (this.isClosed || this.attempts !== attempts) return;
-    this.next = undefined;
-    if (reason !== undefined) this.fault.value = reason;
-    else this.again = setTimeout(() => this.open(where, isNew), AGAIN_MS);
+    this.connecting = undefined;
+    if (reason !== undefined) this.error.value = reason;
+    else this.retryTimer = setTimeout(() => this.open(where, isNew), RETRY_MS);
   }
 
   private add(line: Omit<Line, "id" | "at">): void {
-    this.waiting.push({ id: ++this.ids, at: new Date(), ...line });
-    // Timers may wait for a minute while the page is out of sight.
-    if (this.waiting.length >= 2 * KEPT) this.waiting.splice(0, KEPT);
-    this.pace ??= setTimeout(() => {
-      this.pace = undefined;
-      this.lines.value = [...this.waiting.reverse(), ...this.lines.value].slice(0, KEPT);
-      this.waiting = [];
-      this.senders.value = new Map(this.counted);
-    }, PACE_MS);
+    this.pending.push({ id: ++this.lastId, at: new Date(), ...line });
+    // Timers may be throttled to once a minute while the page is hidden.
+    if (this.pending.length >= 2 * LINES_MAX) this.pending.splice(0, LINES_MAX);
+    this.flushTimer ??= setTimeout(() => {
+      this.flushTimer = undefined;
+      this.lines.value = [...this.pending.reverse(), ...this.lines.value].slice(0, LINES_MAX);
+      this.pending = [];
+      this.senders.value = new Map(this.senderCounts);
+    }, FLUSH_MS);
   }
 }

@@ -1,18 +1,18 @@
-// One topic: its rate, its messages as they come, and a form to publish.
+// The topic detail panel: rate, live messages and a publish form.
 
 import { agentName } from "../../fleet/names";
-import { exactTime } from "../../formats";
+import { exactTimeFormat } from "../../formats";
 import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
 import { Chart } from "../../components/chart";
 import { CopyButton } from "../../components/command";
-import { Empty } from "../../components/empty";
+import { EmptyState } from "../../components/empty";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
 import { agent } from "../../fleet/sources";
-import { change } from "../../router";
-import { clock } from "../../units";
-import { Live } from "./live";
+import { setParameters } from "../../router";
+import { formatClock } from "../../units";
+import { LiveMessages } from "./live";
 import { Publish } from "./publish";
 import { spanOf } from "./rates";
 
@@ -21,37 +21,38 @@ interface Props {
   /** Whether the name is only the hash of one that the agent does not know. */
   isHash: boolean;
   /** Messages per second at the agent. */
-  past: Samples | undefined;
+  history: Samples | undefined;
   where: string;
   onClose: () => void;
 }
 
 /** Whether it is a pattern, such as `grid/+/frequency` or `alarms/#`. */
-const isPattern = (name: string): boolean => name.split("/").some((it) => it === "+" || it === "#");
-export function OneTopic({ name, isHash, past, where, onClose }: Props): VNode {
+const isPattern = (name: string): boolean =>
+  name.split("/").some((item) => item === "+" || item === "#");
+export function TopicDetail({ name, isHash, history, where, onClose }: Props): VNode {
   return (
     <section class="panel one" aria-label={name}>
       <header>
         <h2 class="grow">{name}</h2>
-        <CopyButton text={location.href} says="Copy link" />
+        <CopyButton text={location.href} label="Copy link" />
         <button type="button" class="button" aria-label="Close" onClick={onClose}>
           ✕
         </button>
       </header>
-      {past && <Rate past={past} />}
+      {history && <Rate history={history} />}
       {isHash ? (
-        <Empty
+        <EmptyState
           kind="none"
-          says="The agent knows only the hash of this topic's name. Once a program on its machine subscribes to the topic, the name stands here:"
+          message="The agent knows only the hash of this topic's name. Once a program on its machine subscribes to the topic, the name stands here:"
           command="spinglass recv NAME"
         />
       ) : (
         <>
-          <Live
+          <LiveMessages
             topic={name}
             isPattern={isPattern(name)}
             where={where}
-            onWhere={(typed) => change({ where: typed })}
+            onWhere={(input) => setParameters({ where: input })}
           />
           <section aria-label="Publish">
             <h3>Publish</h3>
@@ -66,22 +67,22 @@ export function OneTopic({ name, isHash, past, where, onClose }: Props): VNode {
 /** Charts of shorter spans show seconds. */
 const SHORT_S = 120;
 
-function Rate({ past }: { past: Samples }): VNode {
-  const { value: told } = useData(agent);
+function Rate({ history }: { history: Samples }): VNode {
+  const { value: agentInfo } = useData(agent);
   const cursor = useSignal<Date | undefined>(undefined);
-  const { known, shown } = spanOf(past);
-  const { ends } = past;
-  const before = (seconds: number): Date => new Date(ends.getTime() - 1000 * seconds);
+  const { covered, visible } = spanOf(history);
+  const { ends } = history;
+  const secondsBeforeEnd = (seconds: number): Date => new Date(ends.getTime() - 1000 * seconds);
   return (
     <Chart
-      title={`Messages at ${agentName(told) ?? "this agent"} since ${clock(before(known))}`}
-      lines={[{ name: "messages", samples: past }]}
+      title={`Messages at ${agentName(agentInfo) ?? "this agent"} since ${formatClock(secondsBeforeEnd(covered))}`}
+      lines={[{ name: "messages", samples: history }]}
       unit="per second"
-      from={before(shown)}
+      from={secondsBeforeEnd(visible)}
       to={ends}
       height={96}
       cursor={cursor}
-      {...(shown <= SHORT_S && { timeSays: (at) => exactTime().format(at) })}
+      {...(visible <= SHORT_S && { formatTime: (at) => exactTimeFormat().format(at) })}
     />
   );
 }

@@ -1,10 +1,10 @@
 // A form that publishes a message.
 
-import { exactTime } from "../../formats";
+import { exactTimeFormat } from "../../formats";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { api } from "../../api";
-import { headersOf } from "./headers";
+import { parseHeaders } from "./headers";
 
 interface Props {
   /** The topic; without one the form asks for it. */
@@ -12,27 +12,30 @@ interface Props {
   onDone?: (topic: string) => void;
 }
 
-/** As many packets of each sender are kept at most. */
+/** Maximum number of retained packets per sender. */
 const KEEP_MAX = 4096;
 
 export function Publish({ topic, onDone }: Props): VNode {
-  const [outcome, setOutcome] = useState<{ isGood: boolean; says: string }>();
+  const [outcome, setOutcome] = useState<{ isSuccess: boolean; message: string }>();
   const publish = async (form: HTMLFormElement): Promise<void> => {
-    const typed = new FormData(form);
-    const field = (name: string): string => typed.get(name) as string;
-    const [on, keep] = [topic ?? field("topic"), field("keep")];
+    const formData = new FormData(form);
+    const field = (name: string): string => formData.get(name) as string;
+    const [target, keep] = [topic ?? field("topic"), field("keep")];
     try {
-      await api.publish(on, field("text"), {
-        headers: headersOf(field("headers")),
+      await api.publish(target, field("text"), {
+        headers: parseHeaders(field("headers")),
         ...(keep !== "" && { keep: Number(keep) }),
       });
       setOutcome({
-        isGood: true,
-        says: `Published on ${on} at ${exactTime().format(new Date())}.`,
+        isSuccess: true,
+        message: `Published on ${target} at ${exactTimeFormat().format(new Date())}.`,
       });
-      onDone?.(on);
+      onDone?.(target);
     } catch (error) {
-      setOutcome({ isGood: false, says: error instanceof Error ? error.message : "It failed." });
+      setOutcome({
+        isSuccess: false,
+        message: error instanceof Error ? error.message : "It failed.",
+      });
     }
   };
   return (
@@ -88,8 +91,8 @@ export function Publish({ topic, onDone }: Props): VNode {
         </label>
         <button class="button main">Publish</button>
       </div>
-      <p role="status" class={outcome?.isGood === false ? "bad" : "second"}>
-        {outcome?.says}
+      <p role="status" class={outcome?.isSuccess === false ? "bad" : "second"}>
+        {outcome?.message}
       </p>
     </form>
   );

@@ -1,20 +1,19 @@
-// Messages per second on each topic. The agent only counts, so the history begins when the page
-// opens.
+// Message rates per topic. The agent exposes only counters, so the history starts at page load.
 
 import type { Topic } from "../../answers";
 import type { Samples } from "../../components/sparkline";
 
 /** Seconds that one value covers. */
-export const EVERY_S = 5;
+export const INTERVAL_S = 5;
 /** Number of values of each topic: ten minutes. */
-const KEPT = 120;
-/** Spans that charts have, so that their axis changes rarely. */
-const SPANS_S = [60, 120, 300, EVERY_S * KEPT];
+const SLOTS_MAX = 120;
+/** Fixed chart windows, so that the axis rarely changes. */
+const SPANS_S = [60, 120, 300, INTERVAL_S * SLOTS_MAX];
 
-/** What is known of one topic. Times are in seconds. */
-interface Track {
+/** One topic's history. Times are in seconds. */
+interface RateSeries {
   begins: number;
-  /** When it was counted last, and the messages until then. */
+  /** The time and value of the last counter reading. */
   at: number;
   total: number;
   /** The slot of the first sum: slot 1 begins `EVERY_S` after 1970. */
@@ -23,72 +22,72 @@ interface Track {
   sums: number[];
 }
 
-const slotOf = (seconds: number): number => Math.floor(seconds / EVERY_S);
+const slotOf = (seconds: number): number => Math.floor(seconds / INTERVAL_S);
 
 /** Spreads the messages between two counts evenly over the time between them. */
-function follow(
-  { begins, at: from, total: before, first, sums }: Track,
+function advance(
+  { begins, at: from, total: previousTotal, first, sums }: RateSeries,
   total: number,
   at: number,
-): Track {
+): RateSeries {
   const last = slotOf(at);
-  const rate = (total - before) / (at - from);
+  const rate = (total - previousTotal) / (at - from);
   const all = [...sums];
-  for (let slot = Math.max(slotOf(from), last - KEPT); slot <= last; slot++) {
-    const seconds = Math.min(at, (slot + 1) * EVERY_S) - Math.max(from, slot * EVERY_S);
+  for (let slot = Math.max(slotOf(from), last - SLOTS_MAX); slot <= last; slot++) {
+    const seconds = Math.min(at, (slot + 1) * INTERVAL_S) - Math.max(from, slot * INTERVAL_S);
     all[slot - first] = (all[slot - first] ?? 0) + rate * seconds;
   }
   // One more, since the last slot is not over yet.
-  const kept = all.slice(-KEPT - 1);
-  return { begins, at, total, first: last + 1 - kept.length, sums: kept };
+  const retained = all.slice(-SLOTS_MAX - 1);
+  return { begins, at, total, first: last + 1 - retained.length, sums: retained };
 }
 
-function samplesOf({ begins, at, first, sums }: Track): Samples {
+function samplesOf({ begins, at, first, sums }: RateSeries): Samples {
   const values = sums.map((sum, index) => {
-    const begin = (first + index) * EVERY_S;
-    return sum / (Math.min(at, begin + EVERY_S) - Math.max(begins, begin));
+    const begin = (first + index) * INTERVAL_S;
+    return sum / (Math.min(at, begin + INTERVAL_S) - Math.max(begins, begin));
   });
-  // A slot that is not over is left out, since its value would change. At first there is no other.
-  const number = Math.max(1, values.length - 1);
+  // Omit the incomplete last slot, whose value would change, unless it is the only one.
+  const count = Math.max(1, values.length - 1);
   return {
-    // A value stands at the end of its slot; the first one also at the beginning, to make a line.
-    values: [...values.slice(0, 1), ...values.slice(0, number)],
-    every: EVERY_S,
-    ends: new Date(1000 * EVERY_S * (first + number)),
+    // Values are plotted at the end of their slots. The first is repeated to form a line.
+    values: [...values.slice(0, 1), ...values.slice(0, count)],
+    every: INTERVAL_S,
+    ends: new Date(1000 * INTERVAL_S * (first + count)),
   };
 }
 
-export class Rates {
-  private tracks = new Map<string, Track>();
+export class RateTracker {
+  private series = new Map<string, RateSeries>();
 
-  /** Notes the counts of an answer. Topics that it lacks are forgotten. */
-  note(topics: readonly Topic[], time: Date): void {
+  /** Records a response's counters, and drops topics that are no longer listed. */
+  record(topics: readonly Topic[], time: Date): void {
     const at = time.getTime() / 1000;
-    this.tracks = new Map(
-      topics.map((it) => {
-        const total = it.messages_published + it.messages_delivered;
-        const before = this.tracks.get(it.topic);
+    this.series = new Map(
+      topics.map((topic) => {
+        const total = topic.messages_published + topic.messages_delivered;
+        const previous = this.series.get(topic.topic);
         // A restarted agent counts from 0.
-        const isNext = before && before.at < at && before.total <= total;
+        const isContinuation = previous && previous.at < at && previous.total <= total;
         return [
-          it.topic,
-          isNext
-            ? follow(before, total, at)
+          topic.topic,
+          isContinuation
+            ? advance(previous, total, at)
             : { begins: at, at, total, first: slotOf(at), sums: [] },
         ];
       }),
     );
   }
 
-  /** The history of a topic; undefined until there are two answers. */
-  of(topic: string): Samples | undefined {
-    const track = this.tracks.get(topic);
-    return track?.sums.length ? samplesOf(track) : undefined;
+  /** A topic's history; undefined until there are two readings. */
+  historyOf(topic: string): Samples | undefined {
+    const series = this.series.get(topic);
+    return series?.sums.length ? samplesOf(series) : undefined;
   }
 }
 
 /** The seconds that the samples cover, and those that a chart of them shows. */
-export function spanOf({ values, every }: Samples): { known: number; shown: number } {
-  const known = (values.length - 1) * every;
-  return { known, shown: SPANS_S.find((it) => it >= known) ?? EVERY_S * KEPT };
+export function spanOf({ values, every }: Samples): { covered: number; visible: number } {
+  const covered = (values.length - 1) * every;
+  return { covered, visible: SPANS_S.find((value) => value >= covered) ?? INTERVAL_S * SLOTS_MAX };
 }
