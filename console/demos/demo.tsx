@@ -4,7 +4,7 @@ import "../src/styles/tokens.css";
 import "../src/styles/base.css";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { StatusIcon } from "../src/components/mark";
+import { StatusIcon } from "../src/components/status-icon";
 import "./demo.css";
 
 const POLL_MS = 500;

@@ -3,7 +3,7 @@
 import { Demo, usePolling, WAITING } from "./demo";
 import { render, type VNode } from "preact";
 import { useState } from "preact/hooks";
-import { Stat } from "../src/components/figure";
+import { Stat } from "../src/components/stat";
 import { Filter } from "../src/components/filter";
 import { Panel } from "../src/components/panel";
 import { formatCount } from "../src/units";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Json } from "../src/answers";
+import type { Json } from "../src/api-types";
 import { type MockResponse, SimulatedAgent } from "./agent";
 import agent from "./samples/agent.json";
 import hosts from "./samples/hosts.json";

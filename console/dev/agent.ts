@@ -14,7 +14,7 @@ import type {
   Service,
   Summary,
   ZoneResponse,
-} from "../src/answers";
+} from "../src/api-types";
 import { Fleet } from "./fleet";
 import { SqlError, compileCondition, queryHosts, evaluateSummary } from "./sql";
 import { ITEM_STATUS, listBans, listItems } from "./items";

@@ -8,7 +8,7 @@ import type {
   HistoryKind,
   Row,
   ZoneResponse,
-} from "../src/answers";
+} from "../src/api-types";
 
 /** Region path, machine name prefix, and machine count in a fleet of 1,000. */
 const REGIONS: readonly [string, string, number][] = [

@@ -1,6 +1,6 @@
 // Simulated items and bans. Conditions are not evaluated, and unknown topics stay incomplete.
 
-import type { BanList, ItemList, ItemStatus } from "../src/answers";
+import type { BanList, ItemList, ItemStatus } from "../src/api-types";
 
 const TOPIC = "harbour/ships";
 const SHIPS = ["<b>Alida</b>", "Borkum", "Castor"].map((name, index) => ({

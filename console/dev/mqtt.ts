@@ -1,6 +1,6 @@
 // Simulated MQTT clients.
 
-import type { MqttClientList } from "../src/answers";
+import type { MqttClientList } from "../src/api-types";
 
 export function listMqttClients(prefix: string): MqttClientList {
   const client = {

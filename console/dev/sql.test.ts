@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Attributes } from "../src/answers";
+import type { Attributes } from "../src/api-types";
 import { compileCondition, queryHosts, evaluateSummary } from "./sql";
 
 const ROWS: Attributes[] = [

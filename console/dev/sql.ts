@@ -1,7 +1,7 @@
 // The part of the agent's SQL that pages use: queries for hosts, summary functions and conditions
 // on headers.
 
-import type { Attributes, Json } from "../src/answers";
+import type { Attributes, Json } from "../src/api-types";
 
 export class SqlError extends Error {}
 

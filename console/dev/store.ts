@@ -1,6 +1,6 @@
 // A simulated store. Like the real one, it is created by the first read of a key or the locks.
 
-import type { KeyPage, Lock, SqlResult, StoreStatus } from "../src/answers";
+import type { KeyPage, Lock, SqlResult, StoreStatus } from "../src/api-types";
 import type { Fleet } from "./fleet";
 import { SqlError } from "./sql";
 

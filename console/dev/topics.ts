@@ -1,6 +1,6 @@
 // Topics of the simulated fleet: some machines publish all the time, and pages may publish, too.
 
-import type { Attributes, Message, Topic } from "../src/answers";
+import type { Attributes, Message, Topic } from "../src/api-types";
 import type { Fleet } from "./fleet";
 
 type Listener = (message: Message) => void;

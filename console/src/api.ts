@@ -29,7 +29,7 @@ import type {
   Summary,
   Topic,
   ZoneResponse,
-} from "./answers";
+} from "./api-types";
 
 /** An error response from the agent. */
 export class ApiError extends Error {

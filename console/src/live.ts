@@ -1,7 +1,7 @@
 // The agent's event stream and the connection state.
 
 import { signal } from "@preact/signals";
-import type { HistoryEvent } from "./answers";
+import type { HistoryEvent } from "./api-types";
 import { apiUrl, api, reachability } from "./api";
 
 export type Connection = { status: "new" } | { status: "live" } | { status: "lost"; since: Date };

@@ -4,8 +4,8 @@ import "../styles/tokens.css";
 import "../styles/base.css";
 import { render, type VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Stat } from "../components/figure";
-import { StatusIcon } from "../components/mark";
+import { Stat } from "../components/stat";
+import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import "./main.css";
 

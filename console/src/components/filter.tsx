@@ -3,10 +3,10 @@
 import type { ComponentChildren, VNode } from "preact";
 import type { Counts, State } from "../fleet/model";
 import { formatCount } from "../units";
-import { SegmentedControl } from "./choice";
+import { SegmentedControl } from "./segmented-control";
 import { SEARCH_ICON } from "./icons";
-import { StatusIcon } from "./mark";
-import { useDebouncedInput } from "./typed";
+import { StatusIcon } from "./status-icon";
+import { useDebouncedInput } from "./debounce";
 import "./filter.css";
 
 interface Props {

@@ -5,7 +5,7 @@ import { loadOf, asNumber, type Machine } from "../fleet/model";
 import { displayName } from "../fleet/names";
 import { machineUrl } from "../router";
 import { formatClock, formatUsage, formatPercent, pluralise } from "../units";
-import { StatusIcon } from "./mark";
+import { StatusIcon } from "./status-icon";
 import { Meter } from "./meter";
 import "./machine-card.css";
 

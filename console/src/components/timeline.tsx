@@ -1,11 +1,11 @@
 // Events, the newest first.
 
 import type { VNode } from "preact";
-import type { TimelineEntry } from "../fleet/words";
+import type { TimelineEntry } from "../fleet/status";
 import { now } from "../now";
 import { formatClock, formatDateTime } from "../units";
-import { StatusIcon } from "./mark";
-import { RichText } from "./says";
+import { StatusIcon } from "./status-icon";
+import { RichText } from "./rich-text";
 import "./timeline.css";
 
 interface Props {

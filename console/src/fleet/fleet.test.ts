@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimulatedAgent } from "../../dev/agent";
 import samples from "../../dev/samples/zones.json";
-import type { Attributes, FailedMachine, HistoryEvent, ZoneResponse } from "../answers";
+import type { Attributes, FailedMachine, HistoryEvent, ZoneResponse } from "../api-types";
 import { toPlainText } from "../text";
 import { findZone, runningMachine, machinesOf, buildTree, markDoubtful, type Zone } from "./model";
-import { listIssues, timelineEntries, fleetHeadline } from "./words";
+import { listIssues, timelineEntries, fleetHeadline } from "./status";
 
 const NOW = new Date("2026-12-24T14:17:00Z");
 

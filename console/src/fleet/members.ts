@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import type { Attributes } from "../answers";
+import type { Attributes } from "../api-types";
 import { api } from "../api";
 import { machinesOf, regionsOf } from "./model";
 import { useFleet } from "./sources";

@@ -1,7 +1,7 @@
 // The fleet model: a tree of zones whose leaves are regions with machines.
 
 import { byName } from "../formats";
-import type { Attributes, FailedMachine, Json, Row, ZoneResponse } from "../answers";
+import type { Attributes, FailedMachine, Json, Row, ZoneResponse } from "../api-types";
 import { displayName } from "./names";
 
 export type State = "up" | "doubtful" | "down";

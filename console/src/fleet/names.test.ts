@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { displayName, setHostNames } from "./names";
-import { machineLink } from "./words";
+import { machineLink } from "./status";
 
 const attributes = { hostname: "db7" };
 

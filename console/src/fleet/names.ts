@@ -1,7 +1,7 @@
 // Display names. Links, queries and commands use the agent's real name.
 
 import { signal } from "@preact/signals";
-import type { Agent, Attributes } from "../answers";
+import type { Agent, Attributes } from "../api-types";
 
 interface Named {
   name: string;

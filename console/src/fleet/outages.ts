@@ -1,10 +1,10 @@
 // Outages that can exist while every machine is up: a paused store, and services that are down.
 
-import type { Alarm, Service, StoreStatus } from "../answers";
+import type { Alarm, Service, StoreStatus } from "../api-types";
 import { pageUrl } from "../router";
 import { toSentence, parseInlineCode } from "../text";
 import { pluralise } from "../units";
-import type { Issue } from "./words";
+import type { Issue } from "./status";
 
 const PAUSED = "The store is paused";
 /** The alarm that an agent raises after a prolonged pause. */

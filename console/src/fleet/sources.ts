@@ -1,7 +1,7 @@
 // Shared data sources for the fleet.
 
 import { computed, effect, signal } from "@preact/signals";
-import type { Attributes, ZoneResponse } from "../answers";
+import type { Attributes, ZoneResponse } from "../api-types";
 import { api } from "../api";
 import { Source, useQuery, useData } from "../data";
 import {

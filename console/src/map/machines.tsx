@@ -4,10 +4,10 @@ import { displayName } from "../fleet/names";
 import { byName } from "../formats";
 import type { VNode } from "preact";
 import { byState, loadOf, type Machine, type Zone } from "../fleet/model";
-import { moveFocus } from "../keys";
+import { moveFocus } from "../keyboard";
 import { pageUrl, machineUrl } from "../router";
 import { formatClock, formatPercent, pluralise } from "../units";
-import { StatusIcon } from "../components/mark";
+import { StatusIcon } from "../components/status-icon";
 import { Meter } from "../components/meter";
 import "./machines.css";
 

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Zone } from "../fleet/model";
-import { moveFocus } from "../keys";
+import { moveFocus } from "../keyboard";
 import { zoneUrl } from "../router";
 import { formatCount, pluralise } from "../units";
 import { colourScale } from "./colours";

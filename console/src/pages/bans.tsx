@@ -1,9 +1,9 @@
 // The addresses that this machine's guard bans.
 
 import type { VNode } from "preact";
-import type { Ban } from "../answers";
+import type { Ban } from "../api-types";
 import { api } from "../api";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";

@@ -3,11 +3,11 @@
 import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Experiment, ExperimentSettings, ExperimentSample } from "../answers";
+import type { Experiment, ExperimentSettings, ExperimentSample } from "../api-types";
 import { api, ApiError } from "../api";
 import { Chart, type Line } from "../components/chart";
-import { EmptyState } from "../components/empty";
-import { Stat } from "../components/figure";
+import { EmptyState } from "../components/empty-state";
+import { Stat } from "../components/stat";
 import { Source, useData } from "../data";
 import { formatCount, formatPercent } from "../units";
 import type { Page } from "./page";

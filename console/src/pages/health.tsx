@@ -2,13 +2,13 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import { IssueList } from "../components/attention";
-import { StatusIcon } from "../components/mark";
+import { IssueList } from "../components/issue-list";
+import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent, alarms, charts } from "../fleet/sources";
-import { alarmIssue } from "../fleet/words";
+import { alarmIssue } from "../fleet/status";
 import { setParameters, type Route } from "../router";
 import { pluralise } from "../units";
 import { Connections } from "./health/connections";
@@ -16,7 +16,7 @@ import { Groups } from "./health/groups";
 import { Log, selectTime, log } from "./health/log";
 import { Paths } from "./health/paths";
 import { Rates } from "./health/rates";
-import { parseTimeParameter, formatTimeParameter } from "./health/when";
+import { parseTimeParameter, formatTimeParameter } from "./health/time-parameter";
 import type { Page } from "./page";
 import "./health.css";
 

@@ -2,10 +2,10 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Item } from "../answers";
+import type { Item } from "../api-types";
 import { api } from "../api";
-import { EmptyState } from "../components/empty";
-import { StatusIcon } from "../components/mark";
+import { EmptyState } from "../components/empty-state";
+import { StatusIcon } from "../components/status-icon";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";
 import { navigate, pageUrl, type Route } from "../router";

@@ -2,20 +2,20 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
 import { Table, formatSort, parseSort } from "../components/table";
 import { findZone, isWithin, machinesOf, type State, type Zone } from "../fleet/model";
 import { displayName } from "../fleet/names";
 import { useFleet } from "../fleet/sources";
-import { useKey } from "../keys";
+import { useKey } from "../keyboard";
 import { setParameters, navigate, parseRoute, pageUrl, type Route } from "../router";
-import { ColumnPicker } from "./machines/choose";
+import { ColumnPicker } from "./machines/column-picker";
 import { parseColumns } from "./machines/columns";
 import { keyOf } from "./machines/listing";
 import { NoRows, tableNotes, filterErrorOf } from "./machines/notes";
-import { MachineDetail } from "./machines/one";
-import { recordUsage } from "./machines/past";
+import { MachineDetail } from "./machines/detail";
+import { recordUsage } from "./machines/usage-history";
 import { useRows } from "./machines/rows";
 import type { Page } from "./page";
 import "./machines.css";

@@ -1,9 +1,9 @@
 // The MQTT clients that have a session at this agent.
 
 import type { VNode } from "preact";
-import type { MqttClient } from "../answers";
+import type { MqttClient } from "../api-types";
 import { api } from "../api";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";

@@ -2,13 +2,13 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Agent, Alarm, History } from "../answers";
-import { IssueList } from "../components/attention";
-import { SegmentedControl } from "../components/choice";
+import type { Agent, Alarm, History } from "../api-types";
+import { IssueList } from "../components/issue-list";
+import { SegmentedControl } from "../components/segmented-control";
 import { Command, shellQuote } from "../components/command";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { MachineCard } from "../components/machine-card";
-import { StatusIcon } from "../components/mark";
+import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
@@ -26,15 +26,15 @@ import {
   useRegion,
   setExtraAttribute,
 } from "../fleet/sources";
-import { listIssues, timelineEntries, fleetHeadline } from "../fleet/words";
-import { useKey } from "../keys";
+import { listIssues, timelineEntries, fleetHeadline } from "../fleet/status";
+import { useKey } from "../keyboard";
 import { Legend } from "../map/legend";
 import { RegionMap } from "../map/machines";
 import { Treemap } from "../map/treemap";
 import { now } from "../now";
 import { setParameters, navigate, pageUrl, zoneUrl, type Route } from "../router";
 import { formatClock, formatCount, pluralise, formatDuration } from "../units";
-import { Stats } from "./overview/figures";
+import { Stats } from "./overview/stats";
 import type { Page } from "./page";
 import "./overview.css";
 

@@ -2,18 +2,18 @@
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Instance, Service } from "../answers";
+import type { Instance, Service } from "../api-types";
 import { api } from "../api";
-import { SegmentedControl } from "../components/choice";
-import { EmptyState } from "../components/empty";
+import { SegmentedControl } from "../components/segmented-control";
+import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
-import { StatusIcon } from "../components/mark";
+import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
 import { useQuery, useData } from "../data";
 import { displayName } from "../fleet/names";
 import { fleetServices, services as regionServices, useFleet } from "../fleet/sources";
-import { useKey } from "../keys";
+import { useKey } from "../keyboard";
 import { setParameters, navigate, pageUrl, type Route } from "../router";
 import type { Page } from "./page";
 import "./services.css";

@@ -2,11 +2,11 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Attributes } from "../answers";
+import type { Attributes } from "../api-types";
 import { api } from "../api";
-import { SegmentedControl } from "../components/choice";
+import { SegmentedControl } from "../components/segmented-control";
 import { Command } from "../components/command";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
 import { useQuery, useData } from "../data";
 import { agentName } from "../fleet/names";

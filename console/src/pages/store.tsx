@@ -2,15 +2,15 @@
 
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import type { StoreStatus } from "../answers";
+import type { StoreStatus } from "../api-types";
 import { ApiError } from "../api";
-import { EmptyState } from "../components/empty";
-import { StatusIcon } from "../components/mark";
-import { RichText } from "../components/says";
+import { EmptyState } from "../components/empty-state";
+import { StatusIcon } from "../components/status-icon";
+import { RichText } from "../components/rich-text";
 import { useData } from "../data";
 import { isPaused } from "../fleet/outages";
 import { storeStatus } from "../fleet/sources";
-import { useKey } from "../keys";
+import { useKey } from "../keyboard";
 import { navigate, pageUrl, type Route } from "../router";
 import { toSentence, parseInlineCode } from "../text";
 import { pluralise } from "../units";

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { api } from "../api";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { Panel } from "../components/panel";
 import { useQuery, useData } from "../data";
 import { isWithin } from "../fleet/model";

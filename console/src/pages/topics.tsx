@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Topic } from "../answers";
-import { EmptyState } from "../components/empty";
+import type { Topic } from "../api-types";
+import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
 import { InternalSwitch, showsInternal } from "../components/internal";
 import { Panel } from "../components/panel";
@@ -12,10 +12,10 @@ import { Table, formatSort, parseSort, useStableSort, type Column } from "../com
 import { useData } from "../data";
 import { isInternal } from "../fleet/names";
 import { allTopics, topics as userTopics } from "../fleet/sources";
-import { useKey } from "../keys";
+import { useKey } from "../keyboard";
 import { setParameters, navigate, pageUrl, type Route } from "../router";
 import { formatCount, formatPercent, pluralise } from "../units";
-import { TopicDetail } from "./topics/one";
+import { TopicDetail } from "./topics/detail";
 import { Publish } from "./topics/publish";
 import { RateTracker, spanOf } from "./topics/rates";
 import type { Page } from "./page";

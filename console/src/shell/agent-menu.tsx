@@ -1,8 +1,8 @@
 // The agent that serves the page, and settings of the page.
 
 import type { VNode } from "preact";
-import { SegmentedControl } from "../components/choice";
-import { StatusIcon } from "../components/mark";
+import { SegmentedControl } from "../components/segmented-control";
+import { StatusIcon } from "../components/status-icon";
 import { useData } from "../data";
 import { agentName, displayName } from "../fleet/names";
 import { agent } from "../fleet/sources";

@@ -1,6 +1,6 @@
 // Matching for the global search.
 
-import type { Service, Topic } from "../answers";
+import type { Service, Topic } from "../api-types";
 import { api } from "../api";
 import { machinesOf, asText, type State, type Zone } from "../fleet/model";
 import { displayName } from "../fleet/names";

@@ -3,8 +3,8 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SEARCH_ICON } from "../components/icons";
-import type { Topic } from "../answers";
-import { StatusIcon } from "../components/mark";
+import type { Topic } from "../api-types";
+import { StatusIcon } from "../components/status-icon";
 import { useData } from "../data";
 import { isInternal } from "../fleet/names";
 import { allTopics, fleetServices, topics, useFleet } from "../fleet/sources";

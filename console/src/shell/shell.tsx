@@ -7,12 +7,12 @@ import { agent } from "../fleet/sources";
 import { connection } from "../live";
 import { pages } from "../pages";
 import { route, pageUrl, type PageName } from "../router";
-import { EmptyState } from "../components/empty";
+import { EmptyState } from "../components/empty-state";
 import { AgentMenu } from "./agent-menu";
-import { AlarmBanner, DisconnectedBanner } from "./bars";
-import { Shortcuts } from "./keys";
+import { AlarmBanner, DisconnectedBanner } from "./banners";
+import { Shortcuts } from "./shortcuts";
 import { Login } from "./login";
-import { NAV_ITEMS, EXPERIMENT_ITEM, MORE_ICON } from "./names";
+import { NAV_ITEMS, EXPERIMENT_ITEM, MORE_ICON } from "./navigation";
 import { Search } from "./search";
 import "./shell.css";
 

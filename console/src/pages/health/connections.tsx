@@ -2,18 +2,18 @@
 
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { Agent, Member } from "../../answers";
+import type { Agent, Member } from "../../api-types";
 import { api } from "../../api";
-import { EmptyState } from "../../components/empty";
-import { StatusIcon } from "../../components/mark";
+import { EmptyState } from "../../components/empty-state";
+import { StatusIcon } from "../../components/status-icon";
 import { Meter } from "../../components/meter";
-import { RichText } from "../../components/says";
+import { RichText } from "../../components/rich-text";
 import { Table, useStableSort, type Column, type Sort } from "../../components/table";
 import { useQuery } from "../../data";
 import { machinesOf } from "../../fleet/model";
 import { agentName, displayName } from "../../fleet/names";
 import { useFleet } from "../../fleet/sources";
-import { machineLink } from "../../fleet/words";
+import { machineLink } from "../../fleet/status";
 import { machineUrl, zoneUrl } from "../../router";
 import { joinList } from "../../text";
 import { formatBytes, formatDuration } from "../../units";

@@ -1,9 +1,9 @@
 // The ordered groups that the agent is in, such as the one that holds the fleet's store.
 
 import type { VNode } from "preact";
-import type { OrderedGroup } from "../../answers";
+import type { OrderedGroup } from "../../api-types";
 import { InternalSwitch, showsInternal } from "../../components/internal";
-import { StatusIcon } from "../../components/mark";
+import { StatusIcon } from "../../components/status-icon";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
 import { useData } from "../../data";

@@ -2,17 +2,17 @@
 
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import type { History } from "../../answers";
+import type { History } from "../../api-types";
 import { api } from "../../api";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { Panel } from "../../components/panel";
 import { Timeline } from "../../components/timeline";
 import { Source, useData } from "../../data";
 import { hostNames } from "../../fleet/names";
-import { timelineEntries, type TimelineEntry } from "../../fleet/words";
+import { timelineEntries, type TimelineEntry } from "../../fleet/status";
 import { setParameters, pageUrl } from "../../router";
 import { formatClock } from "../../units";
-import { parseTimeParameter, formatTimeParameter } from "./when";
+import { parseTimeParameter, formatTimeParameter } from "./time-parameter";
 
 const MINUTE_MS = 60_000;
 /** Events at most this long before or after the chosen minute are shown. */

@@ -1,7 +1,7 @@
 // The network paths from the agent to other regions.
 
 import type { VNode } from "preact";
-import type { Path } from "../../answers";
+import type { Path } from "../../api-types";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
 import { useData } from "../../data";

@@ -3,9 +3,9 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
-import type { Series } from "../../answers";
+import type { Series } from "../../api-types";
 import { Chart, type Line } from "../../components/chart";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { Panel } from "../../components/panel";
 import { useData } from "../../data";
 import { charts } from "../../fleet/sources";

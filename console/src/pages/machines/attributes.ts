@@ -1,6 +1,6 @@
 // Display titles and formatting for attributes.
 
-import type { Attributes, Json } from "../../answers";
+import type { Attributes, Json } from "../../api-types";
 import { asNumber } from "../../fleet/model";
 import { formatBytes, formatPercent, formatValue, formatDuration } from "../../units";
 

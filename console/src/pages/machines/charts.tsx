@@ -2,7 +2,7 @@
 
 import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
-import type { Series } from "../../answers";
+import type { Series } from "../../api-types";
 import { Chart, type Line } from "../../components/chart";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
@@ -11,7 +11,7 @@ import { displayName } from "../../fleet/names";
 import { agent, charts } from "../../fleet/sources";
 import { now } from "../../now";
 import { formatBytes, formatClock } from "../../units";
-import { INTERVAL_S, usageHistory, recordUsage } from "./past";
+import { INTERVAL_S, usageHistory, recordUsage } from "./usage-history";
 
 const HOUR_MS = 3_600_000;
 /** The charts' minimum time window. */

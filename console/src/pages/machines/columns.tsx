@@ -1,10 +1,10 @@
 // The table's columns: the defaults, and any attributes that the user selects.
 
 import type { VNode } from "preact";
-import { StatusIcon } from "../../components/mark";
+import { StatusIcon } from "../../components/status-icon";
 import { Meter } from "../../components/meter";
 import type { Column, Sort } from "../../components/table";
-import type { Attributes, Json } from "../../answers";
+import type { Attributes, Json } from "../../api-types";
 import { loadOf, asNumber } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
 import { formatUsage, formatPercent, formatValue, formatDuration } from "../../units";

@@ -1,6 +1,6 @@
 // Parses the filter: words, comparisons such as `role=db`, or a SQL condition.
 
-import type { Json } from "../../answers";
+import type { Json } from "../../api-types";
 import type { Machine } from "../../fleet/model";
 
 export interface Condition {

@@ -1,7 +1,7 @@
 // Fleet-wide machine listing with keyset pagination, so that machines joining or leaving do not
 // shift the pages.
 
-import type { Attributes, Json } from "../../answers";
+import type { Attributes, Json } from "../../api-types";
 import { api } from "../../api";
 import { Source } from "../../data";
 import {

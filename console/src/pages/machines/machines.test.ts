@@ -4,12 +4,12 @@ import { Fleet } from "../../../dev/fleet";
 import { SqlError, queryHosts } from "../../../dev/sql";
 import { shellQuote } from "../../components/command";
 import { runningMachine, asText, type Machine, type Zone } from "../../fleet/model";
-import { mergeRows } from "./arrange";
+import { mergeRows } from "./merge";
 import { attributeRows, formatAttribute } from "./attributes";
 import { parseFilter } from "./filter";
-import { machineTimeline } from "./happened";
+import { machineTimeline } from "./events";
 import { endOfPage } from "./listing";
-import { usageHistory, recordUsage } from "./past";
+import { usageHistory, recordUsage } from "./usage-history";
 
 const fleet = new Fleet(1000);
 const ALL = fleet.hostsIn("/").map((host) => host.attributes);

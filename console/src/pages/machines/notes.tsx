@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { ApiError } from "../../api";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import type { Zone } from "../../fleet/model";
 import { setParameters, type Parameters } from "../../router";
 import { toSentence } from "../../text";

@@ -5,7 +5,7 @@ import { parseSort, useStableSort } from "../../components/table";
 import { useData } from "../../data";
 import { byState, findZone, machinesOf, type State, type Zone } from "../../fleet/model";
 import type { Parameters } from "../../router";
-import { mergeRows } from "./arrange";
+import { mergeRows } from "./merge";
 import { orderOf, type MachineColumn } from "./columns";
 import { parseFilter } from "./filter";
 import {

@@ -1,9 +1,9 @@
 // A machine's failure status and reachability.
 
 import type { VNode } from "preact";
-import { RichText } from "../../components/says";
+import { RichText } from "../../components/rich-text";
 import { findZone, machinesOf, type Machine, type Zone } from "../../fleet/model";
-import { machineLink, portOf, zoneLink } from "../../fleet/words";
+import { machineLink, portOf, zoneLink } from "../../fleet/status";
 import { now } from "../../now";
 import { joinList, type Segment, type Text } from "../../text";
 import { formatClock, formatCount, formatDateTime, formatDuration } from "../../units";

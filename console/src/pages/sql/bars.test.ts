@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Attributes } from "../../answers";
+import type { Attributes } from "../../api-types";
 import { MACHINES, barsOf } from "./bars";
 
 const ROWS: Attributes[] = [

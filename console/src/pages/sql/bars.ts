@@ -1,6 +1,6 @@
 // A query's rows as the bars of a chart.
 
-import type { Attributes } from "../../answers";
+import type { Attributes } from "../../api-types";
 import { formatValue } from "../../units";
 
 export interface Bar {

@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Attributes } from "../../answers";
-import { EmptyState } from "../../components/empty";
+import type { Attributes } from "../../api-types";
+import { EmptyState } from "../../components/empty-state";
 import { Meter } from "../../components/meter";
 import { pluralise, formatValue } from "../../units";
 import { MACHINES, barsOf } from "./bars";

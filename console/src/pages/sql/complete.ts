@@ -1,6 +1,6 @@
 // SQL autocompletion.
 
-import type { Attributes } from "../../answers";
+import type { Attributes } from "../../api-types";
 import { formatValue } from "../../units";
 
 export interface Suggestion {

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from "preact";
 import { useRef } from "preact/hooks";
-import { moveFocus } from "../../keys";
+import { moveFocus } from "../../keyboard";
 
 interface Props {
   id: string;

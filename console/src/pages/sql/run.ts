@@ -1,7 +1,7 @@
 // Runs a query. Host queries go to /v1/query, which filters and sorts in each region. Queries that
 // it rejects fall back to the SQL engine that also serves psql.
 
-import type { Attributes, HostsResponse, SqlResult } from "../../answers";
+import type { Attributes, HostsResponse, SqlResult } from "../../api-types";
 import { api, ApiError } from "../../api";
 import { formatCount, pluralise, formatValue, formatDuration } from "../../units";
 import type { Schema } from "./complete";

@@ -2,9 +2,9 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import type { KeyPreview } from "../../answers";
+import type { KeyPreview } from "../../api-types";
 import { api } from "../../api";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { Filter } from "../../components/filter";
 import { InternalSwitch, showsInternal } from "../../components/internal";
 import { Table, type Column } from "../../components/table";

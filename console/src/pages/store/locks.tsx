@@ -1,9 +1,9 @@
 // The locks that are held, and the machines that hold them.
 
 import type { VNode } from "preact";
-import type { Lock } from "../../answers";
+import type { Lock } from "../../api-types";
 import { api } from "../../api";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { showsInternal } from "../../components/internal";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";

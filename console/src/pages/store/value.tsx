@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { api, apiUrl, keyPath } from "../../api";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { Panel } from "../../components/panel";
 import { useQuery } from "../../data";
 import { formatBytes } from "../../units";

@@ -2,17 +2,17 @@
 
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { ExplainResponse, Summary } from "../../answers";
+import type { ExplainResponse, Summary } from "../../api-types";
 import { api } from "../../api";
 import { CopyButton } from "../../components/command";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { Meter } from "../../components/meter";
 import { Panel } from "../../components/panel";
 import { useQuery } from "../../data";
 import { setParameters } from "../../router";
 import { formatCount, pluralise } from "../../units";
 import { describeOrigin } from "./functions";
-import { ConfirmDialog } from "./question";
+import { ConfirmDialog } from "./confirm-dialog";
 import { Values } from "./values";
 
 /** The template for a new function. Its input exists in both machine and zone rows. */

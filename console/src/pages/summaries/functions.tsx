@@ -1,10 +1,10 @@
 // A zone's active summary functions and their values.
 
 import type { VNode } from "preact";
-import type { Summary, ZoneResponse } from "../../answers";
+import type { Summary, ZoneResponse } from "../../api-types";
 import { api, ApiError } from "../../api";
 import { Source } from "../../data";
-import { moveFocus } from "../../keys";
+import { moveFocus } from "../../keyboard";
 import { formatDuration } from "../../units";
 import { Values } from "./values";
 

@@ -1,7 +1,7 @@
 // A summary function's output values.
 
 import type { VNode } from "preact";
-import type { Attributes, Json } from "../../answers";
+import type { Attributes, Json } from "../../api-types";
 import { formatBytes, formatPercent, formatValue } from "../../units";
 
 /** Formats well-known attributes with their units. */

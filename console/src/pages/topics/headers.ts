@@ -1,6 +1,6 @@
 // Parses message headers: `price=12.5 symbol=IBM note="two words"`.
 
-import type { Json } from "../../answers";
+import type { Json } from "../../api-types";
 
 const HEADER = /\s*([\w.]{1,63})=("(?:[^"\\]|\\.)*"|[^\s"]*)(?=\s|$)/y;
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;

@@ -1,7 +1,7 @@
 // A topic's live message stream.
 
 import { signal } from "@preact/signals";
-import type { Attributes, Message } from "../../answers";
+import type { Attributes, Message } from "../../api-types";
 import { messageStreamUrl } from "../../api";
 
 /** Older lines are dropped. */

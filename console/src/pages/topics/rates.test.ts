@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import samples from "../../../dev/samples/topics.json";
-import type { Topic } from "../../answers";
+import type { Topic } from "../../api-types";
 import { RateTracker, spanOf } from "./rates";
 
 const [SAMPLE] = samples as Topic[];

@@ -1,6 +1,6 @@
 // Message rates per topic. The agent exposes only counters, so the history starts at page load.
 
-import type { Topic } from "../../answers";
+import type { Topic } from "../../api-types";
 import type { Samples } from "../../components/sparkline";
 
 /** Seconds that one value covers. */

@@ -1,9 +1,9 @@
 // The events of one machine. Its name is left out, since the page's heading has it.
 
-import type { HistoryEvent } from "../../answers";
+import type { HistoryEvent } from "../../api-types";
 import { api } from "../../api";
 import { Source } from "../../data";
-import { alarmTitle, zoneLink, type TimelineEntry, type StatusKind } from "../../fleet/words";
+import { alarmTitle, zoneLink, type TimelineEntry, type StatusKind } from "../../fleet/status";
 import { toSentence, type Text } from "../../text";
 
 /** Maximum number of cached events; matches the agent's limit. */

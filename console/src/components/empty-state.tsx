@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { Command } from "./command";
-import { StatusIcon } from "./mark";
-import "./empty.css";
+import { StatusIcon } from "./status-icon";
+import "./empty-state.css";
 
 interface Props {
   kind: "loading" | "none" | "filtered" | "failed";

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Json } from "../../answers";
+import type { Json } from "../../api-types";
 import { api } from "../../api";
 
 /** Only for the local agent: others accept this only from their own machines. */

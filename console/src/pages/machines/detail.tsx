@@ -4,10 +4,10 @@ import type { VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { api } from "../../api";
 import { CopyButton } from "../../components/command";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import { CLOSE_ICON } from "../../components/icons";
-import { StatusIcon } from "../../components/mark";
-import { RichText } from "../../components/says";
+import { StatusIcon } from "../../components/status-icon";
+import { RichText } from "../../components/rich-text";
 import { Timeline } from "../../components/timeline";
 import { useQuery, useData, type Data } from "../../data";
 import { runningMachine, asText, markDoubtful, type Machine, type Zone } from "../../fleet/model";
@@ -19,8 +19,8 @@ import { attributeRows } from "./attributes";
 import { Charts } from "./charts";
 import { Commands } from "./commands";
 import { sqlLiteral } from "./filter";
-import { machineTimeline, log } from "./happened";
-import { SetAttribute } from "./set";
+import { machineTimeline, log } from "./events";
+import { SetAttribute } from "./set-attribute";
 import { StatusNotice, Reachability } from "./state";
 
 interface Props {

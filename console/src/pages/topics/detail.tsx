@@ -6,7 +6,7 @@ import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
 import { Chart } from "../../components/chart";
 import { CopyButton } from "../../components/command";
-import { EmptyState } from "../../components/empty";
+import { EmptyState } from "../../components/empty-state";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
 import { agent } from "../../fleet/sources";

@@ -1,8 +1,8 @@
 // Status and event icons. Each has a distinct shape, so colour is never the only cue.
 
 import type { VNode } from "preact";
-import type { StatusKind } from "../fleet/words";
-import "./mark.css";
+import type { StatusKind } from "../fleet/status";
+import "./status-icon.css";
 
 const SHAPES: Readonly<Record<StatusKind, VNode>> = {
   well: (

@@ -1,7 +1,7 @@
 // A single-choice segmented control. It becomes a select on phones.
 
 import type { VNode } from "preact";
-import "./choice.css";
+import "./segmented-control.css";
 
 export interface Option<T extends string> {
   value: T;

@@ -2,12 +2,12 @@
 
 import type { VNode } from "preact";
 import { Command } from "../components/command";
-import { StatusIcon } from "../components/mark";
-import { RichText } from "../components/says";
+import { StatusIcon } from "../components/status-icon";
+import { RichText } from "../components/rich-text";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent, alarms } from "../fleet/sources";
-import { alarmIssue } from "../fleet/words";
+import { alarmIssue } from "../fleet/status";
 import { connection } from "../live";
 import { pageUrl } from "../router";
 import { formatClock } from "../units";

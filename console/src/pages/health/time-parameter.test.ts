@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseTimeParameter, formatTimeParameter } from "./when";
+import { parseTimeParameter, formatTimeParameter } from "./time-parameter";
 
 const now = new Date(2026, 11, 23, 14, 30, 10);
 

@@ -1,6 +1,6 @@
 """Takes screenshots of pages of a running console, in headless Chromium.
 
-    python tools/look.py http://127.0.0.1:8800/ OUT_FOLDER '#/machines' '#/topics' [--width 1280 390] [--dark] [--whole]
+    python tools/screenshot.py http://127.0.0.1:8800/ OUT_FOLDER '#/machines' '#/topics' [--width 1280 390] [--dark] [--whole]
 
 Needs the package playwright. CHROMIUM names the browser, by default the `chromium` on the PATH.
 """

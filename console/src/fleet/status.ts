@@ -1,6 +1,6 @@
 // Human-readable fleet status: the headline, issues and timeline entries.
 
-import type { Agent, Alarm, HistoryEvent } from "../answers";
+import type { Agent, Alarm, HistoryEvent } from "../api-types";
 import { pageUrl, machineUrl, zoneUrl } from "../router";
 import { firstCode, joinList, toSentence, type Segment, type Text, parseInlineCode } from "../text";
 import { formatClock, formatCount, pluralise } from "../units";

@@ -2,14 +2,14 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Issue } from "../fleet/words";
+import type { Issue } from "../fleet/status";
 import { now } from "../now";
 import { toPlainText } from "../text";
 import { formatDateTime, pluralise, formatDuration } from "../units";
 import { CopyButton } from "./command";
-import { StatusIcon } from "./mark";
-import { RichText } from "./says";
-import "./attention.css";
+import { StatusIcon } from "./status-icon";
+import { RichText } from "./rich-text";
+import "./issue-list.css";
 
 export function IssueList({
   issues,

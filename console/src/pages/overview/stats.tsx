@@ -1,8 +1,8 @@
 // Messages, load and memory, with their last hour.
 
 import type { VNode } from "preact";
-import type { Agent, Series } from "../../answers";
-import { Stat } from "../../components/figure";
+import type { Agent, Series } from "../../api-types";
+import { Stat } from "../../components/stat";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
 import { findZone, type Zone } from "../../fleet/model";

@@ -2,9 +2,9 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { isTyping } from "../keys";
+import { isTyping } from "../keyboard";
 import { navigate, pageUrl } from "../router";
-import { NAV_ITEMS } from "./names";
+import { NAV_ITEMS } from "./navigation";
 
 /** The timeout of a two-key sequence. */
 const SEQUENCE_MS = 1500;

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { Sparkline, type Samples } from "./sparkline";
-import "./figure.css";
+import "./stat.css";
 
 interface Props {
   title: string;
