@@ -7,6 +7,9 @@ use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 
+/// The maximum number of symbolic links followed when resolving a path, as in Linux.
+const LINKS_MAX: usize = 40;
+
 /// How [`write_file`] treats an existing file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Former {
@@ -35,21 +38,39 @@ pub fn write_file(path: &Path, bytes: &[u8], mode: u32, former: Former) -> io::R
     if found.as_ref().is_some_and(|found| !found.is_file()) {
         return OpenOptions::new().write(true).open(path)?.write_all(bytes);
     }
-    let new = beside(path, ".new");
-    let written = write_new(&new, bytes, mode, found.as_ref());
-    let installed = written.and_then(|()| install(&new, path, former));
-    match installed {
-        Ok(()) => sync_folder(path),
+    let temporary = beside(path, ".new");
+    let keep_owner = |file: &File| {
+        // Only root can change a file's owner. Other users own the new file already.
+        let _ = found.as_ref().map(|found| fchown(file, Some(found.uid()), Some(found.gid())));
+        Ok(())
+    };
+    match write_and_rename(path, &temporary, bytes, mode, former, keep_owner) {
         // The folder accepts no new files, or the file itself is a mount point, as in containers.
         Err(error) if found.is_some() && is_about_folder(&error) => {
-            remove(&new);
             overwrite(path, bytes).map_err(|_| error)
         }
-        Err(error) => {
-            remove(&new);
-            Err(error)
-        }
+        result => result,
     }
+}
+
+/// Atomically replaces the content of a file that other programs may read. Its owner, group and
+/// mode stay, and so do symbolic links to it. A new file gets `mode`, less the umask.
+///
+/// # Errors
+/// The file cannot be written, or its owner cannot be kept; it is unchanged then.
+pub fn replace_content(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
+    let path = follow_links(path)?;
+    let old = fs::metadata(&path).ok();
+    if old.as_ref().is_some_and(|old| !old.is_file()) {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    // The name is hidden, so that a pattern such as `include conf.d/*` does not match it.
+    let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
+    let temporary = path.with_file_name(format!(".spinglass-{random:016x}"));
+    let mode = if old.is_some() { 0o600 } else { mode };
+    write_and_rename(&path, &temporary, content, mode, Former::IsReplaced, |file| {
+        old.map_or(Ok(()), |old| copy_owner_and_mode(&old, file))
+    })
 }
 
 /// Overwrites a file in place, which reuses the disk space that the file has. If a longer content
@@ -82,16 +103,44 @@ pub fn beside(path: &Path, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// Writes a new file, after removing one that a crash has left under the same name.
-fn write_new(new: &Path, bytes: &[u8], mode: u32, former: Option<&Metadata>) -> io::Result<()> {
-    remove(new);
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(new)?;
-    if let Some(former) = former {
-        // Only root can change a file's owner. Other users own the new file already.
-        let _ = fchown(&file, Some(former.uid()), Some(former.gid()));
+/// Writes and syncs the file `temporary`, and then gives it the name `path`. Removes the temporary
+/// file after an error, and also one that a crash has left.
+fn write_and_rename(
+    path: &Path,
+    temporary: &Path,
+    bytes: &[u8],
+    mode: u32,
+    former: Former,
+    set_metadata: impl FnOnce(&File) -> io::Result<()>,
+) -> io::Result<()> {
+    remove(temporary);
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(temporary)?;
+    file.write_all(bytes)
+        .and_then(|()| set_metadata(&file))
+        .and_then(|()| file.sync_all())
+        .and_then(|()| install(temporary, path, former))
+        .inspect_err(|_| remove(temporary))?;
+    sync_folder(path)
+}
+
+fn copy_owner_and_mode(from: &Metadata, to: &File) -> io::Result<()> {
+    let (user, group) = (from.uid(), from.gid());
+    fchown(to, Some(user), Some(group)).map_err(|error| {
+        let advice = "run as that user or as root, or change the owner";
+        io::Error::other(format!("cannot keep its owner {user}:{group} ({error}): {advice}"))
+    })?;
+    to.set_permissions(from.permissions())
+}
+
+/// The file that a path leads to, even if it does not exist yet.
+fn follow_links(path: &Path) -> io::Result<PathBuf> {
+    let mut path = std::path::absolute(path)?;
+    for _ in 0..LINKS_MAX {
+        let Ok(target) = fs::read_link(&path) else { return Ok(path) };
+        path.pop();
+        path.push(target);
     }
-    file.write_all(bytes)?;
-    file.sync_all()
+    Err(io::Error::other("too many levels of symbolic links"))
 }
 
 /// Moves a written file to its final name.

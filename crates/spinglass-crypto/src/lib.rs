@@ -40,7 +40,7 @@ use zeroize::Zeroizing;
 
 use certificates::{Certificate, Revocations, Verifier};
 use exchange::Exchange;
-pub use files::{Former, beside, overwrite, write_file};
+pub use files::{Former, beside, overwrite, replace_content, write_file};
 pub use hash::{hash, hash_many};
 pub use keys::{GroupKeys, KeyError, SigningKey, random};
 pub use marks::Marks;

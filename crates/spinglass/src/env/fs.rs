@@ -6,6 +6,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use spinglass_crypto::{Former, write_file};
+pub use spinglass_crypto::{beside, replace_content};
 
 #[cfg(any(test, feature = "simulation"))]
 use super::simulated::{disk::Handle, with_disk};
