@@ -1,10 +1,9 @@
 //! A file of the broker: a snapshot, followed by changes.
 
 use std::io;
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use spinglass::env::fs::{self, File};
+use spinglass::env::{LogFile, fs};
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::codec::Codec;
@@ -94,9 +93,9 @@ pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
 /// An open file of checksummed records. All methods block.
 #[derive(Debug)]
 pub(super) struct Log {
-    path: PathBuf,
-    /// The open file, and the byte range left for appending before a new snapshot is due.
-    open: Option<(Box<dyn File>, Range<usize>)>,
+    file: LogFile,
+    /// The size of the log file beyond which a new snapshot is due; `None` if one is due now.
+    size_limit: Option<u64>,
     /// The path of the backup copy that was made if the file was found damaged on opening.
     pub(super) damaged: Option<PathBuf>,
 }
@@ -106,38 +105,30 @@ impl Log {
         let bytes = fs::read(path)?.unwrap_or_else(|| R::MAGIC.into());
         let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
         let (records, is_damaged) = parse(bytes.strip_prefix(R::MAGIC).ok_or_else(unknown)?);
-        let name = || with_suffix(path, &format!(".damaged-{:016x}", wire::hash(&[&bytes])));
+        let name = || fs::beside(path, &format!(".damaged-{:016x}", wire::hash(&[&bytes])));
         let damaged = is_damaged.then(name);
         damaged.iter().try_for_each(|copy| replace(copy, &bytes))?;
-        Ok((Self { path: path.into(), open: None, damaged }, records))
+        // Without preallocation, a torn write shortens the file, and so differs from damage.
+        Ok((Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged }, records))
     }
 
     /// Whether the next write must have all records. This is so at the start, and after an error.
     pub(super) const fn needs_snapshot(&self) -> bool {
-        self.open.is_none()
+        self.size_limit.is_none()
     }
 
     pub(super) fn write<R: Format>(&mut self, records: &[R]) -> io::Result<()> {
         let mut bytes = if self.needs_snapshot() { R::MAGIC.to_vec() } else { Vec::new() };
         records.iter().for_each(|record| append(record, &mut bytes));
-        if let Some((mut file, room)) = self.open.take() {
-            file.write_at(room.start as u64, &bytes)?;
-            file.sync()?;
-            let end = room.start + bytes.len();
-            self.open = (end <= room.end).then_some((file, end..room.end));
+        if let Some(limit) = self.size_limit.take() {
+            self.file.append(&bytes)?;
+            self.size_limit = (self.file.end() <= limit).then_some(limit);
         } else {
-            replace(&self.path, &bytes)?;
-            self.open =
-                Some((fs::open(&self.path)?, bytes.len()..2 * bytes.len() + R::SLACK_BYTES));
+            self.file.replace(&bytes, replace)?;
+            self.size_limit = Some((2 * bytes.len() + R::SLACK_BYTES) as u64);
         }
         Ok(())
     }
-}
-
-pub(super) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut path = path.to_owned();
-    path.as_mut_os_string().push(suffix);
-    path
 }
 
 fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {

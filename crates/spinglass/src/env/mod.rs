@@ -18,6 +18,7 @@ pub(crate) use if_simulated;
 pub(crate) mod crypto;
 mod disk;
 pub mod fs;
+mod log_file;
 #[cfg(any(test, feature = "simulation"))]
 pub mod simulated;
 mod task;
@@ -26,6 +27,7 @@ pub(crate) mod udp;
 
 pub(crate) use self::crypto::random;
 pub use self::disk::Disk;
+pub use self::log_file::LogFile;
 pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub(crate) use self::task::{Worked, worker};
 pub(crate) use self::time::is_within;

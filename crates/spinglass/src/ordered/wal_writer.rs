@@ -15,7 +15,7 @@ use super::gate::Gate;
 use super::wal_buffer::Write;
 use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
 use crate::alarms::{Alarm, Alarms};
-use crate::env::{self, Worked, fs};
+use crate::env::{self, LogFile, Worked, fs};
 
 /// The maximum bytes of log writes queued for the disk, excluding a replacement file. Excess writes
 /// are dropped, and the log is rewritten once the queue drains.
@@ -23,8 +23,7 @@ const WAITING_BYTES_MAX: usize = 64 << 20;
 /// The log is compacted into a new file once the appended bytes exceed this size plus twice its
 /// snapshot's.
 const APPENDED_BYTES_MAX: u64 = 32 << 20;
-/// The bytes of zeros preallocated past the log's end, because a sync is much faster when the file
-/// does not grow.
+/// The bytes of zeros preallocated past the end of the write-ahead log.
 const RESERVED_BYTES: u64 = 1 << 20;
 /// The delay before a failed write to the write-ahead log is retried.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
@@ -69,14 +68,8 @@ impl WalWriter {
     pub(super) fn open(path: &Path, owner: &Owner) -> io::Result<(Self, Content)> {
         let content = load(path, owner)?;
         let (finished, done) = mpsc::unbounded_channel();
-        let mut writer = Writer {
-            path: path.into(),
-            file: None,
-            end: content.intact,
-            reserved: 0,
-            finished,
-            owner: owner.clone(),
-        };
+        let file = LogFile::new(path, content.intact, RESERVED_BYTES);
+        let mut writer = Writer { file, finished, owner: owner.clone() };
         let writes = env::worker("group-file", move |writes| writer.commit(writes))?;
         let state = content.state.as_ref().map_or(0, |(_, state)| state.len() as u64);
         let (waiting_bytes, is_behind, bytes) = (0, false, (state, content.intact - state));
@@ -181,13 +174,7 @@ fn set_aside(path: &Path) -> io::Result<PathBuf> {
 
 /// The state of the background thread that writes and syncs the write-ahead log.
 struct Writer {
-    path: PathBuf,
-    file: Option<Box<dyn fs::File>>,
-    /// The file offset up to which the log is known to be durable.
-    end: u64,
-    /// The file offset at which the preallocated zeros after the log end; 0 if that space may hold
-    /// leftover data.
-    reserved: u64,
+    file: LogFile,
     finished: mpsc::UnboundedSender<Done>,
     owner: Owner,
 }
@@ -216,55 +203,21 @@ impl Writer {
             && let Some((Write::Replace(file, _), behind)) =
                 writes.get(newest..).and_then(<[Write]>::split_first)
         {
-            self.replace(file)?;
+            self.file.replace(file, fs::replace)?;
             rest = behind;
         }
         if rest.is_empty() {
             return Ok(());
         }
-        if self.end < TAG.len() as u64 {
-            self.replace(TAG)?;
+        if self.file.end() < TAG.len() as u64 {
+            self.file.replace(TAG, fs::replace)?;
         }
         let appended: Vec<&[u8]> = rest.iter().map(|write| &**bytes_of(write)).collect();
-        let appended = appended.concat();
-        let until = self.end + appended.len() as u64;
-        let mut reserved = std::mem::take(&mut self.reserved);
-        if until > reserved {
-            reserved = until + RESERVED_BYTES;
-            self.reserve(reserved)?;
-        }
-        let (end, file) = (self.end, self.file()?);
-        file.write_at(end, &appended)?;
-        file.sync()?;
-        (self.end, self.reserved) = (until, reserved);
-        Ok(())
-    }
-
-    /// Truncates the file at the log's end and fills it with zeros up to `until`, erasing anything
-    /// that a failed write or a crash left.
-    fn reserve(&mut self, until: u64) -> io::Result<()> {
-        let (end, file) = (self.end, self.file()?);
-        file.set_len(end)?;
-        file.write_at(end, &vec![0; usize::try_from(until - end).map_err(io::Error::other)?])?;
-        file.sync()
-    }
-
-    fn replace(&mut self, file: &[u8]) -> io::Result<()> {
-        fs::replace(&self.path, file)?;
-        (self.file, self.end, self.reserved) = (None, file.len() as u64, 0);
-        Ok(())
-    }
-
-    fn file(&mut self) -> io::Result<&mut Box<dyn fs::File>> {
-        let file = match self.file.take() {
-            Some(file) => file,
-            None => fs::open(&self.path)?,
-        };
-        Ok(self.file.insert(file))
+        self.file.append(&appended.concat())
     }
 
     fn alarm_for(&self, error: &io::Error) -> Alarm {
-        let says = format!("{} can't be written: {error}", self.path.display());
+        let says = format!("{} can't be written: {error}", self.file.path().display());
         let advice = "free space on its disk, or correct its permissions; until then this agent \
                       does not count towards its group's quorum";
         Alarm::new(ALARM, says, advice)

@@ -115,7 +115,7 @@ impl Host {
                         &mqtt/**, &items and &items/&mqtt/**";
             return Err(Error::new(ErrorKind::Denied, text));
         }
-        let sessions_file = file.as_deref().map(|it| log::with_suffix(it, ".sessions"));
+        let sessions_file = file.as_deref().map(|it| env::fs::beside(it, ".sessions"));
         let (log, saved) = open_log(file, &gateway).await?;
         let (sessions_log, sessions) = open_log(sessions_file, &gateway).await?;
         let retained = gateway.items().watch(RETAINED, None).await?;
