@@ -11,7 +11,7 @@ use spinglass::{Draft, Filter, Name, Row};
 
 use crate::json::{of_json, row_to_json};
 use crate::types::ValueInfo;
-use crate::{Agent, Caller, Error, Permission, Result, hex};
+use crate::{Agent, Caller, Error, Permission, Result};
 
 /// How long an item query waits by default to fetch a topic that the agent does not replicate yet.
 pub const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -188,10 +188,7 @@ impl ItemInfo {
             age: now_ms.saturating_sub(updated_ms) as f64 / 1e3,
             expires_in: expires_ms.saturating_sub(now_ms) as f64 / 1e3,
             fields: row_to_json(&item.fields()),
-            payload: match str::from_utf8(item.payload()) {
-                Ok(text) => ValueInfo::Text(text.into()),
-                Err(_) => ValueInfo::Hex(hex::encode(item.payload())),
-            },
+            payload: ValueInfo::new(item.payload()),
         }
     }
 }

@@ -1,7 +1,12 @@
-//! Converts values of the table to JSON and back.
+//! Converts values of the table to JSON and back, and messages to JSON.
 
+use std::borrow::Cow;
+
+use serde::Serialize;
 use serde_json::{Map, Value as Json};
 use spinglass::{Row, Value};
+
+use crate::hex;
 
 /// The error for JSON that cannot be converted to a table value, such as an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -52,4 +57,33 @@ pub fn of_json(json: &Json) -> Result<Value, InvalidValue> {
         }
         Json::Object(_) => return Err(InvalidValue),
     })
+}
+
+/// A message for JSON output: the fields of its metadata, followed by its payload as `text`, or as
+/// `hex` if it is not UTF-8.
+#[doc(hidden)]
+#[derive(Debug, Serialize)]
+pub struct MessageJson<'a, Metadata> {
+    #[serde(flatten)]
+    metadata: Metadata,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<Cow<'a, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hex: Option<String>,
+}
+
+impl<'a, Metadata> MessageJson<'a, Metadata> {
+    /// Encodes a message for the HTTP API, where it has either `text` or `hex`.
+    pub fn for_http(metadata: Metadata, payload: &'a [u8]) -> Self {
+        let text = str::from_utf8(payload).ok().map(Cow::Borrowed);
+        Self { metadata, hex: text.is_none().then(|| hex::encode(payload)), text }
+    }
+
+    /// Encodes a message for `recv --json`, where it always has `text`, with replacement characters
+    /// for invalid UTF-8.
+    pub fn for_command(metadata: Metadata, payload: &'a [u8]) -> Self {
+        let mut message = Self::for_http(metadata, payload);
+        message.text.get_or_insert_with(|| String::from_utf8_lossy(payload));
+        message
+    }
 }

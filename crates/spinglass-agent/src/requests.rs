@@ -12,7 +12,7 @@ use spinglass::rpc::{
 
 use crate::json::row_to_json;
 use crate::types::ValueInfo;
-use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, hex};
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 impl Agent {
     /// Sends a request to one worker that serves `topic`, and waits for its reply. With `retry`,
@@ -153,10 +153,7 @@ impl From<Reply> for ReplyInfo {
             worker: reply.worker.name.to_string(),
             worker_id: reply.worker.id.to_string(),
             headers: row_to_json(&reply.headers),
-            payload: match str::from_utf8(&reply.payload) {
-                Ok(text) => ValueInfo::Text(text.into()),
-                Err(_) => ValueInfo::Hex(hex::encode(&reply.payload)),
-            },
+            payload: ValueInfo::new(&reply.payload),
         }
     }
 }

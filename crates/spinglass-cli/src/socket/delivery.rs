@@ -1,6 +1,5 @@
 //! A subscription's events, as a command prints them and as an agent sends them to a command.
 
-use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, Write};
 use std::ops::Deref;
@@ -11,8 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::{Event, Node, Offence, StreamId};
 use spinglass_agent::escape::{plain, plain_lines};
-use spinglass_agent::hex;
-use spinglass_agent::json::row_to_json;
+use spinglass_agent::json::{MessageJson, row_to_json};
 
 /// The format in which received message payloads are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -159,18 +157,6 @@ pub(crate) enum DeliveryKind {
     },
 }
 
-/// A line of `recv --json`.
-#[derive(Serialize)]
-struct Line<'a> {
-    #[serde(flatten)]
-    what: &'a DeliveryKind,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    text: Option<Cow<'a, str>>,
-    /// The payload in hexadecimal; present only if it is not valid UTF-8.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    hex: Option<String>,
-}
-
 impl Delivery {
     /// Converts a library subscription event into a `Delivery`, resolving its topic and sender
     /// through `names`.
@@ -251,11 +237,11 @@ impl Delivery {
 
     /// Writes the event as a line of JSON. Bytes that are not UTF-8 are also written in hex.
     pub(crate) fn as_json(&self, out: &mut impl Write) -> io::Result<()> {
-        let text = self.is_message().then(|| String::from_utf8_lossy(&self.payload));
-        let is_exact = matches!(text, None | Some(Cow::Borrowed(_)));
-        let in_hex = || hex::encode(&self.payload);
-        let hex = (!is_exact).then(in_hex);
-        serde_json::to_writer(&mut *out, &Line { what: &self.what, text, hex })?;
+        if self.is_message() {
+            serde_json::to_writer(&mut *out, &MessageJson::for_command(&self.what, &self.payload))?;
+        } else {
+            serde_json::to_writer(&mut *out, &self.what)?;
+        }
         out.write_all(b"\n")
     }
 

@@ -18,7 +18,7 @@ use spinglass::{Event, Filter, Pattern, Subscription, Table, Wanted};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::hex;
 use spinglass_agent::history::EventStream;
-use spinglass_agent::json::row_to_json;
+use spinglass_agent::json::{MessageJson, row_to_json};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::sse::{self, SseEvent};
@@ -136,17 +136,13 @@ pub(super) async fn topic(
 /// Converts a message to a JSON object with its topic, sender, headers and payload. A payload that
 /// is not UTF-8 is hex-encoded.
 pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json {
-    let (name, payload) = match std::str::from_utf8(&message.payload) {
-        Ok(text) => ("text", text.to_owned()),
-        Err(_) => ("hex", hex::encode(&message.payload)),
-    };
-    json!({
+    let metadata = json!({
         "topic": topic,
         "from": message.stream.sender.to_string(),
         "for_all": message.stream.topic.is_for_all(),
         "headers": row_to_json(&message.headers),
-        name: payload,
-    })
+    });
+    json!(MessageJson::for_http(metadata, &message.payload))
 }
 
 fn of_event(event: &Event) -> Option<SseEvent> {

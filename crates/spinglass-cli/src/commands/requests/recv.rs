@@ -4,6 +4,7 @@ use std::io::{self, Write as _};
 
 use anyhow::Result;
 use serde_json::json;
+use spinglass_agent::json::MessageJson;
 
 use crate::output::{Format, unwritten};
 use crate::socket::delivery::Form;
@@ -14,14 +15,11 @@ use crate::socket::requests::{JobInfo, Outcome};
 pub(crate) fn print_job(job: JobInfo, form: Form, format: Format) -> Result<Outcome> {
     let payload = job.payload.bytes()?;
     if format == Format::Json {
-        let mut line = json!({
+        let metadata = json!({
             "event": "message", "topic": job.topic, "from": job.sender, "id": job.id.to_string(),
             "again": job.again, "bytes": payload.len(), "headers": job.headers,
-            "text": String::from_utf8_lossy(&payload),
         });
-        if str::from_utf8(&payload).is_err() {
-            line["hex"] = job.payload.0.into();
-        }
+        let line = json!(MessageJson::for_command(metadata, &payload));
         format.print(&line, |_| String::new())?;
     } else {
         let mut out = io::stdout().lock();
