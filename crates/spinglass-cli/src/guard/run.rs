@@ -26,12 +26,13 @@ use crate::error::Code;
 use crate::socket::client::Client;
 use crate::socket::guard::{GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
 use crate::socket::items::BATCH_MAX;
+use crate::socket::reconnect::RECONNECT_INTERVAL;
 
 /// The minimum interval between two passes of the guard's main loop over its bans. Changes within
 /// it are coalesced.
 const STEP_MIN: Duration = Duration::from_millis(100);
 const STEP_MAX: Duration = Duration::from_millis(500);
-/// The wait before connecting again, and after a refused write.
+/// The delay before the guard retries a write that its agent has refused.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 const BATCHES_MAX: usize = 4;
 const PARDONS_MAX: usize = 64;
@@ -108,7 +109,7 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
         if guard.link.is_none() && connecting.is_empty() {
             let client = guard.client.clone();
             connecting.spawn(async move {
-                sleep(RETRY_DELAY).await;
+                sleep(RECONNECT_INTERVAL).await;
                 Link::open(&client).await
             });
         }

@@ -9,6 +9,7 @@ mod hex;
 pub(crate) mod items;
 pub(crate) mod ordered_client;
 pub(crate) mod protocol;
+pub(crate) mod reconnect;
 pub(crate) mod requests;
 pub(crate) mod server;
 pub(crate) mod subscription;

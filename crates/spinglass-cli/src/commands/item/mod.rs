@@ -5,23 +5,17 @@ mod watch;
 
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 use serde_json::{Value as Json, json};
 use spinglass_agent::escape::plain;
 use spinglass_agent::items::{INCOMPLETE, ItemInfo, QUERY_TIMEOUT_MAX};
-use tokio::time::{Instant, sleep};
 
 use crate::duration;
-use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::items::{ItemWrite, Selection};
-
-/// How long a running `put` or `watch` waits for its agent to return.
-const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
-const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Commands for items.
 #[derive(Debug, Subcommand)]
@@ -114,24 +108,4 @@ pub(crate) async fn run(command: &ItemCommand, format: Format) -> Result<Verdict
 fn line(item: &ItemInfo) -> String {
     let fields = Json::Object(item.fields.clone()).to_string();
     [&item.topic, &item.key, &item.publisher, &fields].map(|cell| plain(cell)).join("\t") + "\n"
-}
-
-/// Tracks since when the connection to the agent has been lost, to limit reconnection attempts.
-#[derive(Default)]
-struct Outage(Option<Instant>);
-
-impl Outage {
-    /// Pauses before the next attempt. Fails once the agent has been gone for too long.
-    async fn wait(&mut self, format: Format) -> Result<()> {
-        let since = self.0.get_or_insert_with(|| {
-            format.say("the agent has ended: waiting for it to return");
-            Instant::now()
-        });
-        if since.elapsed() > RECONNECT_TIMEOUT {
-            let seconds = RECONNECT_TIMEOUT.as_secs();
-            bail!(Code::Unavailable.with(format!("the agent has not returned within {seconds} s")));
-        }
-        sleep(RECONNECT_INTERVAL).await;
-        Ok(())
-    }
 }

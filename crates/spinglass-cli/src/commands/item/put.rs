@@ -9,13 +9,13 @@ use serde_json::{Value as Json, json};
 use spinglass::items::{KEY_BYTES_MAX, TTL_MAX};
 use spinglass_agent::items::{parse_object, trim};
 
-use super::Outage;
 use crate::commands::pipe::Input;
 use crate::duration;
 use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::items::{BATCH_MAX, ItemWrite, Written};
+use crate::socket::reconnect::Outage;
 
 #[derive(Debug, Args)]
 pub(crate) struct Put {

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use spinglass_agent::items::{ItemInfo, ItemUpdate};
 
-use super::{Outage, Read, line};
+use super::{Read, line};
 use crate::output::{Format, Verdict};
+use crate::socket::reconnect::Outage;
 
 /// Prints item updates until an error or an interruption.
 pub(super) async fn run(read: &Read, format: Format) -> Result<Verdict> {
@@ -18,16 +19,11 @@ pub(super) async fn run(read: &Read, format: Format) -> Result<Verdict> {
     let print = |update: ItemUpdate| format.print(&update, text);
     loop {
         while let Some(update) = stream.next().await? {
-            outage = Outage::default();
+            outage.end();
             matches.apply(update).into_iter().try_for_each(print)?;
         }
         matches.disconnect().map(print).transpose()?;
-        stream = loop {
-            outage.wait(format).await?;
-            if let Ok(stream) = read.client.watch_items(read.selection()).await {
-                break stream;
-            }
-        };
+        stream = outage.reconnect(format, || read.client.watch_items(read.selection())).await?;
     }
 }
 

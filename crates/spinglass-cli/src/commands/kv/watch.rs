@@ -3,8 +3,6 @@
 //! Invariant: a revision or a state is printed only once all of it has arrived, so that resuming
 //! neither skips nor repeats a line.
 
-use std::time::Duration;
-
 use anyhow::{Context as _, Result, bail};
 use serde::Serialize;
 use spinglass_agent::escape::plain;
@@ -12,7 +10,6 @@ use spinglass_agent::kv::{Update, UpdateKind};
 use spinglass_agent::types::{ChangeInfo, EntryInfo};
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
-use tokio::time::{Instant, sleep};
 
 use super::client::older_agent;
 use super::display;
@@ -21,11 +18,7 @@ use crate::output::{Format, write};
 use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, WatchRequest};
-
-/// How long a watch waits for its agent to return.
-const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
-/// The interval between attempts to reconnect to the agent.
-const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
+use crate::socket::reconnect::Outage;
 
 /// Prints changes of keys until an error or an interruption.
 pub(super) async fn watch(
@@ -37,16 +30,15 @@ pub(super) async fn watch(
     let request = WatchRequest { prefix: prefix.into(), after: from, store: None, reset: false };
     let mut watcher = Watcher { request, client, format };
     let mut agent = watcher.connect().await?;
-    let mut gone_since = None;
+    let mut outage = Outage::default();
     loop {
         if watcher.follow(agent).await? {
-            gone_since = None;
+            outage.end();
         }
-        let since = *gone_since.get_or_insert_with(|| {
-            format.say("the agent has ended: waiting for it to return");
-            Instant::now()
-        });
-        agent = watcher.reconnect(since + RECONNECT_TIMEOUT).await?;
+        agent = outage.reconnect(format, || watcher.connect()).await.map_err(|error| {
+            let advice = watcher.request.after.map(|after| format!(": resume with --from {after}"));
+            Code::Unavailable.with(format!("{error}{}", advice.unwrap_or_default()))
+        })?;
     }
 }
 
@@ -79,21 +71,6 @@ struct Watcher<'a> {
 impl Watcher<'_> {
     async fn connect(&self) -> Result<BufReader<UnixStream>> {
         self.client.open_stream(&Request::WatchFrom(self.request.clone())).await
-    }
-
-    async fn reconnect(&self, deadline: Instant) -> Result<BufReader<UnixStream>> {
-        while Instant::now() < deadline {
-            sleep(RECONNECT_INTERVAL).await;
-            if let Ok(agent) = self.connect().await {
-                return Ok(agent);
-            }
-        }
-        let resume = self.request.after.map(|after| format!(": resume with --from {after}"));
-        let seconds = RECONNECT_TIMEOUT.as_secs();
-        bail!(Code::Unavailable.with(format!(
-            "the agent has not returned within {seconds} s{}",
-            resume.unwrap_or_default()
-        )))
     }
 
     /// Prints changes until the connection closes. Returns whether the agent answered at all.

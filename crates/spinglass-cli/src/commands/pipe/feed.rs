@@ -18,10 +18,9 @@ use super::dedup::{Dedup, Positions};
 use crate::join::{Join, check_region_conflict};
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
+use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
 use crate::socket::subscription::SubscribeOptions;
 
-/// How often `recv` checks whether a local agent has started or come back.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the command's embedded node keeps receiving after an agent has started. Senders switch
 /// to the agent after half of this time.
 pub(super) const OVERLAP: Duration = Duration::from_secs(4);
@@ -52,8 +51,7 @@ pub(super) struct Feed<'a> {
     held: Vec<Delivery>,
     dedup: Dedup,
     poll_at: Instant,
-    /// When the connection to the agent was lost; `None` if it never was, or the agent is back.
-    gone: Option<Instant>,
+    outage: Outage,
     /// Whether an embedded node may replace a lost agent. False if that agent had a real group key:
     /// a node with the development key would take its port, and accept messages from any local
     /// user.
@@ -126,7 +124,7 @@ impl<'a> Feed<'a> {
             held: Vec::new(),
             dedup: Dedup::default(),
             poll_at: Instant::now(),
-            gone: None,
+            outage: Outage::default(),
             may_fall_back: true,
         };
         if feed.seeks_agent {
@@ -189,21 +187,19 @@ impl<'a> Feed<'a> {
 
     /// Looks for an agent, and subscribes through it.
     async fn find_agent(&mut self) -> Result<()> {
-        self.poll_at = Instant::now() + POLL_INTERVAL;
+        self.poll_at = Instant::now() + RECONNECT_INTERVAL;
         let Connected::Agent(subscription) = self.client.subscribe(&self.options).await? else {
             return Ok(());
         };
         let info = self.client.agent_info().await?;
         self.may_fall_back = info.is_some_and(|agent| agent.development);
         let path = subscription.path().display();
-        match self.gone.take() {
-            Some(_) => eprintln!(
+        if self.outage.end() {
+            eprintln!(
                 "spinglass: the agent at {path} is back; what came in between may be missing"
-            ),
-            None if self.own.is_some() => {
-                eprintln!("spinglass: an agent listens at {path}: going on through it");
-            }
-            None => (),
+            );
+        } else if self.own.is_some() {
+            eprintln!("spinglass: an agent listens at {path}: going on through it");
         }
         if let Some(own) = &mut self.own {
             own.until = Some(Instant::now() + OVERLAP);
@@ -247,8 +243,8 @@ impl<'a> Feed<'a> {
     /// Returns no events.
     fn lose_agent(&mut self) -> Vec<Delivery> {
         self.agent = None;
-        self.poll_at = Instant::now() + POLL_INTERVAL;
-        self.gone = Some(Instant::now());
+        self.poll_at = Instant::now() + RECONNECT_INTERVAL;
+        self.outage.begin();
         eprintln!("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
         // back.
@@ -258,7 +254,7 @@ impl<'a> Feed<'a> {
     }
 
     fn is_given_up(&self) -> bool {
-        self.may_fall_back && self.gone.is_none_or(|gone| gone.elapsed() >= RECONNECT_TIMEOUT)
+        self.may_fall_back && !self.outage.is_shorter_than(RECONNECT_TIMEOUT)
     }
 
     /// Stops the embedded node. Returns its remaining events, followed by the agent's events that

@@ -22,6 +22,7 @@ use crate::join::{Join, check_region_conflict, meet};
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Ack, Client, Connected, Publisher};
 use crate::socket::protocol::AgentInfo;
+use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
 use crate::socket::requests::Jobs;
 use crate::socket::server::streams::{Kept, Publication};
 use crate::values::assignment;
@@ -149,7 +150,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         sent_without_agent: 0..0,
     };
     let seeks_agent = !options.join.configures_member();
-    let mut missing_since = None;
+    let mut outage = Outage::default();
     loop {
         let reached = if seeks_agent {
             options.client.publish(&publication).await?
@@ -158,11 +159,11 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         };
         let end = match reached {
             Connected::Agent(agent) => {
-                missing_since = None;
+                outage.end();
                 sending.via_agent_and_wait(agent).await?
             }
-            Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
-                sleep(POLL_INTERVAL).await;
+            Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut outage)? => {
+                sleep(RECONNECT_INTERVAL).await;
                 End::AgentChanged
             }
             Connected::Older => sending.via_own_member(&headers, false).await?,
@@ -316,18 +317,17 @@ impl Sending<'_> {
     ///
     /// # Errors
     /// It has not come back, and a member of this command might not reach its fleet.
-    fn awaits_agent(&self, missing_since: &mut Option<Instant>) -> Result<bool> {
+    fn awaits_agent(&self, outage: &mut Outage) -> Result<bool> {
         let stale = self.options.client.stale_socket();
         if stale.is_none() && self.agent.is_none() {
             return Ok(false);
         }
-        let since = missing_since.get_or_insert_with(|| {
+        if outage.begin() {
             eprintln!("spinglass: the agent is gone: waiting for it to come back");
-            Instant::now()
-        });
+        }
         let sent = self.sent.messages;
         match stale {
-            _ if since.elapsed() < RECONNECT_TIMEOUT => Ok(true),
+            _ if outage.is_shorter_than(RECONNECT_TIMEOUT) => Ok(true),
             Some(socket) => bail!(Code::Unavailable.with(format!(
                 "the agent at {} has crashed ({sent} messages were sent): start it again, or \
                  remove that socket to send without an agent",

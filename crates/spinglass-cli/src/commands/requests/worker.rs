@@ -2,7 +2,6 @@
 
 use std::future::pending;
 use std::pin::pin;
-use std::time::Duration;
 
 use anyhow::Result;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, split};
@@ -17,10 +16,8 @@ use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::write_line;
 use crate::socket::protocol::{Answer, Request};
+use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
 use crate::socket::requests::{JobInfo, Offer, Outcome, Report};
-
-/// How often a worker command checks whether a local agent has started or come back.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A CLI worker for requests or queue-group messages. `start` is called for each job, and returns
 /// the future that processes it.
@@ -67,14 +64,15 @@ where
         }
         // An own member might not reach the fleet of an agent that has run here.
         let mut needs_agent = !join.configures_member() && client.stale_socket().is_some();
-        let mut is_waiting = false;
+        let mut outage = Outage::default();
         loop {
             let mut signal = stopping.clone();
             let stopped = async move { Ok(signal.wait_for(|it| *it).await.map(drop)?) };
             if self.jobs_left == 0 {
                 return Ok(());
             } else if let Some(link) = to_agent(client, join, &request).await? {
-                (needs_agent, is_waiting) = (true, false);
+                needs_agent = true;
+                outage.end();
                 self.take_jobs(link, stopped).await?;
             } else if !needs_agent {
                 let member = OwnMember::start(join).await?;
@@ -87,7 +85,7 @@ where
                 let result = self.take_jobs(member.link(request.clone())?, until).await;
                 member.leave().await;
                 result?;
-            } else if !std::mem::replace(&mut is_waiting, true) {
+            } else if outage.begin() {
                 let socket = client.socket();
                 self.format.say(&format!(
                     "spinglass: waiting for the agent at {} to come back",
@@ -97,7 +95,7 @@ where
             if *stopping.borrow() {
                 return Ok(());
             }
-            sleep(POLL_INTERVAL).await;
+            sleep(RECONNECT_INTERVAL).await;
         }
     }
 
@@ -157,7 +155,7 @@ async fn agent_start(member: &OwnMember, client: &Client, join: &Join) -> Result
         return pending().await;
     }
     while !client.agent_info().await.is_ok_and(|info| info.is_some()) {
-        sleep(POLL_INTERVAL).await;
+        sleep(RECONNECT_INTERVAL).await;
     }
     Ok(())
 }
