@@ -16,7 +16,7 @@ const DEMOS = [
   {
     title: "ad hoc",
     entry: "src/adhoc/main.tsx",
-    built: "spinglass-cli/src/bin/spinglass-lab/adhoc",
+    built: "spinglass-lab-cli/src/adhoc",
     head: '<script id="film" type="application/json">FILM</script>',
   },
   { title: "harbour", entry: "demos/harbour.tsx", built: "spinglass/examples/harbour" },

@@ -27,6 +27,8 @@ pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {
         if rest.first() == Some(&"bin") {
             continue;
         }
+        // These types were released in `spinglass-cli`, which re-exports them.
+        let package = package.replace("spinglass-cli-common", "spinglass-cli");
         for (line, name) in exhaustive_types(&file.text) {
             if !released.contains(format!("{} {name}", package.replace('-', "_")).as_str()) {
                 let advice = "is new and public: make it #[non_exhaustive], or pub(crate)";

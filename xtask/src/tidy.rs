@@ -32,14 +32,16 @@ const EDGES: &[(&str, &[&str])] = &[
         &[
             "spinglass-core",
             "spinglass-crypto",
-            "spinglass-sim",
-            "spinglass-lab",
+            "spinglass-cli-common",
+            "spinglass-lab-cli",
             "spinglass-relay",
             "spinglass",
             "spinglass-agent",
             "spinglass-doors",
         ],
     ),
+    ("spinglass-cli-common", &["spinglass", "spinglass-agent", "spinglass-core", "spinglass-crypto"]),
+    ("spinglass-lab-cli", &["spinglass-cli-common", "spinglass", "spinglass-agent", "spinglass-core", "spinglass-crypto", "spinglass-lab", "spinglass-sim"]),
     ("spinglass-simtest", &[]),
     ("xtask", &[TESTBED]),
     (TESTBED, &[]),
@@ -58,6 +60,8 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-core", "spinglass-sim"),
     ("spinglass-cli", "spinglass-summary"),
     ("spinglass-cli", "spinglass-order"),
+    ("spinglass-cli", "spinglass-lab"),
+    ("spinglass-cli", "spinglass-sim"),
     ("spinglass-simtest", "spinglass"),
     ("spinglass-simtest", "spinglass-agent"),
     ("spinglass-simtest", "spinglass-core"),
@@ -91,7 +95,7 @@ const FORBIDDEN_IN_FILE_NAMES: [&str; 3] = ["util", "helper", "manager"];
 /// The simulator and experiment crates, which within `spinglass-cli` only the binary in
 /// [`LABORATORY`] may use.
 const FORBIDDEN_IN_AGENT: [&str; 2] = ["spinglass_sim", "spinglass_lab"];
-const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab";
+const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab.rs";
 
 /// Code fragments that indicate clocks, randomness, threads or networking, which the deterministic
 /// core must not use.
@@ -459,7 +463,7 @@ mod tests {
         let text = "//! A.\nuse spinglass_sim::World;\n";
         let faults = |path| agent_is_without_laboratory(&sample(path, text)).len();
         assert_eq!(faults("crates/spinglass-cli/src/demo/mod.rs"), 1);
-        assert_eq!(faults("crates/spinglass-cli/src/bin/spinglass-lab/main.rs"), 0);
+        assert_eq!(faults("crates/spinglass-cli/src/bin/spinglass-lab.rs"), 0);
         assert_eq!(faults("crates/spinglass-lab/src/lib.rs"), 0);
     }
 }

@@ -1,33 +1,20 @@
-//! Everything that the programs `spinglass` and `spinglass-lab` share, and all of `spinglass`: the
-//! demo, an agent and its table, a pipe into and out of a group, a relay, keys, certificates, rules
-//! and plans.
+//! The program `spinglass`: the agent, the commands that use it, and the demo.
 //!
-//! Only the laboratory's program, in `bin/spinglass-lab`, knows the simulator, older protocols and
-//! hostile members. It uses the public modules, which exist for it alone.
+//! The public modules are re-exports, which keep the paths of earlier versions.
 //!
 //! Exit codes: 0 all is well; 1 it failed, or what it checks does not hold; 2 wrong usage; 130
 //! interrupted.
 
-mod allocator;
-pub mod clock;
 mod commands;
 mod daemon;
 mod demo;
 mod duration;
-mod ending;
-mod error;
 mod guard;
-mod harness;
 mod help;
 mod init;
 mod join;
 mod logs;
-pub mod output;
-pub mod plan;
 mod ports;
-pub mod programs;
-pub mod running;
-pub mod shell;
 mod socket;
 mod top;
 mod values;
@@ -37,8 +24,10 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+pub use spinglass_cli_common::adhoc::Demo as AdhocDemo;
+use spinglass_cli_common::{allocator, ending, error};
+pub use spinglass_cli_common::{clock, member, network, output, plan, processes, programs, running, shell, sleepers, statistics};
 
-pub use commands::adhoc::Demo as AdhocDemo;
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
     relay, requests, respond, service, status, summary, table, version,
@@ -47,7 +36,6 @@ use daemon::settings;
 use error::Code;
 #[doc(hidden)]
 pub use error::exit_with_usage;
-pub use harness::{member, network, processes, sleepers, statistics};
 use output::{Format, Verdict};
 use running::Manner;
 use socket::client::Client;

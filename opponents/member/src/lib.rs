@@ -4,21 +4,21 @@
 //! Orders, load and counts are the same source files as in Spinglass's own members. So all systems
 //! get the same load, and are measured in the same way.
 
-#[path = "../../../crates/spinglass-cli/src/harness/member/adapter.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/adapter.rs"]
 mod adapter;
-#[path = "../../../crates/spinglass-cli/src/clock.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/clock.rs"]
 pub mod clock;
-#[path = "../../../crates/spinglass-cli/src/harness/member/load.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/load.rs"]
 pub mod load;
-#[path = "../../../crates/spinglass-cli/src/harness/member/orders.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/orders.rs"]
 mod orders;
-#[path = "../../../crates/spinglass-cli/src/harness/member/payload.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/payload.rs"]
 pub mod payload;
-#[path = "../../../crates/spinglass-cli/src/harness/member/protocol.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/protocol.rs"]
 pub mod protocol;
-#[path = "../../../crates/spinglass-cli/src/harness/statistics.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/statistics.rs"]
 pub mod statistics;
-#[path = "../../../crates/spinglass-cli/src/harness/member/tally.rs"]
+#[path = "../../../crates/spinglass-cli-common/src/harness/member/tally.rs"]
 #[expect(dead_code, reason = "other systems report no gaps and no progress")]
 mod tally;
 

@@ -23,7 +23,7 @@ use crate::daemon::reachability::UNHEARD;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
 use crate::socket::client::Client;
-use crate::socket::endpoint::NoAnswer;
+use crate::error::NoAnswer;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.

@@ -16,7 +16,7 @@ use tokio::io::{
 use tokio::net::{UnixListener, UnixSocket, UnixStream};
 
 use super::protocol::{Answer, Envelope, Request, StoreRequest};
-use crate::error::Code;
+use crate::error::{Code, NoAnswer};
 
 /// The maximum length of a JSON line on the agent's socket. It fits a 16 MiB object in hex, or a
 /// table of 9 levels with 1,024 rows of 900 bytes each.
@@ -29,18 +29,6 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 const STORE_MARGIN: Duration = Duration::from_secs(3);
 /// The listen backlog of the agent's Unix socket, equal to the default limit of Linux.
 const BACKLOG: u32 = 4096;
-
-/// A request may have reached the agent, but no answer came.
-#[derive(Debug)]
-pub(crate) struct NoAnswer(String);
-
-impl fmt::Display for NoAnswer {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for NoAnswer {}
 
 /// The Unix socket on which an agent accepts requests from CLI commands.
 #[derive(Debug, Clone)]
@@ -112,7 +100,7 @@ impl Socket {
         };
         let answer = tokio::time::timeout(within, exchange(stream, request)).await;
         let silent =
-            |_| NoAnswer(format!("the agent at {} does not answer", self.path().display()));
+            |_| NoAnswer::new(format!("the agent at {} does not answer", self.path().display()));
         match answer.map_err(silent)?? {
             Answer::Error(error) => bail!(error),
             Answer::Failure(failure) => bail!(failure),
@@ -147,7 +135,7 @@ async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> 
     let mut answer = String::new();
     let read = stream.take(LINE_BYTES_MAX).read_line(&mut answer).await;
     if written.and(read).is_err() || answer.is_empty() {
-        bail!(NoAnswer("the agent closed the connection: it is stopping, or has crashed".into()));
+        bail!(NoAnswer::new("the agent closed the connection: it is stopping, or has crashed"));
     }
     serde_json::from_str(&answer)
         .context("the agent's answer makes no sense: is it of this version?")

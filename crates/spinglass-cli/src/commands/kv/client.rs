@@ -9,9 +9,9 @@ use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
-use crate::error::Code;
+use crate::error::{Code, NoAnswer};
 use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
-use crate::socket::endpoint::{ANSWER_TIMEOUT, NoAnswer, unexpected};
+use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
 use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// The error for a request that the agent's release does not know.

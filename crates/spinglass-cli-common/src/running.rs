@@ -38,7 +38,8 @@ pub fn run(
 
 /// Like [`run`], but if `ends_itself` is set, termination signals are left for the command to
 /// handle.
-pub(crate) fn run_with(
+#[doc(hidden)]
+pub fn run_with(
     command: impl Future<Output = Result<Verdict>> + Send + 'static,
     manner: Manner,
     ends_itself: bool,
@@ -131,7 +132,8 @@ async fn run_until_interrupted(
 }
 
 /// Formats an error and its causes. Leaves out a cause that the text before it already contains.
-pub(crate) fn describe(error: &Error) -> String {
+#[doc(hidden)]
+pub fn describe(error: &Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if !text.contains(&cause) {

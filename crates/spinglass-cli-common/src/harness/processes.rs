@@ -226,7 +226,8 @@ impl Processes {
 
     /// Like [`Self::start`], but each member binds its address in `bound` and advertises the one in
     /// `advertised`.
-    pub(crate) async fn start_advertising(
+    #[doc(hidden)]
+    pub async fn start_advertising(
         bound: &[SocketAddr],
         advertised: &[SocketAddr],
         setup: &Setup,

@@ -10,12 +10,27 @@ use spinglass::{PatternError, PublishError, StartError, StoreError, TableError};
 use spinglass_agent::escape::plain_lines;
 use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 
-use crate::socket::endpoint::NoAnswer;
+/// A request may have reached the agent, but no answer came.
+#[derive(Debug)]
+pub struct NoAnswer(String);
+
+impl NoAnswer {
+pub fn new(message: impl Into<String>) -> Self { Self(message.into()) }
+}
+
+impl fmt::Display for NoAnswer {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for NoAnswer {}
 
 /// The kind of a failure. Scripts rely on these names: add new ones, but never change one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Code {
+#[non_exhaustive]
+pub enum Code {
     /// The command line or the settings are invalid.
     Usage,
     /// No agent listens on the socket.
@@ -45,18 +60,18 @@ pub(crate) enum Code {
 
 /// A command's error message, with a stable machine-readable code.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Failure {
+pub struct Failure {
     code: Code,
     message: String,
 }
 
 impl Failure {
-    pub(crate) fn of(error: &Error) -> Self {
+    pub fn of(error: &Error) -> Self {
         Code::of(error).with(format!("{error:#}"))
     }
 
     /// Prints the failure to standard error, which may be closed.
-    pub(crate) fn print(&self) {
+    pub fn print(&self) {
         let line = if wants_json() {
             json!({ "error": self }).to_string()
         } else {
@@ -75,13 +90,13 @@ impl fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Code {
-    pub(crate) fn with(self, message: impl Into<String>) -> Failure {
+    pub fn with(self, message: impl Into<String>) -> Failure {
         Failure { code: self, message: message.into() }
     }
 
     /// Classifies `error`: returns the code attached to it or its context, or else the code of its
     /// first recognized cause.
-    pub(crate) fn of(error: &Error) -> Self {
+    pub fn of(error: &Error) -> Self {
         let explicit = error.downcast_ref::<Failure>().map(|failure| failure.code);
         explicit.or_else(|| error.chain().find_map(Self::of_cause)).unwrap_or(Self::Failed)
     }

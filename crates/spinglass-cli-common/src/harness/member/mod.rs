@@ -30,7 +30,8 @@ pub use payload::HEADER_BYTES;
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.
-pub(crate) async fn run(advertise: Option<SocketAddr>) -> Result<()> {
+#[doc(hidden)]
+pub async fn run(advertise: Option<SocketAddr>) -> Result<()> {
     report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         ensure!(setup.is_plain(), "{} runs such a member", programs::LABORATORY);

@@ -1,4 +1,4 @@
-//! The two programs of this package, which find each other.
+//! The two programs of the package `spinglass-cli`, which find each other.
 //!
 //! `spinglass lab flat` replaces itself by `spinglass-lab lab flat`, so options, output, signals
 //! and the exit code are the laboratory's. An agent needs the program `spinglass` alone.
@@ -28,8 +28,8 @@ const BUILD: &str = if cfg!(debug_assertions) {
     "cargo build --release -p spinglass-cli"
 };
 
-/// Finds a program of this package: in the directory of the running one, or else in `PATH`, of
-/// which only absolute directories count.
+/// Finds `spinglass` or `spinglass-lab` in the directory of the running program, or else in the
+/// absolute directories of `PATH`.
 pub fn find(name: &str) -> Option<PathBuf> {
     let own = env::current_exe().ok();
     let beside = own.as_deref().and_then(Path::parent).map(Path::to_path_buf);
@@ -41,7 +41,8 @@ pub fn find(name: &str) -> Option<PathBuf> {
 
 /// Whether `arguments` run, or ask for help on, a subcommand that `spinglass-lab` handles. `--json`
 /// is the only option that may precede it.
-pub(crate) fn is_for_laboratory(arguments: &[OsString]) -> bool {
+#[doc(hidden)]
+pub fn is_for_laboratory(arguments: &[OsString]) -> bool {
     let mut words = arguments.iter().skip(1).filter(|word| *word != "--json");
     let first = words.next();
     let command = if first.is_some_and(|word| word == "help") { words.next() } else { first };
@@ -50,7 +51,8 @@ pub(crate) fn is_for_laboratory(arguments: &[OsString]) -> bool {
 
 /// Replaces this process with `spinglass-lab`, passing the same command line. Returns only if that
 /// fails.
-pub(crate) fn become_laboratory(arguments: &[OsString]) -> ExitCode {
+#[doc(hidden)]
+pub fn become_laboratory(arguments: &[OsString]) -> ExitCode {
     complain(&match find(LABORATORY) {
         Some(program) => {
             let mut command = Command::new(&program);

@@ -23,7 +23,7 @@ const QUIET: f64 = 0.01;
 /// Returns free memory to the kernel at intervals: a tenth of an idle agent's memory, and more
 /// after many clients. While the process is idle, also unmaps the program's code that nothing
 /// executes: an idle agent then holds 9.9 MB instead of 20.6 (`spinglass lab doors`).
-pub(crate) async fn keep_giving_back() {
+pub async fn keep_giving_back() {
     let mut ticks = tokio::time::interval(INTERVAL);
     let mut used = processor_seconds();
     loop {

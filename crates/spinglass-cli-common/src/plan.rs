@@ -19,7 +19,8 @@ The reliability is the probability that a given member misses a given message; w
 is reported as a gap. The model is pull repair: of the members that lack a message,
 a share exp(-F (1-u) (1-loss)^3) still lacks it a round later. It counts rounds only, and leaves
 out the solicitations that are sent at once when a gap is seen, so it is a pessimist's plan.")]
-pub(crate) struct PlanOptions {
+#[doc(hidden)]
+pub struct PlanOptions {
     /// How many members the group has
     #[arg(long, value_parser = clap::value_parser!(u32).range(2..=10_000_000))]
     members: u32,
@@ -93,7 +94,8 @@ const DISTRIBUTION_ROUNDS: u32 = 10;
 ///
 /// # Errors
 /// Standard output can't be written.
-pub(crate) fn run(options: &PlanOptions, format: Format) -> Result<Verdict> {
+#[doc(hidden)]
+pub fn run(options: &PlanOptions, format: Format) -> Result<Verdict> {
     let settings = MulticastConfig::lan();
     let round_seconds = settings.round.as_secs_f64();
     // In range: clap and the parsers above have checked both.

@@ -22,8 +22,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 use clap::{CommandFactory as _, Parser, Subcommand};
-use spinglass_cli::running::{self, Manner};
-use spinglass_cli::{
+use spinglass_cli_common::running::{self, Manner};
+use spinglass_cli_common::{
     clock, network, output, plan, processes, programs, shell, sleepers, statistics,
 };
 
@@ -65,11 +65,13 @@ enum Command {
     Member(member::agent::Options),
 }
 
-fn main() -> ExitCode {
+/// Runs the program `spinglass-lab`, and returns its exit code. `main_parser` builds the parser of
+/// `spinglass`, since completions and man pages cover both programs.
+pub fn run(main_parser: fn() -> clap::Command) -> ExitCode {
     let Cli { command, json } =
-        Cli::try_parse().unwrap_or_else(|error| spinglass_cli::exit_with_usage(&error));
+        Cli::try_parse().unwrap_or_else(|error| spinglass_cli_common::error::exit_with_usage(&error));
     let manner = command.manner();
-    running::run(async move { run(&command, Format::new(json)).await }, manner)
+    running::run(async move { perform(&command, Format::new(json), main_parser).await }, manner)
 }
 
 impl Command {
@@ -82,23 +84,23 @@ impl Command {
     }
 }
 
-async fn run(command: &Command, format: Format) -> Result<Verdict> {
+async fn perform(command: &Command, format: Format, main_parser: fn() -> clap::Command) -> Result<Verdict> {
     match command {
         Command::Replay(options) => replay::run(options, format),
         Command::Adhoc(adhoc::Adhoc::Demo(options)) => adhoc::demo(options, format).await,
         Command::Bench(bench) => bench::run(bench, format).await,
         Command::Lab(lab) => lab::run(lab, format).await,
-        Command::Completions(options) => shell::completions(options, command_line()),
-        Command::Man(options) => shell::man(options, command_line(), format),
+        Command::Completions(options) => shell::completions(options, command_line(main_parser())),
+        Command::Man(options) => shell::man(options, command_line(main_parser()), format),
         Command::Member(options) => member::run(options).await.map(|()| Verdict::Good),
     }
 }
 
 /// Returns the CLI definition of `spinglass` with this program's full subcommands merged in, for
 /// completions and man pages.
-fn command_line() -> clap::Command {
+fn command_line(main_parser: clap::Command) -> clap::Command {
     let ours = Cli::command();
-    spinglass_cli::command_line().mut_subcommands(|theirs| {
+    main_parser.mut_subcommands(|theirs| {
         match ours.find_subcommand(theirs.get_name()) {
             Some(ours) if !ours.is_hide_set() => {
                 ours.clone().display_order(theirs.get_display_order())

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use clap::Subcommand;
 use serde::Serialize;
 use serde_json::json;
-use spinglass_cli::AdhocDemo;
+use spinglass_cli_common::adhoc::Demo as AdhocDemo;
 use spinglass_sim::adhoc::{Running, Trial};
 
 use crate::output::{Format, Verdict, table};

@@ -9,10 +9,10 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Exit code of an interrupted command, by the shells' custom: 128 and the signal's number.
-pub(crate) const INTERRUPTED: u8 = 130;
+pub const INTERRUPTED: u8 = 130;
 /// How long an agent may take to stop: less than the 45 s that the systemd unit and the Helm chart
 /// allow.
-pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(40);
+pub const STOP_TIMEOUT: Duration = Duration::from_secs(40);
 /// How long the agent's thread may be unresponsive during shutdown before the watchdog exits the
 /// process.
 const HANG_TIMEOUT: Duration = Duration::from_secs(8);
@@ -21,7 +21,7 @@ const HANG_TIMEOUT: Duration = Duration::from_secs(8);
 static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 
 /// Waits for SIGINT or SIGTERM, or also for SIGHUP if `or_hang_up` is set.
-pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
+pub async fn interruption(or_hang_up: bool) -> io::Result<()> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let mut hang_up = signal(SignalKind::hangup())?;
@@ -35,7 +35,7 @@ pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
 
 /// Sends heartbeats to the shutdown watchdog started by [`insist`], for as long as this future is
 /// polled.
-pub(crate) async fn keep_postponing() -> Infallible {
+pub async fn keep_postponing() -> Infallible {
     loop {
         IS_STOPPING.store(true, Ordering::Relaxed);
         tokio::time::sleep(HANG_TIMEOUT / 8).await;

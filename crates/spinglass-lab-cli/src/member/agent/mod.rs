@@ -16,7 +16,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, ValueEnum};
 use spinglass::GroupKeys;
-use spinglass_cli::member::adapter::{self, Client};
+use spinglass_cli_common::member::adapter::{self, Client};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, Command};
 

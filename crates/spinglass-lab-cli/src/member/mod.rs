@@ -9,8 +9,8 @@ mod topics;
 use anyhow::Result;
 use spinglass::Builder;
 
-pub(crate) use spinglass_cli::member::{HEADER_BYTES, load, protocol, reach};
-use spinglass_cli::member::{Orders, emit, node, payload, report_failure, send_report};
+pub(crate) use spinglass_cli_common::member::{HEADER_BYTES, load, protocol, reach};
+use spinglass_cli_common::member::{Orders, emit, node, payload, report_failure, send_report};
 
 use crate::credentials;
 use protocol::Setup;
