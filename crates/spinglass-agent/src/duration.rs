@@ -20,6 +20,22 @@ pub fn parse(text: &str) -> Option<Duration> {
     }
 }
 
+/// Parses a duration that must be a positive whole number of seconds, such as `90s` or `1h30m`.
+///
+/// # Errors
+/// A message for the user that says how to correct the text.
+#[doc(hidden)]
+pub fn parse_whole_seconds(text: &str) -> Result<Duration, String> {
+    match parse(text) {
+        None => Err(format!("invalid duration {text:?}: use, for example, 30s, 1h30m or 30d")),
+        Some(duration) if duration.as_secs() == 0 => Err("the shortest duration is 1s".into()),
+        Some(duration) if duration.subsec_nanos() > 0 => {
+            Err(format!("invalid duration {text:?}: use whole seconds"))
+        }
+        Some(duration) => Ok(duration),
+    }
+}
+
 fn in_unit(number: u64, unit: &str) -> Option<Duration> {
     let seconds = match unit.to_ascii_lowercase().as_str() {
         "ms" => return Some(Duration::from_millis(number)),

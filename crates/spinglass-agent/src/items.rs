@@ -21,7 +21,40 @@ pub const QUERY_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 pub const INCOMPLETE: &str = "items may be missing: the agent is still fetching them, is cut off \
     from the other members, or has a full index";
 
+/// A put or delete of one of the agent's items (keyed records that expire).
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[doc(hidden)]
+#[non_exhaustive]
+pub enum ItemWrite {
+    /// Create or replace an item. The JSON object in `json` becomes its payload, and the object's
+    /// scalar members its fields.
+    Put {
+        topic: String,
+        key: String,
+        json: String,
+        ttl_ms: u64,
+    },
+    Delete {
+        topic: String,
+        key: String,
+    },
+}
+
 impl Agent {
+    /// Applies a put or a delete. Returns `false` for the deletion of an item that does not exist.
+    #[doc(hidden)]
+    pub async fn write_item(&self, caller: &Caller, write: ItemWrite) -> Result<bool> {
+        match write {
+            ItemWrite::Put { topic, key, json, ttl_ms } => {
+                let (value, _) = parse_object(json.as_bytes())?;
+                self.put_item(caller, &topic, &key, value, Duration::from_millis(ttl_ms)).await?;
+                Ok(true)
+            }
+            ItemWrite::Delete { topic, key } => self.delete_item(caller, &topic, &key).await,
+        }
+    }
+
     /// Creates or replaces this agent's item (a replicated record that expires after `ttl`) under
     /// `topic` and `key`.
     ///

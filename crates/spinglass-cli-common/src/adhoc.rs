@@ -60,4 +60,3 @@ impl Demo {
         self.spread.into()
     }
 }
-

@@ -15,7 +15,9 @@ use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 pub struct NoAnswer(String);
 
 impl NoAnswer {
-pub fn new(message: impl Into<String>) -> Self { Self(message.into()) }
+    pub fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
 }
 
 impl fmt::Display for NoAnswer {

@@ -2,19 +2,14 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Error, Result, bail};
 
 /// The duration unit suffixes and their lengths in seconds, largest first.
 const UNITS: [(char, u64); 4] = [('d', 86_400), ('h', 3600), ('m', 60), ('s', 1)];
 
 /// Parses the duration of an option, such as `90s` or `1h30m`. Options count in whole seconds.
 pub(crate) fn parse(text: &str) -> Result<Duration> {
-    let duration = spinglass_agent::duration::parse(text).with_context(|| {
-        format!("invalid duration {text:?}: use, for example, 30s, 1h30m or 30d")
-    })?;
-    ensure!(duration.as_secs() > 0, "the shortest duration is 1s");
-    ensure!(duration.subsec_nanos() == 0, "invalid duration {text:?}: use whole seconds");
-    Ok(duration)
+    spinglass_agent::duration::parse_whole_seconds(text).map_err(Error::msg)
 }
 
 /// Formats a duration using its two largest units, such as `29d 23h`.

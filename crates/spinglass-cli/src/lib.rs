@@ -9,7 +9,6 @@ mod commands;
 mod daemon;
 mod demo;
 mod duration;
-mod guard;
 mod help;
 mod init;
 mod join;
@@ -26,7 +25,9 @@ use anyhow::Result;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 pub use spinglass_cli_common::adhoc::Demo as AdhocDemo;
 use spinglass_cli_common::{allocator, ending, error};
-pub use spinglass_cli_common::{clock, member, network, output, plan, processes, programs, running, shell, sleepers, statistics};
+pub use spinglass_cli_common::{
+    clock, member, network, output, plan, processes, programs, running, shell, sleepers, statistics,
+};
 
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,

@@ -68,8 +68,8 @@ enum Command {
 /// Runs the program `spinglass-lab`, and returns its exit code. `main_parser` builds the parser of
 /// `spinglass`, since completions and man pages cover both programs.
 pub fn run(main_parser: fn() -> clap::Command) -> ExitCode {
-    let Cli { command, json } =
-        Cli::try_parse().unwrap_or_else(|error| spinglass_cli_common::error::exit_with_usage(&error));
+    let Cli { command, json } = Cli::try_parse()
+        .unwrap_or_else(|error| spinglass_cli_common::error::exit_with_usage(&error));
     let manner = command.manner();
     running::run(async move { perform(&command, Format::new(json), main_parser).await }, manner)
 }
@@ -84,7 +84,11 @@ impl Command {
     }
 }
 
-async fn perform(command: &Command, format: Format, main_parser: fn() -> clap::Command) -> Result<Verdict> {
+async fn perform(
+    command: &Command,
+    format: Format,
+    main_parser: fn() -> clap::Command,
+) -> Result<Verdict> {
     match command {
         Command::Replay(options) => replay::run(options, format),
         Command::Adhoc(adhoc::Adhoc::Demo(options)) => adhoc::demo(options, format).await,
@@ -100,13 +104,9 @@ async fn perform(command: &Command, format: Format, main_parser: fn() -> clap::C
 /// completions and man pages.
 fn command_line(main_parser: clap::Command) -> clap::Command {
     let ours = Cli::command();
-    main_parser.mut_subcommands(|theirs| {
-        match ours.find_subcommand(theirs.get_name()) {
-            Some(ours) if !ours.is_hide_set() => {
-                ours.clone().display_order(theirs.get_display_order())
-            }
-            _ => theirs,
-        }
+    main_parser.mut_subcommands(|theirs| match ours.find_subcommand(theirs.get_name()) {
+        Some(ours) if !ours.is_hide_set() => ours.clone().display_order(theirs.get_display_order()),
+        _ => theirs,
     })
 }
 

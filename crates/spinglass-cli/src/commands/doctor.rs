@@ -20,10 +20,10 @@ use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
 use crate::daemon::reachability::UNHEARD;
+use crate::error::NoAnswer;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
 use crate::socket::client::Client;
-use crate::error::NoAnswer;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.

@@ -1,10 +1,10 @@
 //! The Unix socket at which an agent takes commands: its path, and requests over it.
 
+use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::time::Duration;
-use std::{fmt, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use serde::Serialize;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, bail};
 use serde::{Deserialize, Serialize};
+pub(crate) use spinglass_agent::items::ItemWrite;
 use spinglass_agent::items::{ItemInfo, ItemUpdate};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
@@ -17,24 +18,6 @@ use crate::error::{Code, Failure};
 /// The maximum number of item writes in one request, so that they fit into one JSON line even at 64
 /// KiB each, escaped.
 pub(crate) const BATCH_MAX: usize = 256;
-
-/// A put or delete of one of the agent's items (keyed records that expire).
-#[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum ItemWrite {
-    /// Create or replace an item. The JSON object in `json` becomes its payload, and the object's
-    /// scalar members its fields.
-    Put {
-        topic: String,
-        key: String,
-        json: String,
-        ttl_ms: u64,
-    },
-    Delete {
-        topic: String,
-        key: String,
-    },
-}
 
 /// The result of a write: `false` for the deletion of an item that the agent did not hold.
 pub(crate) type Written = Result<bool, Failure>;

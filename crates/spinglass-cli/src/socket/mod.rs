@@ -4,7 +4,6 @@ pub(crate) mod client;
 pub(crate) mod delivery;
 mod delivery_codec;
 pub(crate) mod endpoint;
-pub(crate) mod guard;
 mod hex;
 pub(crate) mod items;
 pub(crate) mod ordered_client;

@@ -21,8 +21,8 @@ use spinglass_agent::types::{
     AlarmInfo, ChangeInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, PathInfo,
     SummaryInfo, ZoneInfo,
 };
+use spinglass_guard::protocol::GuardAck;
 
-use super::guard::GuardAck;
 use super::items::{ItemWrite, Selection, Written};
 use super::requests::{Call, JobInfo, Jobs, Offer};
 use super::server::streams::Publication;

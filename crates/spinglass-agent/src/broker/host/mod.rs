@@ -28,7 +28,6 @@ use self::disk::{Saves, open_log};
 use self::moves::Searches;
 use super::Limits;
 use super::alarms::{Alarms, Problem};
-use super::log;
 use super::native::agent_id;
 use super::state::{Rules, State, TICK_MS};
 use super::wire::{self, AgentId};

@@ -12,8 +12,8 @@ use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand, value_parser};
 use serde_json::json;
 use spinglass::adhoc::{AdHoc, Config, PORT};
-use spinglass_cli_common::adhoc::{Demo, Spreading};
 use spinglass::{GroupKeys, Pattern, SigningKey};
+use spinglass_cli_common::adhoc::{Demo, Spreading};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 

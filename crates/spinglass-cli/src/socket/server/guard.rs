@@ -8,13 +8,13 @@ use spinglass::Alarm;
 use spinglass_agent::bans::GuardHandle;
 use spinglass_agent::items::ItemInfo;
 use spinglass_agent::{Agent, Caller};
+use spinglass_guard::protocol::{EVIDENCE_TOPIC, GuardAck, GuardReport, Reporter};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 
 use super::streams::reply;
 use crate::error::Failure;
 use crate::socket::endpoint::LINE_BYTES_MAX;
-use crate::socket::guard::{EVIDENCE_TOPIC, GuardAck, GuardReport, Reporter};
 use crate::socket::protocol::Answer;
 
 const ALARM: &str = "guard";
@@ -43,7 +43,7 @@ async fn take_reports(
     let (own, mut alarms) = (probe(agent).await?, Vec::new());
     loop {
         let offset = DateTime::<Utc>::from(agent.node()?.items().now()) - Utc::now();
-        let ack = GuardAck { own: own.clone(), clock_offset_ms: offset.num_milliseconds() };
+        let ack = GuardAck::new(own.clone(), offset.num_milliseconds());
         reply(guard, &Answer::Guard(ack)).await?;
         let mut line = String::new();
         if guard.take(LINE_BYTES_MAX).read_line(&mut line).await? == 0 {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use spinglass_agent::items::{ItemInfo, ItemUpdate, parse_object};
+use spinglass_agent::items::{ItemInfo, ItemUpdate};
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
@@ -18,24 +18,12 @@ type Client = BufReader<UnixStream>;
 pub(super) async fn write(agent: &Agent, writes: Vec<ItemWrite>) -> Result<Answer> {
     let mut results = Vec::new();
     for write in writes {
-        match apply(agent, write).await {
+        match agent.write_item(&Caller::owner(), write).await {
             Err(error) if error.kind() == ErrorKind::Closed => return Err(error.into()),
             result => results.push(result.map_err(|error| Failure::of(&error.into()))),
         }
     }
     Ok(Answer::ItemsWritten(results))
-}
-
-async fn apply(agent: &Agent, write: ItemWrite) -> Result<bool, Error> {
-    let owner = &Caller::owner();
-    match write {
-        ItemWrite::Put { topic, key, json, ttl_ms } => {
-            let (value, _) = parse_object(json.as_bytes())?;
-            agent.put_item(owner, &topic, &key, value, Duration::from_millis(ttl_ms)).await?;
-            Ok(true)
-        }
-        ItemWrite::Delete { topic, key } => agent.delete_item(owner, &topic, &key).await,
-    }
 }
 
 /// Answers an item query: sends each matching item to `client` as `Entered`, followed by `Synced`.

@@ -8,21 +8,20 @@ use std::sync::Arc;
 
 use spinglass::items::TTL_MAX;
 use spinglass_agent::bans::{BANS_MAX, GuardCounters};
-use spinglass_agent::items::ItemInfo;
+use spinglass_agent::items::{ItemInfo, ItemWrite};
 
-use super::Key;
-use super::address::Address;
-use super::config::Config;
-use super::items::{self, Content, OrderKind};
-use super::ledger::Ledger;
-use super::orders::{Order, Orders};
-use super::verdict::Ban;
-use crate::socket::guard::Reporter;
-use crate::socket::items::ItemWrite;
+use crate::Key;
+use crate::address::Address;
+use crate::config::Config;
+use crate::items::{self, Content, OrderKind};
+use crate::ledger::Ledger;
+use crate::orders::{Order, Orders};
+use crate::protocol::Reporter;
+use crate::verdict::Ban;
 
 /// The tolerated clock skew in milliseconds. A login failure or operator's order dated further in
 /// the future is ignored until its time comes.
-pub(super) const SKEW_MS: u64 = 2_000;
+pub(crate) const SKEW_MS: u64 = 2_000;
 /// The memory limit for login failures reported across the fleet. Manual bans and pardons may
 /// exceed it by a quarter.
 const EVIDENCE_BYTES_MAX: usize = 16 << 20;
@@ -32,7 +31,7 @@ const CLAIM_BYTES: usize = 200;
 const FULL_RETRY_MS: u64 = 60_000;
 /// How long reports missing after a reconnection still count, in milliseconds, so that guards can
 /// republish what restarted agents lost.
-pub(super) const REPUBLISH_MS: u64 = 30_000;
+pub(crate) const REPUBLISH_MS: u64 = 30_000;
 /// The maximum number of separate login failure reports kept from one member about one address.
 const SERIES_MAX: usize = 16;
 
@@ -80,7 +79,7 @@ struct Case {
 }
 
 #[derive(Debug)]
-pub(super) struct Detector {
+pub(crate) struct Detector {
     config: Arc<Config>,
     own: Reporter,
     ledger: Ledger,
@@ -89,26 +88,26 @@ pub(super) struct Detector {
     reporters: BTreeSet<Arc<Reporter>>,
     claim_bytes: usize,
     bans: BTreeMap<Key, Ban>,
-    pub(super) counters: GuardCounters,
+    pub(crate) counters: GuardCounters,
 }
 
 impl Detector {
-    pub(super) fn new(config: Arc<Config>, own: Reporter) -> Self {
+    pub(crate) fn new(config: Arc<Config>, own: Reporter) -> Self {
         let (ledger, orders, cases, reporters, bans, counters) = Default::default();
         Self { config, own, ledger, orders, cases, reporters, claim_bytes: 0, bans, counters }
     }
 
-    pub(super) const fn bans(&self) -> &BTreeMap<Key, Ban> {
+    pub(crate) const fn bans(&self) -> &BTreeMap<Key, Ban> {
         &self.bans
     }
 
-    pub(super) const fn orders(&self) -> &Orders {
+    pub(crate) const fn orders(&self) -> &Orders {
         &self.orders
     }
 
     /// Records `count` login failures from this machine's logs for a rule and address, unless the
     /// address is allow-listed.
-    pub(super) fn on_failures(&mut self, key: Key, count: usize, now: u64) {
+    pub(crate) fn on_failures(&mut self, key: Key, count: usize, now: u64) {
         let rule = &self.config.rules[key.rule];
         if rule.allows(key.address) {
             return;
@@ -124,13 +123,13 @@ impl Detector {
 
     /// Whether this machine accepts manual bans and pardons from `reporter`: itself or a configured
     /// operator machine.
-    pub(super) fn obeys(&self, reporter: &Reporter) -> bool {
+    pub(crate) fn obeys(&self, reporter: &Reporter) -> bool {
         reporter.machine == self.own.machine || self.config.operators.contains(&reporter.machine)
     }
 
     /// Applies a published failure report, ban or pardon: stores it if `is_live`, and otherwise
     /// removes it.
-    pub(super) fn on_item(&mut self, item: &ItemInfo, is_live: bool, now: u64) {
+    pub(crate) fn on_item(&mut self, item: &ItemInfo, is_live: bool, now: u64) {
         let Some((address, content)) = items::decode(item) else { return };
         let reporter = Reporter::of(item);
         let expires_ms = item.expires_ms;
@@ -169,7 +168,7 @@ impl Detector {
 
     /// Records a pardon (unban) of `address` that came over the control socket because the command
     /// could not publish it through the agent.
-    pub(super) fn on_pardon(&mut self, address: Address, now: u64) {
+    pub(crate) fn on_pardon(&mut self, address: Address, now: u64) {
         let (kind, expires_ms) = (OrderKind::Pardon, now + TTL_MAX.as_millis() as u64);
         self.orders.insert((kind, address), Order { given_ms: now, expires_ms, publisher: None });
         // Without a member id, the item of an earlier pardon does not replace this one.
@@ -183,7 +182,7 @@ impl Detector {
 
     /// Shifts the expiry of active bans by a clock jump of `step_ms`, so that their remaining
     /// duration is unchanged.
-    pub(super) fn on_clock_step(&mut self, step_ms: i64) {
+    pub(crate) fn on_clock_step(&mut self, step_ms: i64) {
         for (key, case) in &mut self.cases {
             case.due_ms = 0;
             let Some(&ban) = self.bans.get(key) else { continue };
@@ -222,7 +221,7 @@ impl Detector {
 
     /// Marks received reports as stale and queues local ones for republishing after a reconnection,
     /// since the agent may have restarted without its items or member id.
-    pub(super) fn on_reconnect(&mut self, own: Reporter) {
+    pub(crate) fn on_reconnect(&mut self, own: Reporter) {
         for case in self.cases.values_mut() {
             case.due_ms = 0;
             // Pardons stay, since the failures that they cancel are published again.
@@ -241,7 +240,7 @@ impl Detector {
 
     /// Ends resynchronization: reports that the agent has not resent since the reconnection expire
     /// within `REPUBLISH_MS`, unless they reappear.
-    pub(super) fn on_complete(&mut self, now: u64) {
+    pub(crate) fn on_complete(&mut self, now: u64) {
         for case in self.cases.values_mut() {
             for claim in case.claims.iter_mut().filter(|claim| claim.is_stale) {
                 (claim.expires_ms, case.due_ms) = (claim.expires_ms.min(now + REPUBLISH_MS), 0);
@@ -250,20 +249,20 @@ impl Detector {
     }
 
     /// Dequeues the next report of local login failures to publish to the fleet.
-    pub(super) fn next_write(&mut self, now: u64) -> Option<(Key, ItemWrite)> {
+    pub(crate) fn next_write(&mut self, now: u64) -> Option<(Key, ItemWrite)> {
         let (key, entry) = self.ledger.dequeue()?;
         let rule = &self.config.rules[key.rule];
         let ttl_ms = entry.expires_ms.saturating_sub(now).clamp(1, rule.threshold.lifetime_ms());
         Some((key, items::evidence(&rule.name, key.address, entry.series, &entry.times, ttl_ms)))
     }
 
-    pub(super) fn on_write_refused(&mut self, key: Key) {
+    pub(crate) fn on_write_refused(&mut self, key: Key) {
         self.ledger.enqueue(key);
     }
 
     /// Re-evaluates the bans that are due at `now`. Returns each key whose ban changed, and whether
     /// that ban is new.
-    pub(super) fn update(&mut self, now: u64) -> Vec<(Key, bool)> {
+    pub(crate) fn update(&mut self, now: u64) -> Vec<(Key, bool)> {
         self.ledger.expire(now);
         self.orders.expire(now);
         let (mut cases, mut changed) = (std::mem::take(&mut self.cases), Vec::new());

@@ -11,22 +11,16 @@ use spinglass_agent::bans::BanInfo;
 use spinglass_agent::items::ItemUpdate;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
 
-use super::Key;
-use super::address::Address;
-use super::config::Config;
-use super::control::Control;
-use super::detector::Detector;
-use super::firewall::Firewall;
-use super::link::Link;
-use super::source::{Batch, Collector};
-use crate::error::Code;
-use crate::socket::client::Client;
-use crate::socket::guard::{GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
-use crate::socket::items::BATCH_MAX;
-use crate::socket::reconnect::RECONNECT_INTERVAL;
+use crate::Key;
+use crate::address::Address;
+use crate::config::Config;
+use crate::detector::Detector;
+use crate::firewall::Firewall;
+use crate::protocol::{AgentLink, GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
+use crate::source::{Batch, Collector};
 
 /// The minimum interval between two passes of the guard's main loop over its bans. Changes within
 /// it are coalesced.
@@ -35,7 +29,8 @@ const STEP_MAX: Duration = Duration::from_millis(500);
 /// The delay before the guard retries a write that its agent has refused.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 const BATCHES_MAX: usize = 4;
-const PARDONS_MAX: usize = 64;
+/// The most failure reports, and the most bans and pardons, that the guard publishes at a time.
+const WRITES_MAX: usize = 256;
 /// The divergence between the fleet's clock and the monotonic clock, in milliseconds, above which
 /// the clock is considered to have jumped.
 const CLOCK_DRIFT_MAX_MS: i64 = 5_000;
@@ -54,9 +49,8 @@ enum Problem {
     Source(usize),
 }
 
-struct Guard {
+struct Guard<Link> {
     config: Arc<Config>,
-    client: Client,
     detector: Detector,
     firewall: Option<Firewall>,
     link: Option<Link>,
@@ -71,16 +65,24 @@ struct Guard {
     dropped: (u64, Instant),
 }
 
-/// Runs the guard until its task is dropped.
-pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
-    // The agent admits one guard. A second one must fail before it replaces the first one's table.
-    let (link, ack) = Link::open(&client).await?;
-    let config = Arc::new(config);
+/// Runs the guard until its task is dropped. `reconnect` pauses and then tries to replace a broken
+/// link, and `pardons` brings the addresses that an operator pardons while the agent is down.
+///
+/// The link must be open already: an agent admits one guard, and a second one must fail before it
+/// replaces the first one's firewall table.
+pub async fn run<Link: AgentLink, Attempt>(
+    config: Arc<Config>,
+    (link, ack): (Link, GuardAck),
+    reconnect: impl Fn() -> Attempt,
+    mut pardons: mpsc::Receiver<Address>,
+) -> Result<Infallible>
+where
+    Attempt: Future<Output = Result<(Link, GuardAck)>> + Send + 'static,
+{
     let mut guard = Guard {
         firewall: Firewall::start(Arc::clone(&config)).await?,
         detector: Detector::new(Arc::clone(&config), ack.own.clone()),
         config,
-        client,
         link: Some(link),
         reports_all: false,
         clock_offset_ms: ack.clock_offset_ms,
@@ -91,13 +93,6 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
     };
     let (sender, mut batches) = mpsc::channel(BATCHES_MAX);
     let (mut inputs, mut connecting) = (JoinSet::new(), JoinSet::new());
-    let (pardon_sender, mut pardons) = mpsc::channel(PARDONS_MAX);
-    match Control::open(&guard.client).await {
-        Ok(control) => {
-            inputs.spawn(control.serve(Arc::clone(&guard.config), pardon_sender));
-        }
-        Err(error) => warn!("`guard pardon` will work only while the agent runs: {error:#}"),
-    }
     for (index, rule) in guard.config.rules.iter().enumerate() {
         info!(rule = rule.name, enforce = rule.enforce, machine = ack.own.machine, "guarding");
         if let Some((source, pattern)) = rule.input.clone() {
@@ -107,18 +102,14 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
     let (mut stepped, mut pause) = (Instant::now(), STEP_MIN);
     loop {
         if guard.link.is_none() && connecting.is_empty() {
-            let client = guard.client.clone();
-            connecting.spawn(async move {
-                sleep(RECONNECT_INTERVAL).await;
-                Link::open(&client).await
-            });
+            connecting.spawn(reconnect());
         }
         tokio::select! {
             Some(batch) = batches.recv() => guard.on_batch(batch),
             Some(address) = pardons.recv() => guard.on_pardon(address),
             Some(update) = OptionFuture::from(guard.link.as_mut().map(Link::next)) => match update {
                 Ok(update) => guard.on_update(update),
-                Err(error) if Code::of(&error) == Code::Denied => return Err(error),
+                Err(error) if Link::is_denied(&error) => return Err(error),
                 Err(error) => guard.disconnect(&error),
             },
             Some(opened) = connecting.join_next() => match opened? {
@@ -136,7 +127,7 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
     }
 }
 
-impl Guard {
+impl<Link: AgentLink> Guard<Link> {
     /// Returns the fleet's corrected time in Unix milliseconds, and notifies the detector if the
     /// clock has jumped.
     fn now(&mut self) -> u64 {
@@ -227,24 +218,21 @@ impl Guard {
     }
 
     async fn publish(&mut self) -> Result<()> {
-        if !self.link.as_ref().is_some_and(|it| it.has_orders() && it.has_evidence())
-            || Instant::now() < self.write_at
-        {
+        let (now, mut problem) = (self.now(), None);
+        let Some(link) = &self.link else { return Ok(()) };
+        if !link.has_orders() || !link.has_evidence() || Instant::now() < self.write_at {
             return Ok(());
         }
-        let (now, mut problem) = (self.now(), None);
         // Pardons go out before the failures that they cancel.
-        let orders: Vec<_> = self.detector.orders().missing(now).take(BATCH_MAX).collect();
-        if let Some(error) =
-            self.client.write_items(&orders).await?.into_iter().find_map(Result::err)
-        {
+        let orders: Vec<_> = self.detector.orders().missing(now).take(WRITES_MAX).collect();
+        if let Some(error) = link.write(&orders).await?.into_iter().flatten().next() {
             self.write_at = Instant::now() + RETRY_DELAY;
             problem = Some(format!("cannot share orders: {error}"));
         }
         let (keys, writes): (Vec<_>, Vec<_>) =
-            std::iter::from_fn(|| self.detector.next_write(now)).take(BATCH_MAX).unzip();
-        for (key, written) in keys.into_iter().zip(self.client.write_items(&writes).await?) {
-            if let Err(error) = written {
+            std::iter::from_fn(|| self.detector.next_write(now)).take(WRITES_MAX).unzip();
+        for (key, refusal) in keys.into_iter().zip(link.write(&writes).await?) {
+            if let Some(error) = refusal {
                 self.detector.on_write_refused(key);
                 self.write_at = Instant::now() + RETRY_DELAY;
                 problem = Some(format!("cannot share evidence: {error}"));

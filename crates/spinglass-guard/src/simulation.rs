@@ -5,17 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::json;
-use spinglass_agent::items::ItemInfo;
+use spinglass_agent::items::{ItemInfo, ItemWrite};
 use spinglass_core::Prng;
 
-use super::Key;
-use super::address::Address;
-use super::config::Config;
-use super::detector::{Detector, REPUBLISH_MS, SKEW_MS};
-use super::items::{OrderKind, evidence, order};
-use super::ledger::{ENTRIES_MAX, SHARED_MAX};
-use crate::socket::guard::{EVIDENCE_TOPIC, Reporter};
-use crate::socket::items::ItemWrite;
+use crate::Key;
+use crate::address::Address;
+use crate::config::Config;
+use crate::detector::{Detector, REPUBLISH_MS, SKEW_MS};
+use crate::items::{OrderKind, evidence, order};
+use crate::ledger::{ENTRIES_MAX, SHARED_MAX};
+use crate::protocol::{EVIDENCE_TOPIC, Reporter};
 
 const SETTINGS: &str = "operators = ['ops']\nallow = ['10.0.0.0/8']\n\
     [guard.ssh]\nallow = ['2001:db8::1']";

@@ -3,25 +3,32 @@
 //! `source` reads lines, `pattern` finds the address, and `replay` and `seen` drop old lines.
 //! `detector`, a state machine without I/O, keeps this machine's failures (`ledger`) and `orders`,
 //! joins them with other machines' items, and applies the pure function in `verdict`. `run`
-//! connects it to the agent (`link`), to commands (`control`) and to nftables (`firewall`).
+//! connects it to the agent (`protocol`) and to nftables (`firewall`). The command
+//! `spinglass guard` provides the sockets, and is the only user of the hidden modules.
 
-pub(crate) mod address;
-pub(crate) mod config;
-pub(crate) mod control;
+#[doc(hidden)]
+pub mod address;
+#[doc(hidden)]
+pub mod config;
 mod detector;
 mod firewall;
-pub(crate) mod items;
+#[doc(hidden)]
+pub mod items;
 mod ledger;
-mod link;
 mod orders;
-pub(crate) mod pattern;
+#[doc(hidden)]
+pub mod pattern;
 mod prefix;
+#[doc(hidden)]
+pub mod protocol;
 mod replay;
-pub(crate) mod run;
+#[doc(hidden)]
+pub mod run;
 mod seen;
 #[cfg(test)]
 mod simulation;
-pub(crate) mod source;
+#[doc(hidden)]
+pub mod source;
 mod tail;
 mod verdict;
 

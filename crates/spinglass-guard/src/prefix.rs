@@ -63,33 +63,33 @@ fn expression(text: &str) -> Regex {
 
 /// One plausible split of a log line into timestamp, program and message.
 #[derive(Debug)]
-pub(super) struct Reading<'a> {
-    pub(super) timestamp: Option<&'a str>,
+pub(crate) struct Reading<'a> {
+    pub(crate) timestamp: Option<&'a str>,
     /// The program that wrote the message, if the prefix names it.
-    pub(super) program: Option<Program<'a>>,
-    pub(super) message: &'a str,
+    pub(crate) program: Option<Program<'a>>,
+    pub(crate) message: &'a str,
     /// Whether the word skipped as a host name might instead be the first word of the message.
-    pub(super) is_guess: bool,
+    pub(crate) is_guess: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Program<'a> {
-    pub(super) name: &'a str,
+pub(crate) struct Program<'a> {
+    pub(crate) name: &'a str,
     /// Whether a process id follows the program name. Without one, the word and colon may be part
     /// of the message.
-    pub(super) has_process: bool,
+    pub(crate) has_process: bool,
 }
 
 impl Program<'_> {
     /// Whether the name is a container's id, with which Docker's log drivers tag its lines.
-    pub(super) fn is_container(self) -> bool {
+    pub(crate) fn is_container(self) -> bool {
         let id = self.name.strip_prefix("docker/").unwrap_or(self.name);
         self.has_process && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
     }
 }
 
 /// Turns a JSON record of Docker or journald into the line that they would print.
-pub(super) fn unwrap_json(line: &str) -> Option<String> {
+pub(crate) fn unwrap_json(line: &str) -> Option<String> {
     let record: Value = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
     let text = |name| record.get(name).and_then(Value::as_str);
     if let Some((time, message)) = text("time").zip(text("log")) {
@@ -103,13 +103,13 @@ pub(super) fn unwrap_json(line: &str) -> Option<String> {
 
 /// Whether a line is a record of a container runtime. These split long messages, so the record
 /// after an overlong one may begin in the middle of a client's text.
-pub(super) fn is_container_record(line: &[u8]) -> bool {
+pub(crate) fn is_container_record(line: &[u8]) -> bool {
     let second_word = line.split(|byte| *byte == b' ').nth(1);
     line.starts_with(b"{\"log\":") || matches!(second_word, Some(b"stdout" | b"stderr"))
 }
 
 /// Returns every plausible split of a log line into prefix and message, shorter prefixes first.
-pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
+pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
     let mut readings =
         vec![Reading { timestamp: None, program: None, message: line, is_guess: false }];
     let source = SOURCE.find(line).map_or("", |found| found.as_str());

@@ -1,15 +1,16 @@
 //! The guard's connections to its agent: one for reports, and a watch for each of its two topics.
 
-use anyhow::{Context as _, Result, bail};
-use spinglass_agent::items::ItemUpdate;
+use anyhow::{Context as _, Error, Result, bail};
+use spinglass_agent::items::{ItemUpdate, ItemWrite};
+use spinglass_guard::protocol::{AgentLink, EVIDENCE_TOPIC, GuardAck, GuardReport, ORDERS_TOPIC};
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
+use super::OLDER_AGENT;
 use crate::error::Code;
 use crate::socket::client::{self, Client};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
-use crate::socket::guard::{EVIDENCE_TOPIC, GuardAck, GuardReport, OLDER_AGENT, ORDERS_TOPIC};
 use crate::socket::items::{ItemStream, Selection};
 use crate::socket::protocol::{Answer, Request};
 
@@ -17,6 +18,7 @@ const AGENT_GONE: &str = "the agent has closed the connection";
 
 #[derive(Debug)]
 pub(super) struct Link {
+    client: Client,
     reports: BufReader<UnixStream>,
     watches: [ItemStream; 2],
     /// For the watches on manual orders and on failure reports: whether the agent has all items, or
@@ -30,28 +32,24 @@ impl Link {
         let ack = exchange(&mut reports, "").await?;
         let watch = |it: &str| client.watch_items(Selection { topics: it.into(), condition: None });
         let watches = [watch(ORDERS_TOPIC).await?, watch(EVIDENCE_TOPIC).await?];
-        Ok((Self { reports, watches, complete: [None; 2] }, ack))
+        Ok((Self { client: client.clone(), reports, watches, complete: [None; 2] }, ack))
     }
+}
 
-    /// Whether the initial fetch of manual bans and pardons has finished. Until then, a pardon may
-    /// be missing.
-    pub(super) const fn has_orders(&self) -> bool {
+impl AgentLink for Link {
+    fn has_orders(&self) -> bool {
         self.complete[0].is_some()
     }
 
-    /// Whether the initial fetch of login failure reports has finished. Until then, publishing
-    /// could duplicate a report from an earlier run.
-    pub(super) const fn has_evidence(&self) -> bool {
+    fn has_evidence(&self) -> bool {
         self.complete[1].is_some()
     }
 
-    pub(super) fn is_complete(&self) -> bool {
+    fn is_complete(&self) -> bool {
         self.complete == [Some(true); 2]
     }
 
-    /// Waits for the next update to manual bans and pardons or to failure reports, preferring the
-    /// former. Cancel-safe.
-    pub(super) async fn next(&mut self) -> Result<ItemUpdate> {
+    async fn next(&mut self) -> Result<ItemUpdate> {
         let [orders, evidence] = &mut self.watches;
         let (index, update) = tokio::select! {
             biased;
@@ -65,7 +63,16 @@ impl Link {
         Ok(update)
     }
 
-    pub(super) async fn report(&mut self, report: &GuardReport) -> Result<GuardAck> {
+    async fn write(&self, writes: &[ItemWrite]) -> Result<Vec<Option<String>>> {
+        let results = self.client.write_items(writes).await?;
+        Ok(results.into_iter().map(|result| Some(result.err()?.to_string())).collect())
+    }
+
+    fn is_denied(error: &Error) -> bool {
+        Code::of(error) == Code::Denied
+    }
+
+    async fn report(&mut self, report: &GuardReport) -> Result<GuardAck> {
         exchange(&mut self.reports, &(serde_json::to_string(report)? + "\n")).await
     }
 }

@@ -9,12 +9,12 @@ use anyhow::{Context as _, Result, bail, ensure};
 use ipnet::IpNet;
 use serde::Deserialize;
 use spinglass::items::TTL_MAX;
+use spinglass_agent::duration::parse_whole_seconds;
 
-use super::address::Address;
-use super::pattern::Pattern;
-use super::source::Source;
-use super::verdict::{FAILURES_MAX, Threshold};
-use crate::duration;
+use crate::address::Address;
+use crate::pattern::Pattern;
+use crate::source::Source;
+use crate::verdict::{FAILURES_MAX, Threshold};
 
 const RULES_MAX: usize = 32;
 const NAME_BYTES_MAX: usize = 24;
@@ -49,32 +49,32 @@ struct RuleSettings {
 
 /// The validated settings of the guard, the process that bans clients that guess passwords.
 #[derive(Debug)]
-pub(crate) struct Config {
+pub struct Config {
     /// The other machines whose manual bans and unbans (pardons) this machine obeys.
-    pub(super) operators: Vec<String>,
-    pub(crate) rules: Vec<Rule>,
+    pub(crate) operators: Vec<String>,
+    pub rules: Vec<Rule>,
 }
 
 #[derive(Debug)]
-pub(crate) struct Rule {
-    pub(crate) name: String,
+pub struct Rule {
+    pub name: String,
     /// The log to read and the pattern that matches login failures in it. If `None`, the rule uses
     /// only failures reported by other machines.
-    pub(crate) input: Option<(Source, Pattern)>,
-    pub(super) threshold: Threshold,
-    pub(super) ports: BTreeSet<NonZeroU16>,
-    pub(super) enforce: bool,
+    pub input: Option<(Source, Pattern)>,
+    pub(crate) threshold: Threshold,
+    pub(crate) ports: BTreeSet<NonZeroU16>,
+    pub(crate) enforce: bool,
     allow: Vec<IpNet>,
 }
 
 impl Config {
-    pub(crate) fn read(path: &Path) -> Result<Self> {
+    pub fn read(path: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(path);
         let text = text.with_context(|| format!("cannot read {}", path.display()))?;
         Self::parse(&text).with_context(|| format!("invalid settings in {}", path.display()))
     }
 
-    pub(super) fn parse(text: &str) -> Result<Self> {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
         let FileSettings { allow, operators, guard } = toml::from_str(text)?;
         let has_rules = (1..=RULES_MAX).contains(&guard.len());
         ensure!(has_rules, "expected 1 to {RULES_MAX} rules, such as [guard.ssh]");
@@ -120,7 +120,7 @@ impl Rule {
     }
 
     /// Whether this rule never reports or bans the address.
-    pub(crate) fn allows(&self, address: Address) -> bool {
+    pub fn allows(&self, address: Address) -> bool {
         address.is_reserved() || self.allow.iter().any(|network| address.overlaps(network))
     }
 }
@@ -129,8 +129,9 @@ fn threshold(settings: &RuleSettings) -> Result<Threshold> {
     let (failures, machines) = (settings.failures.unwrap_or(10), settings.machines.unwrap_or(3));
     ensure!((1..=FAILURES_MAX).contains(&failures), "`failures` must be 1 to {FAILURES_MAX}");
     ensure!(machines >= 2, "`machines` must be at least 2: no machine may ban for the others");
-    let within = duration::parse(settings.within.as_deref().unwrap_or("10m")).context("within")?;
-    let ban = duration::parse(settings.ban.as_deref().unwrap_or("1h")).context("ban")?;
+    let duration = |text| parse_whole_seconds(text).map_err(anyhow::Error::msg);
+    let within = duration(settings.within.as_deref().unwrap_or("10m")).context("within")?;
+    let ban = duration(settings.ban.as_deref().unwrap_or("1h")).context("ban")?;
     ensure!(within.saturating_add(ban) <= TTL_MAX, "`within` plus `ban` must be at most 7 days");
     let (within_ms, ban_ms) = (within.as_millis() as u64, ban.as_millis() as u64);
     Ok(Threshold { failures, machines, within_ms, ban_ms })
@@ -148,7 +149,7 @@ mod tests {
 
     #[test]
     fn packaged_and_default_settings_do_not_enforce_bans() {
-        for text in [include_str!("../../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
+        for text in [include_str!("../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
             assert!(Config::parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
         }
     }

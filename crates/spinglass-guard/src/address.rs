@@ -7,14 +7,15 @@ use std::str::FromStr;
 use ipnet::IpNet;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Address {
+#[non_exhaustive]
+pub enum Address {
     V4(Ipv4Addr),
     /// The /64 prefix of an IPv6 address.
     V6(u64),
 }
 
 impl Address {
-    pub(super) fn network(self) -> IpNet {
+    pub(crate) fn network(self) -> IpNet {
         match self {
             Self::V4(address) => IpAddr::V4(address).into(),
             Self::V6(bits) => IpNet::new_assert(Ipv6Addr::from(u128::from(bits) << 64).into(), 64),
@@ -23,7 +24,7 @@ impl Address {
 
     /// Whether the address is exempt from bans: loopback, unspecified, multicast, or a /64 that
     /// unrelated clients share (link-local, NAT64).
-    pub(crate) fn is_reserved(self) -> bool {
+    pub fn is_reserved(self) -> bool {
         match self.network().addr() {
             IpAddr::V4(it) => it.is_loopback() || it.is_unspecified() || it.is_multicast(),
             IpAddr::V6(it) => {
@@ -32,7 +33,7 @@ impl Address {
         }
     }
 
-    pub(super) fn overlaps(self, other: &IpNet) -> bool {
+    pub(crate) fn overlaps(self, other: &IpNet) -> bool {
         other.contains(&self.network()) || self.network().contains(other)
     }
 }

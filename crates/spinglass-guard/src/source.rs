@@ -11,15 +11,15 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep};
 
-use super::address::Address;
-use super::pattern::Pattern;
-use super::prefix::is_container_record;
-use super::replay::{Freshness, ReplayFilter};
-use super::seen::SeenLines;
-use super::tail::{Progress, Tail};
+use crate::address::Address;
+use crate::pattern::Pattern;
+use crate::prefix::is_container_record;
+use crate::replay::{Freshness, ReplayFilter};
+use crate::seen::SeenLines;
+use crate::tail::{Progress, Tail};
 
 const LINE_BYTES_MAX: usize = 8 << 10;
-pub(crate) const READ_BYTES: usize = 8 << 10;
+pub const READ_BYTES: usize = 8 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RESTART_DELAY: Duration = Duration::from_secs(2);
 /// How long after a log command starts only lines with a new timestamp count, since `tail -f` and
@@ -29,7 +29,8 @@ const UNTIMELY: &str =
     "lines are ignored, since their timestamps are over a minute off: check the log's time zone";
 
 #[derive(Debug, Clone)]
-pub(crate) enum Source {
+#[non_exhaustive]
+pub enum Source {
     File(PathBuf),
     Command(String),
     Stdin,
@@ -38,27 +39,27 @@ pub(crate) enum Source {
 /// A log collector's report for one rule: the number of lines read, the login failures in them, and
 /// its current error, if any.
 #[derive(Debug)]
-pub(super) struct Batch {
-    pub(super) rule: usize,
-    pub(super) lines: usize,
-    pub(super) failures: Vec<(Address, usize)>,
-    pub(super) problem: Option<String>,
+pub(crate) struct Batch {
+    pub(crate) rule: usize,
+    pub(crate) lines: usize,
+    pub(crate) failures: Vec<(Address, usize)>,
+    pub(crate) problem: Option<String>,
 }
 
 /// Splits a byte stream into complete lines. Partial and overlong lines are skipped, since a
 /// fragment could be client-controlled text.
 #[derive(Debug, Default)]
-pub(crate) struct Lines {
+pub struct Lines {
     line: Vec<u8>,
     is_skipping: bool,
 }
 
 impl Lines {
-    pub(super) const fn new(is_mid_line: bool) -> Self {
+    pub(crate) const fn new(is_mid_line: bool) -> Self {
         Self { line: Vec::new(), is_skipping: is_mid_line }
     }
 
-    pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<String> {
+    pub fn push(&mut self, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
         for mut part in bytes.split_inclusive(|byte| *byte == b'\n') {
             if self.line.is_empty() {
@@ -82,7 +83,7 @@ impl Lines {
 }
 
 #[derive(Debug)]
-pub(super) struct Collector {
+pub(crate) struct Collector {
     rule: usize,
     pattern: Pattern,
     batches: Sender<Batch>,
@@ -97,7 +98,7 @@ pub(super) struct Collector {
 }
 
 impl Collector {
-    pub(super) fn new(rule: usize, pattern: Pattern, batches: Sender<Batch>) -> Self {
+    pub(crate) fn new(rule: usize, pattern: Pattern, batches: Sender<Batch>) -> Self {
         let (lines, filter) =
             (Lines::default(), ReplayFilter::new(Local::now().timestamp_millis()));
         let seen = SeenLines::none();
@@ -114,7 +115,7 @@ impl Collector {
         }
     }
 
-    pub(super) async fn run(mut self, source: Source) {
+    pub(crate) async fn run(mut self, source: Source) {
         match source {
             Source::File(path) => self.follow_file(&path).await,
             Source::Command(script) => loop {

@@ -4,25 +4,25 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use spinglass::items::TTL_MAX;
-use spinglass_agent::items::ItemInfo;
+use spinglass_agent::items::{ItemInfo, ItemWrite};
 use spinglass_agent::types::ValueInfo;
 
-use super::address::Address;
-use crate::socket::guard::{EVIDENCE_TOPIC, ORDERS_TOPIC};
-use crate::socket::items::ItemWrite;
+use crate::address::Address;
+use crate::protocol::{EVIDENCE_TOPIC, ORDERS_TOPIC};
 
 /// The maximum number of login failure timestamps in one published report.
-pub(super) const TIMES_MAX: usize = 256;
+pub(crate) const TIMES_MAX: usize = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum OrderKind {
+#[non_exhaustive]
+pub enum OrderKind {
     Ban,
     Pardon,
 }
 
 impl OrderKind {
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Ban => "ban",
             Self::Pardon => "pardon",
@@ -33,7 +33,8 @@ impl OrderKind {
 /// The decoded content of a guard's published item: login failures of an address, or a manual ban
 /// or pardon of it.
 #[derive(Debug)]
-pub(crate) enum Content<'a> {
+#[non_exhaustive]
+pub enum Content<'a> {
     Evidence { rule: &'a str, series: u64, times: Vec<u64> },
     Order { kind: OrderKind, given_ms: u64 },
 }
@@ -47,7 +48,7 @@ struct Payload {
 
 /// Decodes a published item into an address and its failure report, ban or pardon. A malformed
 /// report counts as empty, so that it still replaces earlier ones.
-pub(crate) fn decode(item: &ItemInfo) -> Option<(Address, Content<'_>)> {
+pub fn decode(item: &ItemInfo) -> Option<(Address, Content<'_>)> {
     let (word, text) = item.key.split_once(' ')?;
     let Payload { failures_ms: times, given_ms } = payload(item).unwrap_or_default();
     let given_ms = given_ms.unwrap_or(u64::MAX).min(item.updated_ms);
@@ -74,7 +75,7 @@ fn payload(item: &ItemInfo) -> Option<Payload> {
     serde_json::from_str(json).ok().filter(|it: &Payload| it.failures_ms.len() <= TIMES_MAX)
 }
 
-pub(super) fn evidence(
+pub(crate) fn evidence(
     rule: &str,
     address: Address,
     series: u64,
@@ -88,12 +89,7 @@ pub(super) fn evidence(
 
 /// Builds the item write for a manual ban or pardon, which applies from `given_ms` (or else the
 /// time of the write) until the item expires.
-pub(crate) fn order(
-    kind: OrderKind,
-    address: Address,
-    given_ms: Option<u64>,
-    ttl_ms: u64,
-) -> ItemWrite {
+pub fn order(kind: OrderKind, address: Address, given_ms: Option<u64>, ttl_ms: u64) -> ItemWrite {
     let key = format!("{} {address}", kind.name());
     let json = serde_json::json!({ "given_ms": given_ms }).to_string();
     let ttl_ms = ttl_ms.min(TTL_MAX.as_millis() as u64);

@@ -5,29 +5,29 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Key;
-use super::items::TIMES_MAX;
-use super::verdict::Threshold;
+use crate::Key;
+use crate::items::TIMES_MAX;
+use crate::verdict::Threshold;
 
-pub(super) const ENTRIES_MAX: usize = 20_000;
+pub(crate) const ENTRIES_MAX: usize = 20_000;
 /// The maximum number of addresses whose login failures this machine publishes. Half is reserved
 /// for addresses that have failed more than once.
-pub(super) const SHARED_MAX: usize = 5_000;
+pub(crate) const SHARED_MAX: usize = 5_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     /// When counting began for this address, in milliseconds. It is part of the published key, so
     /// that a restarted machine does not overwrite an earlier report that it has not fetched yet.
-    pub(super) series: u64,
+    pub(crate) series: u64,
     /// Failure times in ascending order, without duplicates.
-    pub(super) times: Vec<u64>,
-    pub(super) expires_ms: u64,
+    pub(crate) times: Vec<u64>,
+    pub(crate) expires_ms: u64,
     is_shared: bool,
     is_queued: bool,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Ledger {
+pub(crate) struct Ledger {
     entries: BTreeMap<Key, Entry>,
     shared: usize,
     /// The keys of the entries whose failure reports must be published again, in order.
@@ -35,13 +35,13 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    pub(super) fn times(&self, key: Key) -> &[u64] {
+    pub(crate) fn times(&self, key: Key) -> &[u64] {
         self.entries.get(&key).map_or(&[], |entry| &entry.times)
     }
 
     /// Records `count` login failures for `key`. Returns `false` if the address has failed
     /// repeatedly but cannot be published because of `SHARED_MAX`.
-    pub(super) fn record(&mut self, key: Key, count: usize, rule: &Threshold, now: u64) -> bool {
+    pub(crate) fn record(&mut self, key: Key, count: usize, rule: &Threshold, now: u64) -> bool {
         // A time identifies a failure, so simultaneous ones take the free milliseconds before now.
         let free = (0..=now).rev().filter(|time| self.times(key).binary_search(time).is_err());
         let times: Vec<_> = free.take(count).collect();
@@ -55,7 +55,7 @@ impl Ledger {
 
     /// Merges in the failure times from a report that this agent has published, possibly for a
     /// previous guard process.
-    pub(super) fn adopt(
+    pub(crate) fn adopt(
         &mut self,
         key: Key,
         series: u64,
@@ -99,19 +99,19 @@ impl Ledger {
 
     /// Queues the entry for `key` to be published again, if it is shared with the fleet and not
     /// already queued.
-    pub(super) fn enqueue(&mut self, key: Key) {
+    pub(crate) fn enqueue(&mut self, key: Key) {
         if let Some(entry) = self.entries.get_mut(&key).filter(|it| it.is_shared && !it.is_queued) {
             entry.is_queued = true;
             self.queue.push_back(key);
         }
     }
 
-    pub(super) fn keys(&self) -> Vec<Key> {
+    pub(crate) fn keys(&self) -> Vec<Key> {
         self.entries.keys().copied().collect()
     }
 
     /// Pops the next entry whose login failures are waiting to be published.
-    pub(super) fn dequeue(&mut self) -> Option<(Key, &Entry)> {
+    pub(crate) fn dequeue(&mut self) -> Option<(Key, &Entry)> {
         let key = self.queue.pop_front()?;
         let entry = self.entries.get_mut(&key)?;
         entry.is_queued = false;
@@ -120,7 +120,7 @@ impl Ledger {
 
     /// If the ledger is full, evicts a tenth of it, choosing the unpublished entries with the
     /// fewest failures. Returns the evicted keys.
-    pub(super) fn make_room(&mut self) -> Vec<Key> {
+    pub(crate) fn make_room(&mut self) -> Vec<Key> {
         if self.entries.len() < ENTRIES_MAX {
             return Vec::new();
         }
@@ -132,7 +132,7 @@ impl Ledger {
         least.filter_map(|(.., key)| Some(self.entries.remove_entry(key)?.0)).collect()
     }
 
-    pub(super) fn expire(&mut self, now: u64) {
+    pub(crate) fn expire(&mut self, now: u64) {
         self.entries.retain(|_, entry| entry.expires_ms > now);
         self.queue.retain(|key| self.entries.contains_key(key));
         self.shared = self.entries.values().filter(|entry| entry.is_shared).count();

@@ -6,23 +6,23 @@ const BYTES: usize = 128 << 10;
 
 /// A Bloom filter of lines: it may take a new line for an old one, but never the reverse.
 #[derive(Debug, Clone)]
-pub(super) struct SeenLines(Vec<u8>);
+pub(crate) struct SeenLines(Vec<u8>);
 
 impl SeenLines {
-    pub(super) fn none() -> Self {
+    pub(crate) fn none() -> Self {
         Self(vec![0; BYTES])
     }
 
-    pub(super) fn all() -> Self {
+    pub(crate) fn all() -> Self {
         Self(vec![u8::MAX; BYTES])
     }
 
-    pub(super) fn insert(&mut self, line: &str) {
+    pub(crate) fn insert(&mut self, line: &str) {
         let (index, mask) = bit(line);
         self.0[index] |= mask;
     }
 
-    pub(super) fn contains(&self, line: &str) -> bool {
+    pub(crate) fn contains(&self, line: &str) -> bool {
         let (index, mask) = bit(line);
         self.0[index] & mask != 0
     }

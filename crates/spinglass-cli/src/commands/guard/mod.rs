@@ -1,7 +1,12 @@
 //! `spinglass guard`: runs the guard, shows its bans and their reasons, and gives orders.
 
+mod control;
+mod link;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -12,23 +17,32 @@ use serde_json::json;
 use spinglass::items::TTL_MAX;
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::items::{INCOMPLETE, QUERY_TIMEOUT};
+use spinglass_guard::address::Address;
+use spinglass_guard::config::Config;
+use spinglass_guard::items::{self, Content, OrderKind};
+use spinglass_guard::protocol::{EVIDENCE_TOPIC, ORDERS_TOPIC, Reporter};
+use spinglass_guard::source::{Lines, READ_BYTES};
 use tokio::io::AsyncReadExt as _;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
 
+use self::control::Control;
+use self::link::Link;
 use crate::duration;
 use crate::error::Code;
-use crate::guard::address::Address;
-use crate::guard::config::Config;
-use crate::guard::control;
-use crate::guard::items::{self, Content, OrderKind};
-use crate::guard::source::{Lines, READ_BYTES};
 use crate::logs::Logging;
 use crate::output::{Format, Verdict, table};
 use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
-use crate::socket::guard::{EVIDENCE_TOPIC, OLDER_AGENT, ORDERS_TOPIC, Reporter};
 use crate::socket::items::Selection;
 use crate::socket::protocol::{Answer, Request};
+use crate::socket::reconnect::RECONNECT_INTERVAL;
 
+/// The error if the agent does not know the guard's requests.
+const OLDER_AGENT: &str = "the agent's release has no guard: upgrade and restart it";
+/// The most pardons from the control socket that may wait for the guard's main loop.
+const PARDONS_MAX: usize = 64;
 const NO_GUARD: &str = "no guard runs on this machine: start one with `spinglass guard`";
 
 /// Options of `guard`.
@@ -132,7 +146,7 @@ pub(crate) async fn run(command: &GuardCommand, format: Format) -> Result<Verdic
             };
             if !command.check_config {
                 command.logging.start();
-                match crate::guard::run::run(config, command.client.clone()).await? {}
+                match run_guard(config, &command.client).await? {}
             }
             format.print(&json!({ "valid": true }), |_| "the settings are valid\n".into())?;
         }
@@ -149,6 +163,27 @@ pub(crate) async fn run(command: &GuardCommand, format: Format) -> Result<Verdic
         Some(Action::Test { rule, settings }) => return test(rule, settings, format).await,
     }
     Ok(Verdict::Good)
+}
+
+/// Connects to the agent, opens the guard's control socket, and runs the guard.
+async fn run_guard(config: Config, client: &Client) -> Result<Infallible> {
+    let (config, link) = (Arc::new(config), Link::open(client).await?);
+    let (pardon_sender, pardons) = mpsc::channel(PARDONS_MAX);
+    let mut tasks = JoinSet::new();
+    match Control::open(client).await {
+        Ok(control) => drop(tasks.spawn(control.serve(Arc::clone(&config), pardon_sender))),
+        Err(error) => {
+            tracing::warn!("`guard pardon` will work only while the agent runs: {error:#}")
+        }
+    }
+    let reconnect = || {
+        let client = client.clone();
+        async move {
+            sleep(RECONNECT_INTERVAL).await;
+            Link::open(&client).await
+        }
+    };
+    spinglass_guard::run::run(config, link, reconnect, pardons).await
 }
 
 async fn bans(client: &Client) -> Result<Option<Vec<BanInfo>>> {
@@ -211,6 +246,7 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
             Content::Order { kind: order, given_ms } => {
                 why.orders.push(Order { order, machine, given_ms });
             }
+            _ => (),
         }
     }
     why.orders.sort_by_key(|order| order.given_ms);

@@ -8,9 +8,9 @@ use std::collections::VecDeque;
 use anyhow::{Context as _, Result, bail, ensure};
 use regex_lite::{Regex, RegexBuilder};
 
-use super::address::Address;
-use super::prefix::{self, Program, Reading};
-use super::verdict::FAILURES_MAX;
+use crate::address::Address;
+use crate::prefix::{self, Program, Reading};
+use crate::verdict::FAILURES_MAX;
 
 const PLACEHOLDER: &str = "<ADDRESS>";
 const ADDRESS: &str = "(?P<address>(?-U:[0-9A-Fa-f:.]+))";
@@ -55,10 +55,11 @@ const DOVECOT: &str = concat!(
 
 /// The client address, number of login failures and timestamp extracted from one log line.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Match {
-    pub(crate) address: Address,
-    pub(crate) count: usize,
-    pub(super) timestamp: Option<String>,
+#[non_exhaustive]
+pub struct Match {
+    pub address: Address,
+    pub count: usize,
+    pub(crate) timestamp: Option<String>,
 }
 
 /// Whether a log line reports a login failure by itself, or is one of the two lines (PAM verdict
@@ -72,7 +73,7 @@ enum Part {
 
 /// A matcher that extracts login failures and client addresses from the lines of one log.
 #[derive(Debug, Clone)]
-pub(crate) struct Pattern {
+pub struct Pattern {
     /// Matches the program names whose log lines count, such as `sshd`. `None` for user-defined
     /// expressions.
     program: Option<Regex>,
@@ -87,7 +88,7 @@ pub(crate) struct Pattern {
 }
 
 impl Pattern {
-    pub(super) fn named(name: &str) -> Result<Self> {
+    pub(crate) fn named(name: &str) -> Result<Self> {
         let (program, expressions, cut_bytes): (_, &[&str], _) = match name {
             "sshd" => (r"sshd(-session|-auth|\.pam)?", &SSHD, SSHD_CUT_BYTES),
             "postfix" => (r"postfix[\w/-]*/smtpd", &[POSTFIX], SYSLOG_CUT_BYTES),
@@ -106,7 +107,7 @@ impl Pattern {
         Ok(Self { program, cut_bytes, is_custom: false, ..Self::own(expressions)? })
     }
 
-    pub(super) fn own(expressions: &[impl AsRef<str>]) -> Result<Self> {
+    pub(crate) fn own(expressions: &[impl AsRef<str>]) -> Result<Self> {
         let expressions = expressions.iter().map(AsRef::as_ref).map(|expression| {
             compile(expression).with_context(|| format!("invalid regex '{expression}'"))
         });
@@ -122,7 +123,7 @@ impl Pattern {
 
     /// Returns the login failures that `line` reports, if any. A failure that sshd logs on two
     /// lines is counted once.
-    pub(crate) fn find(&mut self, line: &str) -> Option<Match> {
+    pub fn find(&mut self, line: &str) -> Option<Match> {
         let unwrapped = || self.read_line(&prefix::unwrap_json(line)?);
         let (found, part) = self.read_line(line).or_else(unwrapped)?;
         let verdict = self.unpaired.iter().position(|address| *address == found.address);

@@ -11,7 +11,7 @@ const MARK_BYTES: u64 = 1024;
 const SKIPPED_BYTES_MAX: u64 = 4 << 20;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Progress {
+pub(crate) enum Progress {
     /// The number of bytes read from the followed file; 0 at its end.
     Read(usize),
     /// The file was opened for the first time; `is_mid_line` is set if reading starts inside a
@@ -23,7 +23,7 @@ pub(super) enum Progress {
 }
 
 #[derive(Debug)]
-pub(super) struct Tail {
+pub(crate) struct Tail {
     path: PathBuf,
     file: Option<File>,
     position: u64,
@@ -34,11 +34,11 @@ pub(super) struct Tail {
 }
 
 impl Tail {
-    pub(super) const fn new(path: PathBuf) -> Self {
+    pub(crate) const fn new(path: PathBuf) -> Self {
         Self { path, file: None, position: 0, mark: Vec::new(), was_missing: false }
     }
 
-    pub(super) fn read(&mut self, buffer: &mut [u8]) -> io::Result<Progress> {
+    pub(crate) fn read(&mut self, buffer: &mut [u8]) -> io::Result<Progress> {
         let Some(file) = &self.file else { return self.start() };
         let bytes = file.read_at(buffer, self.position)?;
         // Checked after the read, so that a truncation between the two is noticed.
@@ -61,7 +61,7 @@ impl Tail {
 
     /// Returns the file's content before the read position, or `None` if it is too long or
     /// unreadable.
-    pub(super) fn skipped(&self) -> Option<Vec<u8>> {
+    pub(crate) fn skipped(&self) -> Option<Vec<u8>> {
         let file = self.file.as_ref().filter(|_| self.position <= SKIPPED_BYTES_MAX)?;
         let mut bytes = vec![0; self.position as usize];
         file.read_exact_at(&mut bytes, 0).ok()?;
@@ -97,7 +97,7 @@ mod tests {
     use std::io::Write as _;
 
     use super::*;
-    use crate::guard::source::Lines;
+    use crate::source::Lines;
 
     #[test]
     fn each_new_line_is_read_once_through_rotation() {

@@ -11,10 +11,10 @@ use spinglass::items::TTL_MAX;
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, timeout};
 
-use super::Key;
-use super::address::Address;
-use super::config::Config;
-use super::verdict::Ban;
+use crate::Key;
+use crate::address::Address;
+use crate::config::Config;
+use crate::verdict::Ban;
 
 const TABLE: &str = "inet spinglass_guard";
 const NFT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -25,21 +25,21 @@ const RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// The nftables table that enforces the guard's bans. Dropping this value deletes the table.
 #[derive(Debug)]
-pub(super) struct Firewall {
+pub(crate) struct Firewall {
     config: Arc<Config>,
     check_at: Instant,
     /// The [`outline`] of the nftables table as this guard built it, kept to detect outside
     /// changes.
     outline: String,
     /// The error from the last rebuild of the nftables table, if it failed.
-    pub(super) error: Option<String>,
-    pub(super) errors: u64,
+    pub(crate) error: Option<String>,
+    pub(crate) errors: u64,
 }
 
 impl Firewall {
     /// Creates an nftables table without bans. If no rule is enforced, only deletes any table left
     /// by a killed guard, and returns `None`.
-    pub(super) async fn start(config: Arc<Config>) -> Result<Option<Self>> {
+    pub(crate) async fn start(config: Arc<Config>) -> Result<Option<Self>> {
         if !config.rules.iter().any(|rule| rule.enforce) {
             // A guard that only reports needs neither nft nor the right to use it.
             if outline().await.is_ok() {
@@ -55,7 +55,7 @@ impl Firewall {
 
     /// Applies the changed bans to the nftables table, and rebuilds the table if that fails or
     /// another program has modified it.
-    pub(super) async fn update(&mut self, bans: &BTreeMap<Key, Ban>, changed: &[Key], now: u64) {
+    pub(crate) async fn update(&mut self, bans: &BTreeMap<Key, Ban>, changed: &[Key], now: u64) {
         let is_due = self.check_at <= Instant::now();
         if self.error.is_none() {
             let script = self.removals(changed) + &self.additions(bans, changed.iter(), now);

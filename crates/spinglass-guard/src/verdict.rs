@@ -4,27 +4,27 @@ use std::collections::BTreeMap;
 
 /// The highest allowed value of a rule's `failures` setting, the number of failed logins that
 /// triggers a ban.
-pub(super) const FAILURES_MAX: usize = 100;
+pub(crate) const FAILURES_MAX: usize = 100;
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Threshold {
-    pub(super) failures: usize,
-    pub(super) machines: usize,
-    pub(super) within_ms: u64,
-    pub(super) ban_ms: u64,
+pub(crate) struct Threshold {
+    pub(crate) failures: usize,
+    pub(crate) machines: usize,
+    pub(crate) within_ms: u64,
+    pub(crate) ban_ms: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Ban {
-    pub(super) until_ms: u64,
-    pub(super) failures: u32,
-    pub(super) machines: u32,
-    pub(super) is_manual: bool,
+pub(crate) struct Ban {
+    pub(crate) until_ms: u64,
+    pub(crate) failures: u32,
+    pub(crate) machines: u32,
+    pub(crate) is_manual: bool,
 }
 
 impl Threshold {
     /// How long a failure can contribute to a ban.
-    pub(super) const fn lifetime_ms(&self) -> u64 {
+    pub(crate) const fn lifetime_ms(&self) -> u64 {
         self.within_ms + self.ban_ms
     }
 
@@ -33,7 +33,7 @@ impl Threshold {
     ///
     /// A window justifies a ban if it has enough failures from enough machines, or from `own`
     /// alone. A failure that one machine has published under several member ids counts once.
-    pub(super) fn decide(&self, mut failures: Vec<(u64, &str)>, own: &str) -> Option<Ban> {
+    pub(crate) fn decide(&self, mut failures: Vec<(u64, &str)>, own: &str) -> Option<Ban> {
         failures.sort_unstable();
         failures.dedup();
         let (mut counts, mut start, mut ban) = (BTreeMap::<&str, usize>::new(), 0, None);

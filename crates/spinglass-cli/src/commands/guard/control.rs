@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
+use spinglass_guard::address::Address;
+use spinglass_guard::config::Config;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc::Sender;
 use tokio::time::{sleep, timeout};
 
-use super::address::Address;
-use super::config::Config;
 use crate::socket::client::Client;
 use crate::socket::endpoint::Socket;
 
@@ -68,13 +68,13 @@ async fn answer(mut stream: UnixStream, config: &Config, pardons: &Sender<Addres
 }
 
 /// Whether a guard runs here, and has the address in an allow list.
-pub(crate) async fn allows(client: &Client, address: Address) -> bool {
+pub(super) async fn allows(client: &Client, address: Address) -> bool {
     ask(client, &format!("allows {address}")).await.unwrap_or(false)
 }
 
 /// Asks this machine's guard, over its control socket, to unban `address`. Returns whether a guard
 /// accepted the request.
-pub(crate) async fn pardon(client: &Client, address: Address) -> bool {
+pub(super) async fn pardon(client: &Client, address: Address) -> bool {
     ask(client, &format!("pardon {address}")).await.unwrap_or(false)
 }
 

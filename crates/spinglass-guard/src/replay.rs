@@ -9,7 +9,7 @@ use chrono::{DateTime, Datelike as _, NaiveDateTime, TimeZone};
 const AGE_MAX_MS: i64 = 60_000;
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Freshness {
+pub(crate) enum Freshness {
     New,
     /// The line may have been counted before.
     Replayed,
@@ -18,7 +18,7 @@ pub(super) enum Freshness {
 }
 
 #[derive(Debug)]
-pub(super) struct ReplayFilter {
+pub(crate) struct ReplayFilter {
     /// Log lines with a timestamp at or before this Unix time, in milliseconds, are treated as
     /// already counted.
     floor_ms: i64,
@@ -26,17 +26,17 @@ pub(super) struct ReplayFilter {
 }
 
 impl ReplayFilter {
-    pub(super) const fn new(now_ms: i64) -> Self {
+    pub(crate) const fn new(now_ms: i64) -> Self {
         Self { floor_ms: now_ms, newest_ms: now_ms }
     }
 
     /// Marks log lines up to the newest timestamp seen as already counted, since a restarted source
     /// may repeat them.
-    pub(super) const fn restart(&mut self) {
+    pub(crate) const fn restart(&mut self) {
         self.floor_ms = self.newest_ms;
     }
 
-    pub(super) fn check<Z: TimeZone>(&mut self, timestamp: &str, now: &DateTime<Z>) -> Freshness {
+    pub(crate) fn check<Z: TimeZone>(&mut self, timestamp: &str, now: &DateTime<Z>) -> Freshness {
         let now_ms = now.timestamp_millis();
         if self.newest_ms > now_ms + AGE_MAX_MS {
             // The clock was set back.
