@@ -7,6 +7,7 @@
 //! et al. have it, TPDS 2009, for Gravitational Gossip).
 
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use super::{Cx, Multicast};
 use crate::interest::load::Load;
@@ -109,14 +110,17 @@ impl Cap {
     pub(super) fn check(
         &mut self,
         round: u32,
+        round_time: Duration,
         turn: u32,
         received: u64,
         packets: u64,
         streams: &[Brought],
     ) -> bool {
         let (before, packets_before) = core::mem::replace(&mut self.counted, (received, packets));
-        let came = received.saturating_sub(before);
-        let of_packets = packets.saturating_sub(packets_before);
+        let interval_ms = (round_time * CHECK_ROUNDS).as_millis().max(1) as u64;
+        let per_second = |bytes: u64| bytes.saturating_mul(1_000) / interval_ms;
+        let came = per_second(received.saturating_sub(before));
+        let of_packets = per_second(packets.saturating_sub(packets_before));
         let is_thinned = streams.iter().any(|(share, load)| *share > 0 && *load > self.ceiling);
         self.thinned_checks = if is_thinned { self.thinned_checks + 1 } else { 0 };
         if self.thinned_checks == 1 {
@@ -148,7 +152,7 @@ impl Cap {
         rises || falls
     }
 
-    /// The next allowance percentage (`trim`), given the bytes that `came` since the last check:
+    /// The next allowance percentage (`trim`), given the bytes per second that `came` of late:
     /// repairs and duplicates make downsampled streams exceed their stated rates.
     fn trimmed(&self, came: u64, is_thinned: bool) -> u64 {
         let is_too_much = came.saturating_mul(100) >= self.limit.saturating_mul(TOO_MUCH);
@@ -182,7 +186,7 @@ impl Multicast {
         let brought: Vec<_> = brought.collect();
         let (received, packets) = (cx.stats.bytes_received, cx.stats.packet_bytes_received);
         let turn = self.rng.below(cx.members.near_count().into()) as u32;
-        if self.cap.check(self.round, turn, received, packets, &brought) {
+        if self.cap.check(self.round, self.config.round, turn, received, packets, &brought) {
             self.rate_active_streams(cx);
         }
     }
@@ -220,6 +224,7 @@ mod tests {
     use super::*;
 
     const ALL: u32 = 1_000_000;
+    const ROUND: Duration = Duration::from_millis(100);
 
     /// Runs `checks` rate checks and returns the rate ceiling after each. `bytes` gives the bytes
     /// per second received under a ceiling.
@@ -228,7 +233,7 @@ mod tests {
         let mut came = 0;
         let check = |check: u32| {
             came += bytes(cap.ceiling());
-            cap.check(check * CHECK_ROUNDS, 10, came, came, streams);
+            cap.check(check * CHECK_ROUNDS, ROUND, 10, came, came, streams);
             cap.ceiling()
         };
         (1..=checks).map(check).collect()
@@ -242,6 +247,19 @@ mod tests {
         let tenths = [(ALL / 10, Load::of(1_000)); 100];
         assert_eq!(after(3, &tenths, |_| 10_000), [Load::of(5_000); 3]);
         assert_eq!(after(1, &[], |_| 0), [Load::of(50_000)], "one may use all");
+    }
+
+    #[test]
+    fn the_receive_limit_is_per_second_whatever_the_gossip_interval() {
+        let ceiling = |round_ms: u64| {
+            let mut cap = Cap::new(100_000);
+            for round in (1..=100).map(|check| check * CHECK_ROUNDS) {
+                let gossip_bytes = 40 * round_ms * u64::from(round);
+                cap.check(round, Duration::from_millis(round_ms), 10, gossip_bytes, 0, &[]);
+            }
+            cap.ceiling()
+        };
+        assert_eq!([20, 500].map(ceiling), [ceiling(100); 2]);
     }
 
     #[test]
@@ -262,7 +280,7 @@ mod tests {
         for check in 1..60 {
             let mut streams = [(ALL, Load::of(if check % 3 == 0 { 1_000 } else { 50_000 })); 10];
             streams[0].1 = Load::of(50_000);
-            cap.check(check * CHECK_ROUNDS, 10, 0, 0, &streams);
+            cap.check(check * CHECK_ROUNDS, ROUND, 10, 0, 0, &streams);
             assert!(cap.ceiling() <= Load::of(10_000), "{:?}", cap.ceiling());
         }
     }
