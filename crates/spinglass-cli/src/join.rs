@@ -80,7 +80,7 @@ pub(crate) struct Join {
     #[arg(help_heading = heading::SECURITY)]
     revoked: Vec<PathBuf>,
     /// The file of access rules, see `spinglass policy` [default: members with a valid certificate
-    /// may do everything]
+    /// may do everything but replace the rules]
     #[arg(long, value_name = "FILE", requires = "certificate")]
     #[arg(help_heading = heading::SECURITY)]
     policy: Option<PathBuf>,
@@ -152,7 +152,7 @@ pub(crate) struct Join {
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
     #[arg(help_heading = heading::TUNING)]
     buffer_max: Option<usize>,
-    /// Tune timeouts for a wide area network, with latencies of tens of milliseconds
+    /// Send each packet to other regions twice, and wait longer before asking for a repair
     #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
     /// The reliability target: 6 means that a member misses a message with a probability of 10^-6

@@ -83,7 +83,7 @@ pub mod stored {
         Refused(#[from] StoreError),
         /// Too few of the agents that hold the store answer.
         #[error(
-            "the store does not answer: most of the agents that keep it must run, and hear each \
+            "the store does not answer: most of the agents that keep it must run, and reach each \
              other; `spinglass doctor` shows them"
         )]
         Silent,
