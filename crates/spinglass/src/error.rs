@@ -172,7 +172,7 @@ pub enum TryPublishError {
 #[non_exhaustive]
 pub enum TableError {
     /// An attribute's name is malformed.
-    #[error("invalid attribute name {0:?}: use 1 to 64 of a-z, 0-9, '_', '.' and '&'")]
+    #[error("invalid attribute name {0:?}: use 1 to 63 of a-z, 0-9, '_', '.' and '&'")]
     BadName(String),
     /// The fleet-wide table rejected the update, for the enclosed reason.
     #[error(transparent)]
