@@ -27,7 +27,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "testbed"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "benchmarks"))
 from fixtures import Agent, Namespace, isolate, run
+from usage import idle_percent, megabytes
 
 PROGRAM = "./spinglass"
 SEED = ["--group-key", "group.key", "--seeds", "127.0.0.1:7710"]
@@ -111,24 +113,6 @@ def publish(index: int, count: int) -> list[float]:
     return seconds
 
 
-def megabytes(agent: Agent, field: str = "VmRSS") -> float:
-    """An agent's resident memory."""
-    status = Path(f"/proc/{agent.process.pid}/status").read_text()
-    return round(int(status.split(f"{field}:")[1].split()[0]) * 1024 / 1e6, 1)
-
-
-def idle_percent(agents: list[Agent]) -> list[float]:
-    """The share of a core that each agent uses in the next 20 s."""
-
-    def nanoseconds(agent: Agent) -> int:
-        threads = Path(f"/proc/{agent.process.pid}/task").glob("*/schedstat")
-        return sum(int(thread.read_text().split()[0]) for thread in threads)
-
-    before = list(map(nanoseconds, agents))
-    time.sleep(20)
-    return [round((nanoseconds(it) - old) / 2e8, 3) for it, old in zip(agents, before, strict=True)]
-
-
 def regions(home: Namespace, count: int = 100_000) -> Report:
     """Two regions of four agents, in which neither end is a representative."""
     agents = start_agents(home, ["/a"] * 4 + ["/b"] * 4)
@@ -181,7 +165,8 @@ def topics(home: Namespace, count: int = 1_000_000) -> Report:
     """Two agents, one of which subscribes to all topics of the other."""
     agents = start_agents(home, ["/", "/"])
     received = subscribe(home, agents[1], "dev/#")
-    before, began = idle_percent(agents), time.monotonic()
+    pids = [agent.process.pid for agent in agents]
+    before, began = idle_percent(pids), time.monotonic()
     seconds = publish(0, count)
     wait_for("the messages", lambda: received.stat().st_size >= count * LINE_BYTES)
     report = {"per_second": count / (time.monotonic() - began)}
@@ -189,9 +174,9 @@ def topics(home: Namespace, count: int = 1_000_000) -> Report:
     # The 10,000 topics after the thousandth, and the last 10,000.
     report["last_to_first"] = sum(seconds[-50:]) / sum(seconds[5:55])
     time.sleep(60)
-    after = idle_percent(agents)
-    for name, agent, old, new in zip(("publisher", "subscriber"), agents, before, after, strict=True):
-        report |= {f"{name}_mb": megabytes(agent), f"{name}_peak_mb": megabytes(agent, "VmHWM")}
+    after = idle_percent(pids)
+    for name, pid, old, new in zip(("publisher", "subscriber"), pids, before, after, strict=True):
+        report |= {f"{name}_mb": megabytes(pid), f"{name}_peak_mb": megabytes(pid, "VmHWM")}
         report |= {f"{name}_idle_before": old, f"{name}_idle_after": new}
     if shutil.which("nats-server"):
         report["nats_per_second"] = nats_rate(home, count)
@@ -213,7 +198,7 @@ def senders(home: Namespace, count: int = 6_000) -> Report:
         for number in range(count):
             time.sleep(max(0, began + number / 10 - time.monotonic()))
             commands.append(pool.submit(send, number))
-            memory.append(megabytes(agent))
+            memory.append(megabytes(agent.process.pid))
     seconds = [command.result() for command in commands]
     check_received(received, count)
     report = {"median_seconds": statistics.median(seconds), "slowest_seconds": max(seconds)}

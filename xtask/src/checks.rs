@@ -15,6 +15,7 @@ const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/services",
     "opponents/bind",
     "opponents/etcd",
+    "tests/benchmarks",
     "tests/objects",
     "tests/released/13de4b8a",
     "tests/released/be049dba",

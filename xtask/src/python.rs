@@ -13,10 +13,11 @@ use crate::shell::{build_tool, cargo, is_there, root, run_shown};
 use crate::upgrade::programs::target;
 
 /// The static checks, as arguments of `python -m`.
-pub(crate) const CHECKS: [(&str, &[&str]); 4] = [
+pub(crate) const CHECKS: [(&str, &[&str]); 5] = [
     ("lints of the Python package", &["ruff", "check", "--no-cache"]),
     ("formatting of the Python package", &["ruff", "format", "--check", "--no-cache"]),
     ("mypy", &["mypy", "--strict", "python/spinglass", "examples", "tests/static_types.py"]),
+    ("mypy of the benchmarks", &["mypy", "--config-file", "../../tests/benchmarks/pyproject.toml"]),
     // The other modules have their types inline.
     ("stubtest", &["mypy.stubtest", "spinglass._native"]),
 ];

@@ -1,11 +1,13 @@
 """Measures agents beside mosquitto. The parts are: throughput, persistent, idle, retained, wills.
 
 Use a release build on an idle machine. Clients connect on their broker's loopback interface, and
-brokers to each other by links with an MTU of 1,500.
+brokers to each other by links with an MTU of 1,500. The last line has the results of throughput
+and idle in JSON.
 """
 
+import json
 import time
-from collections import Counter
+from collections import Counter, defaultdict
 
 import load
 import packets as p
@@ -18,6 +20,7 @@ MOSQUITTO = "allow_anonymous true\nmax_queued_messages 100000\n"
 NO_DELAY = MOSQUITTO + "set_tcp_nodelay true\n"
 ROUNDS, SECONDS = 3, 1
 MANY = 10_000
+REPORT = defaultdict(dict)
 
 
 def target(text, is_met):
@@ -56,6 +59,11 @@ def throughput():
             for name, runs in results.items():
                 median = sorted(runs)[ROUNDS // 2]
                 rates[name] = median.rate
+                REPORT[mode][name] = {
+                    "rate": median.rate,
+                    "is_exact": all(it.is_exact for it in runs),
+                    "generator_cpu": median.generator_cpu,
+                }
                 print(
                     f"  {name:19}{median.rate:10,.0f} ({min(runs).rate:,.0f} to "
                     f"{max(runs).rate:,.0f}), lost {sum(it.lost for it in runs)}, "
@@ -101,6 +109,7 @@ def idle():
             clients = [broker.connect(keep_alive=600).subscribe(f"in/{n}") for n in range(MANY)]
             time.sleep(3)
             after = broker.memory() / 1e6
+            REPORT["idle_megabytes"]["agent" if broker is agent else "mosquitto"] = after
             print(f"  {type(broker).__name__}: {after:.1f} MB, from {before:.1f} MB")
             for client in clients:
                 client.ping()
@@ -164,3 +173,4 @@ def wills():
 if __name__ == "__main__":
     PARTS = scenarios_in(__name__)
     run_all(PARTS, isolate(__doc__, PARTS), workers=1)
+    print(json.dumps(REPORT))
