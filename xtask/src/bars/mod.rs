@@ -496,9 +496,9 @@ mod tests {
 
     #[test]
     fn every_benchmark_is_listed_in_the_documentation() {
-        let text = std::fs::read_to_string(root().join("docs/lab/benchmarks.md")).unwrap();
+        let text = std::fs::read_to_string(root().join("docs/lab/research.md")).unwrap();
         for name in names() {
-            assert!(text.contains(&format!("`{name}`")), "docs/lab/benchmarks.md lacks {name}");
+            assert!(text.contains(&format!("`{name}`")), "docs/lab/research.md lacks {name}");
         }
     }
 }

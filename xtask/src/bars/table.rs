@@ -1,4 +1,4 @@
-//! Bars: commands, figures of their reports, and targets. docs/lab/benchmarks.md explains each.
+//! Bars: commands, figures of their reports, and targets. docs/lab/research.md explains each.
 
 use super::Program::{self, Bench, Spinglass, Test};
 use super::figure::{Figure, Target};

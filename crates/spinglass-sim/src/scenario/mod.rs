@@ -1,6 +1,6 @@
 //! Experiments. Each is a function from parameters to a report with its seeds and sample sizes.
 //!
-//! `spinglass lab NAME` runs them; docs/lab/benchmarks.md has their results. Long ones report
+//! `spinglass lab NAME` runs them; docs/lab/research.md has their results. Long ones report
 //! their progress, from 0 to 1, through `progress`.
 
 pub mod analysis;
