@@ -63,7 +63,10 @@ fn the_command_reference_page_matches_the_help_output() {
     let files = fs::read_dir(&folder.0).unwrap().map(|file| file.unwrap().path());
     let pages: BTreeSet<String> =
         files.map(|path| path.file_stem().unwrap().to_string_lossy().into()).collect();
-    let mut body = "This page has the `--help` text of each command.\n".to_owned();
+    let mut main_page = "This page has the `--help` text of each command, except for the \
+        [laboratory's](lab-commands.md).\n"
+        .to_owned();
+    let mut lab_page = "These commands need the program `spinglass-lab`.\n".to_owned();
     for page in &pages {
         let space = |(at, letter)| match letter {
             '-' if pages.contains(&page[..at]) => ' ',
@@ -72,9 +75,12 @@ fn the_command_reference_page_matches_the_help_output() {
         let command: String = page.char_indices().map(space).collect();
         let level = if command.split(' ').count() > 2 { "###" } else { "##" };
         let help = output(&format!("{} --help", command.trim_start_matches("spinglass")));
-        body += &format!("\n{level} {command}\n\n```text\n{help}```\n");
+        let is_lab = matches!(command.split(' ').nth(1), Some("bench" | "lab" | "replay"));
+        let body = if is_lab { &mut lab_page } else { &mut main_page };
+        *body += &format!("\n{level} {command}\n\n```text\n{help}```\n");
     }
-    check_page("commands", "Commands", &body);
+    check_page("commands", "Commands", &main_page);
+    check_page("lab-commands", "Laboratory commands", &lab_page);
 }
 
 #[test]
