@@ -451,8 +451,11 @@ mod tests {
         let web = Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into());
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
         let agent = &Agent::new(std::sync::Weak::new());
+        let path = serde_json::json!({
+            "zone": "/far", "rtt": 0.1, "loss": 0.0, "rate": 1, "full": false, "queued_bytes": 0,
+        });
         exposition(&Seen {
-            paths: &[],
+            paths: &[serde_json::from_value(path).unwrap()],
             stats,
             limits: &LimitStats::default(),
             members,
