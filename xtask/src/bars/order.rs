@@ -9,6 +9,7 @@ use super::Program::{Spinglass, Test};
 use super::figure::Line;
 use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
+use crate::count::Count;
 use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
 
 /// The name of the benchmark that compares with Corosync, and so needs it and its client library
@@ -233,7 +234,10 @@ fn test_command(packages: &str, name: &str) -> Command {
 
 fn test(bar: &str, package: &str, name: &str, (variable, value): (&str, &str)) -> Result<bool> {
     let mut command = test_command(&format!("--package={package}"), name);
-    let passes = run_shown(command.env(variable, value))?.success;
+    let (finished, mut count) = (run_shown(command.env(variable, value))?, Count::default());
+    count.add_run(name, &finished);
+    ensure!(!finished.success || count.passed > 0, "no test of {package} matches {name:?}");
+    let passes = finished.success;
     let (verdict, context) =
         (if passes { "passes" } else { "fails" }, format!("{variable}={value}"));
     println!("{}", Line::yes_or_no(bar.to_owned(), verdict, "passes", context));
